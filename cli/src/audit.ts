@@ -27,8 +27,8 @@ export interface VerifyArguments {
  * Verifies an audit export offline, holding one line in memory at a time.
  * @throws Error when a file is unreadable or has no checkpoint, or a public key is malformed
  */
-export async function verifyAuditFile(given: VerifyArguments): Promise<AuditReport> {
-  const { file, publicKeys, checkpoint, since } = given;
+export async function verifyAuditFile(args: VerifyArguments): Promise<AuditReport> {
+  const { file, publicKeys, checkpoint, since } = args;
   if (publicKeys.length === 0) {
     throw new Error(
       'audit verify needs --public-key or --signer. Pass the status.service.publicKey that you recorded from the HsmSigner while you trusted it',
@@ -38,7 +38,7 @@ export async function verifyAuditFile(given: VerifyArguments): Promise<AuditRepo
     publicKey: publicKeys,
     lastCheckpoint: checkpoint === undefined ? undefined : await readCheckpoint(checkpoint),
     since: since === undefined ? undefined : await readCheckpoint(since),
-    anchors: await readAnchors(given),
+    anchors: await readAnchors(args),
   };
   return verifyAudit(readLines(file), options);
 }

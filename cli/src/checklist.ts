@@ -118,12 +118,12 @@ async function verify([file, ...more]: string[], values: Values): Promise<number
   if (file === undefined || more.length > 0)
     throw new Error('expected one file. Usage: kubectl quorum checklist verify FILE --key KEY');
   const output = oneOf('output', values.output, ['text', 'json']);
-  const given = await Promise.all(values.key.map((key) => (key.startsWith('0x') ? key : readFile(key, 'utf8'))));
+  const providedKeys = await Promise.all(values.key.map((key) => (key.startsWith('0x') ? key : readFile(key, 'utf8'))));
   const { signer, namespace } = values;
   if ((signer === undefined) !== (namespace === undefined))
     throw new Error('--signer NAME and -n NAMESPACE must be given together');
   const signerKeys = signer === undefined ? [] : await readSignerKeys(cluster(values), `${namespace}/${signer}`);
-  const found = verifyPage(await readFile(file), [...given, ...signerKeys]);
+  const found = verifyPage(await readFile(file), [...providedKeys, ...signerKeys]);
   process.stdout.write(output === 'json' ? `${JSON.stringify(found, null, 2)}\n` : renderVerified(found));
   return found.ok ? 0 : 1;
 }

@@ -91,7 +91,7 @@ export function toCommander(
       `${[description.replace(/\.$/, ''), argChoices && `One of: ${argChoices.join(', ')}`, fallback && `Default: ${fallback}`].filter(Boolean).join('. ')}.`,
     subcommandTerm: (subcommand) => subcommand.name(),
     visibleArguments: () => Object.entries(actions).map(([term, help]) => new Argument(term, help)),
-    formatHelp: (shown, helper) => Help.prototype.formatHelp.call(helper, shown, helper) + examplesOf(definition),
+    formatHelp: (current, helper) => Help.prototype.formatHelp.call(helper, current, helper) + examplesOf(definition),
   });
   built.exitOverride((error) => {
     if (error.exitCode === 0) throw error;
@@ -134,9 +134,9 @@ function toOption(flags: string, declared: OptionDefinition, args: readonly stri
   if (typeof declared === 'object' && 'choices' in declared) option.choices(declared.choices);
   return option
     .default(fallback, typeof fallback === 'string' ? fallback : undefined)
-    .argParser((given: string, previous: unknown) => {
+    .argParser((raw: string, previous: unknown) => {
       // kubectl also accepts `-n=NAME`.
-      const value = given.startsWith('=') && args.includes(`${option.short}${given}`) ? given.slice(1) : given;
+      const value = raw.startsWith('=') && args.includes(`${option.short}${raw}`) ? raw.slice(1) : raw;
       // commander would read `restore --to --apply` as a folder named "--apply".
       const separate = args.some(
         (flag, index) => (flag === option.long || flag === option.short) && args[index + 1] === value,

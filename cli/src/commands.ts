@@ -49,10 +49,10 @@ export const commands: readonly { name: string; summary: string; load(): Promise
 ).map(([name, summary, load]) => ({ name, summary, load }));
 
 /** Commands that are not selected are not loaded, and have only a name and a summary. */
-export async function rootCommand(wanted: readonly (string | undefined)[]): Promise<Runnable> {
+export async function rootCommand(selected: readonly (string | undefined)[]): Promise<Runnable> {
   const subcommands = commands.map(
     async ({ name, summary, load }): Promise<Definition> => ({
-      ...(wanted.includes(name) ? (await load()).definition : { name }),
+      ...(selected.includes(name) ? (await load()).definition : { name }),
       summary,
     }),
   );

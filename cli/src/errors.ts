@@ -33,11 +33,11 @@ export function explainMissingPermission({ user, verb, resource, group, namespac
   const role = `quorum-${verb}-${resource.replace('/', '-')}`;
   // The Role is shared by all users who need this permission, so the binding's name must include the user.
   const binding = `${role}-${user.replace(/[^\w.:@-]/g, '-')}`;
-  const who = /^[\w.:@/#-]+$/.test(user) ? user : `'${user.replaceAll("'", "'\\''")}'`;
+  const quotedUser = /^[\w.:@/#-]+$/.test(user) ? user : `'${user.replaceAll("'", "'\\''")}'`;
   return (
     `${user} lacks permission to ${verb} ${of} ${where}. An administrator can grant it with\n` +
     `  kubectl create ${kind}role ${role} --verb=${verb} --resource=${of}${scope}\n` +
-    `  kubectl create ${kind}rolebinding ${binding} --${kind}role=${role} --user=${who}${scope}`
+    `  kubectl create ${kind}rolebinding ${binding} --${kind}role=${role} --user=${quotedUser}${scope}`
   );
 }
 

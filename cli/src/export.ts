@@ -146,9 +146,9 @@ async function readNetworkConfig(values: Values): Promise<{ genesis?: string | u
   if (!node) throw new Error(`QuorumNode ${namespace}/${name} does not exist`);
   const network = node.spec.consortiumRef.name;
   const consortium = await client.get(CONSORTIUMS, { name: network });
-  const given = consortium?.status?.chainConfiguration?.configMap ?? `${network}-genesis`;
+  const genesisConfigMap = consortium?.status?.chainConfiguration?.configMap ?? `${network}-genesis`;
   const [genesis, members] = await Promise.all(
-    [given, `${network}-members`].map((one) => client.get(CONFIGMAPS, { namespace, name: one })),
+    [genesisConfigMap, `${network}-members`].map((one) => client.get(CONFIGMAPS, { namespace, name: one })),
   );
   const directory = members?.data?.['members.json'];
   return {

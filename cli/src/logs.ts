@@ -50,11 +50,11 @@ Permissions: list on pods and get on pods/log in the selected namespaces.`,
         consortium: values.consortium,
         container: values.container,
       });
-      const wanted = (line: Line, text: string) =>
+      const matches = (line: Line, text: string) =>
         LEVELS.indexOf(line.level) >= minLevel && (values.grep === undefined || text.includes(values.grep));
       const show = (source: Source, line: Line, text: string) =>
         process.stdout.write(`${formatted(source, line, text, values.output)}\n`);
-      return await print(streams, sources, options, wanted, show);
+      return await print(streams, sources, options, matches, show);
     } finally {
       await Promise.all([client.close(), streams.close()]);
     }
@@ -68,7 +68,7 @@ async function print(
   streams: LogStreams,
   sources: readonly Source[],
   options: StreamOptions,
-  wanted: (line: Line, text: string) => boolean,
+  matches: (line: Line, text: string) => boolean,
   show: Show,
 ): Promise<number> {
   const read: { source: Source; line: Line; text: string }[] = [];
@@ -78,7 +78,7 @@ async function print(
       try {
         for await (const text of streams.lines(source, options)) {
           const line = parseLine(text);
-          if (!wanted(line, text)) continue;
+          if (!matches(line, text)) continue;
           if (options.follow) show(source, line, text);
           else read.push({ source, line, text });
         }

@@ -51,7 +51,7 @@ export function organizationsIn(
     );
 }
 
-export function noneFound(what: string, namespaces: readonly string[]): string {
+export function noneFound(description: string, namespaces: readonly string[]): string {
   const where = namespaces.length === 0 ? 'this cluster' : `namespace ${namespaces.join(' or ')}`;
-  return `No ${what} found in ${where}.\n`;
+  return `No ${description} found in ${where}.\n`;
 }

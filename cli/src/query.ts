@@ -71,11 +71,11 @@ export function queryParameters(
   now: Date,
 ): URLSearchParams {
   const parameters = new URLSearchParams();
-  for (const [name, given] of [
+  for (const [name, value] of [
     ['since', since],
     ['until', until],
   ] as const) {
-    if (given !== undefined) parameters.set(name, timeOf(name, given, now));
+    if (value !== undefined) parameters.set(name, timeOf(name, value, now));
   }
   if (limit !== undefined) parameters.set('limit', limit);
   return parameters;
@@ -83,12 +83,12 @@ export function queryParameters(
 
 const SECONDS: Record<string, number> = { s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 };
 
-function timeOf(name: string, given: string, now: Date): string {
-  const before = /^(\d{1,6})([smhdw])$/.exec(given);
+function timeOf(name: string, value: string, now: Date): string {
+  const before = /^(\d{1,6})([smhdw])$/.exec(value);
   if (before !== null) return new Date(now.getTime() - Number(before[1]) * SECONDS[before[2]!]! * 1000).toISOString();
-  const time = new Date(given);
-  if (!/^\d{4}-\d{2}-\d{2}(T|$)/.test(given) || Number.isNaN(time.getTime())) {
-    throw new Error(`--${name} ${given}: expected a time such as 2026-01-31T12:00:00Z, or an age such as 24h`);
+  const time = new Date(value);
+  if (!/^\d{4}-\d{2}-\d{2}(T|$)/.test(value) || Number.isNaN(time.getTime())) {
+    throw new Error(`--${name} ${value}: expected a time such as 2026-01-31T12:00:00Z, or an age such as 24h`);
   }
   return time.toISOString();
 }

@@ -52,13 +52,13 @@ const identityOf = (name: string) =>
   );
 
 async function backup(recipient: string): Promise<void> {
-  const wanted: [ResourceType<UntypedObject>, string][] = [
+  const included: [ResourceType<UntypedObject>, string][] = [
     ...NODES.map((name): [ResourceType<UntypedObject>, string] => [SECRETS, `${name}-nodekey`]),
     [SECRETS, 'organization-ca'],
     [CONFIGMAPS, `${consortium}-genesis`],
   ];
   const files: ArchiveFile[] = [];
-  for (const [type, name] of wanted) {
+  for (const [type, name] of included) {
     const { data, type: secretType, immutable, metadata } = (await get(type, name))!;
     const { labels, annotations } = metadata;
     const object = { apiVersion: 'v1', kind: type.kind, metadata: { name, namespace, labels, annotations }, data };

@@ -116,15 +116,15 @@ function isCa({ kind, metadata }: BackupObject): boolean {
 /** Creates the objects, the CA last. Throws before creating any if one already exists. */
 export async function apply(
   objects: readonly BackupObject[],
-  wanted: readonly string[],
+  selectedIds: readonly string[],
   { kubeconfig, context, namespace }: Target,
 ): Promise<string[]> {
   const idOf = ({ kind, metadata }: BackupObject) => `${kind}/${metadata.name}`;
-  const unknown = wanted.filter((id) => !objects.some((object) => idOf(object) === id));
+  const unknown = selectedIds.filter((id) => !objects.some((object) => idOf(object) === id));
   if (unknown.length > 0)
     throw new Error(`the backup does not contain ${unknown.join(', ')}. It contains ${objects.map(idOf).join(', ')}`);
   const chosen = objects
-    .filter((object) => wanted.length === 0 || wanted.includes(idOf(object)))
+    .filter((object) => selectedIds.length === 0 || selectedIds.includes(idOf(object)))
     .map((object) => ({ ...object, metadata: { ...object.metadata, ...(namespace ? { namespace } : {}) } }));
   const client = cluster({ kubeconfig, context });
   try {
@@ -134,9 +134,9 @@ export async function apply(
     const recreated = chosen.map((object, index) => found[index] !== undefined && isRecreated(object, found[index]));
     const existing = chosen.filter((_, index) => found[index] !== undefined && !recreated[index]).map(idOf);
     if (existing.length > 0) {
-      const what = existing.length === 1 ? 'already exists' : 'already exist';
+      const verb = existing.length === 1 ? 'already exists' : 'already exist';
       throw new Error(
-        `${existing.join(', ')} ${what}. Nothing was created or overwritten. Specify only the missing objects, or first delete those that you know to be wrong`,
+        `${existing.join(', ')} ${verb}. Nothing was created or overwritten. Specify only the missing objects, or first delete those that you know to be wrong`,
       );
     }
     const created: string[] = [];
@@ -197,7 +197,7 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
     '-n, --namespace <NS>': 'Namespace in which to create the objects. Default: their original namespace',
     ...clusterOptions,
   },
-  async run(values, [requested, ...wanted], args) {
+  async run(values, [requested, ...selectedIds], args) {
     if (args.length === 0) return INCOMPLETE;
     if (values.from === undefined) throw new Error('--from is required. Pass the directory or URL of the backups');
     const source = openBackupSource({ ...values, from: values.from });
@@ -214,7 +214,7 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
       throw new Error('BACKUP and --identity FILE are required. See kubectl quorum restore --help');
     if (values.apply && values.to !== undefined)
       throw new Error('--to and --apply cannot be combined. Run the command once for each');
-    if (wanted.length > 0 && !values.apply) throw new Error('OBJECT needs --apply');
+    if (selectedIds.length > 0 && !values.apply) throw new Error('OBJECT needs --apply');
     const name = await resolveBackupName(source, requested);
     const identities = readIdentities(values.identity);
     const objects: BackupObject[] = [];
@@ -248,7 +248,8 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
     }
     if (values.to !== undefined)
       console.log(`Extracted to ${values.to}. The directory contains unencrypted keys. Delete it when you are done.`);
-    if (values.apply) for (const created of await apply(objects, wanted, values)) console.log(`created ${created}`);
+    if (values.apply)
+      for (const created of await apply(objects, selectedIds, values)) console.log(`created ${created}`);
     return 0;
   },
 });

@@ -89,8 +89,8 @@ function rejection(object: Consortium | QuorumNode): string | undefined {
   return blocks ? `${applied.reason}: ${applied.message}` : undefined;
 }
 
-function conditionOf({ status }: Consortium | QuorumNode, wanted: string): Condition | undefined {
-  return status?.conditions?.find(({ type }) => type === wanted);
+function conditionOf({ status }: Consortium | QuorumNode, conditionType: string): Condition | undefined {
+  return status?.conditions?.find(({ type }) => type === conditionType);
 }
 
 function chain(consortium: Consortium): string | undefined {

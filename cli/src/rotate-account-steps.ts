@@ -86,10 +86,10 @@ function validateRotation({ spec, metadata }: HsmSigner, { from, to }: Rotation)
   if (spec.keys.find(({ name }) => name === to)?.retired) throw new Error(`key ${to} is retired. Choose another name`);
 }
 
-const account = ({ status }: HsmSigner, wanted: string) => status?.accounts?.find(({ name }) => name === wanted);
+const account = ({ status }: HsmSigner, keyName: string) => status?.accounts?.find(({ name }) => name === keyName);
 
-const isImported = ({ spec }: HsmSigner, wanted: string): boolean =>
-  spec.keys.some(({ name, imported }) => name === wanted && imported !== undefined);
+const isImported = ({ spec }: HsmSigner, keyName: string): boolean =>
+  spec.keys.some(({ name, imported }) => name === keyName && imported !== undefined);
 
 /** The key and its policies are one change, because every user may sign with an account that no policy names. */
 function declared(signer: HsmSigner, rotation: Rotation): StepResult {
@@ -114,9 +114,9 @@ function generated(signer: HsmSigner, { to, served }: Rotation): StepResult {
   const found = account(signer, to);
   if (found === undefined) return { done: false, detail: notReady(signer) ?? 'The key is being generated.' };
   const serves = served?.some((address) => address.toLowerCase() === found.address.toLowerCase()) ?? true;
-  const trouble =
+  const waitReason =
     notReady(signer) ?? (serves ? undefined : 'The queried gateway has not restarted with the new key yet.');
-  return trouble === undefined ? { done: true, detail: found.address } : { done: false, detail: trouble };
+  return waitReason === undefined ? { done: true, detail: found.address } : { done: false, detail: waitReason };
 }
 
 function allowed({ spec }: HsmSigner, { from, to }: Rotation): StepResult {
@@ -124,8 +124,8 @@ function allowed({ spec }: HsmSigner, { from, to }: Rotation): StepResult {
   if (naming.length > 0 && spec.keys.find(({ name }) => name === from)?.retired) return { done: true };
   const own = naming.filter(({ accounts }) => !accounts.includes(from) && !accounts.includes('*'));
   const names = own.map(({ name }) => name).join(', ');
-  const lacks = (accounts: readonly string[]) => accounts.includes(from) && !accounts.includes(to);
-  const lacking = spec.policies.filter(({ accounts }) => lacks(accounts)).map(({ name }) => name);
+  const needsUpdate = (accounts: readonly string[]) => accounts.includes(from) && !accounts.includes(to);
+  const lacking = spec.policies.filter(({ accounts }) => needsUpdate(accounts)).map(({ name }) => name);
   if (lacking.length === 0) {
     if (own.length === 0) return { done: true };
     return { done: true, detail: `These policies apply only to ${to}, and so to the transferred assets: ${names}` };
@@ -136,7 +136,7 @@ function allowed({ spec }: HsmSigner, { from, to }: Rotation): StepResult {
     );
   }
   const policies = spec.policies.map((policy) =>
-    lacks(policy.accounts) ? { ...policy, accounts: [...policy.accounts, to] } : policy,
+    needsUpdate(policy.accounts) ? { ...policy, accounts: [...policy.accounts, to] } : policy,
   );
   const unrestricted = naming.length === 0 && !spec.policies.some(({ accounts }) => accounts.includes('*'));
   const warning = unrestricted
@@ -147,8 +147,8 @@ function allowed({ spec }: HsmSigner, { from, to }: Rotation): StepResult {
 
 function loaded(signer: HsmSigner): StepResult {
   const { spec, status } = signer;
-  const trouble = notReady(signer);
-  if (trouble !== undefined) return { done: false, detail: trouble };
+  const waitReason = notReady(signer);
+  if (waitReason !== undefined) return { done: false, detail: waitReason };
   const { hash, doors: gateways = [] } = status?.policies ?? {};
   if (spec.policies.length === 0 || hash === undefined) return { done: true };
   const lagging = gateways.filter((gateway) => gateway.hash !== hash).map(({ node }) => node);
@@ -208,8 +208,8 @@ function retired({ spec }: HsmSigner, { from, to }: Rotation): StepResult {
 
 function kept(signer: HsmSigner, { from }: Rotation): StepResult {
   const old = account(signer, from);
-  const trouble = notReady(signer) ?? (old?.retired ? undefined : 'The operator has not retired the key yet.');
-  if (trouble !== undefined) return { done: false, detail: trouble };
+  const waitReason = notReady(signer) ?? (old?.retired ? undefined : 'The operator has not retired the key yet.');
+  if (waitReason !== undefined) return { done: false, detail: waitReason };
   const lagging = gatewaysWhere(signer, (accounts) => accounts.includes(from));
   if (lagging !== '') return { done: false, detail: `Waiting for ${lagging} to restart without the old key.` };
   const copies = isImported(signer, from) ? '. The key was imported, so copies outside the HSM can still sign.' : '';

@@ -15,11 +15,12 @@ type Keys = NonNullable<NonNullable<TesseraNode['status']>['keys']>;
 
 export function rotationValue({ spec, metadata }: TesseraNode, key: string | undefined, now: Date): string {
   const listed = spec.keys.map(({ name }) => name).join(', ');
-  const wanted = spec.keys.filter(({ name }) => key === undefined || name === key);
-  if (wanted.length === 0) throw new Error(`TesseraNode ${metadata.name} has no key ${key}. spec.keys lists ${listed}`);
-  if (!wanted.some(isRotatable)) {
+  const selected = spec.keys.filter(({ name }) => key === undefined || name === key);
+  if (selected.length === 0)
+    throw new Error(`TesseraNode ${metadata.name} has no key ${key}. spec.keys lists ${listed}`);
+  if (!selected.some(isRotatable)) {
     throw new Error(
-      `cannot rotate ${wanted.map(({ name }) => name).join(', ')}: the operator does not manage keys in a vault or in a user-provided Secret. Create the new key there, add it to spec.keys before the old key, and keep the old key`,
+      `cannot rotate ${selected.map(({ name }) => name).join(', ')}: the operator does not manage keys in a vault or in a user-provided Secret. Create the new key there, add it to spec.keys before the old key, and keep the old key`,
     );
   }
   return key === undefined ? now.toISOString() : `${key}@${now.toISOString()}`;

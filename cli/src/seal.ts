@@ -48,10 +48,12 @@ Permissions: get on hsmsigners and tesseranodes.`,
     );
     const client = cluster(values);
     try {
-      const home = values['signer-namespace'] ?? namespace;
-      const signer = await client.get(HSMSIGNERS, { namespace: home, name: signerName });
+      const signerNamespace = values['signer-namespace'] ?? namespace;
+      const signer = await client.get(HSMSIGNERS, { namespace: signerNamespace, name: signerName });
       if (!signer)
-        throw new Error(`HsmSigner ${home}/${signerName} does not exist. Check --signer and --signer-namespace`);
+        throw new Error(
+          `HsmSigner ${signerNamespace}/${signerName} does not exist. Check --signer and --signer-namespace`,
+        );
       const tessera = await client.get(TESSERANODES, { namespace, name });
       const secret = sealTesseraKey({ name, namespace, keyName: values.key, signer, tessera }, pair);
       console.log(JSON.stringify(secret, null, 2));

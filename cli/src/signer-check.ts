@@ -80,7 +80,7 @@ export function renderCheck({ namespace, signer, passed, findings }: CheckReport
     const head = `${result.toUpperCase()}  ${step.padEnd(10)}  ${token.padEnd(7)}  `;
     return [head + plain(message), ...(advice ? [`${' '.repeat(head.length)}To do: ${plain(advice)}`] : [])];
   });
-  const count = (wanted: string): number => findings.filter(({ result }) => result === wanted).length;
+  const count = (outcome: string): number => findings.filter(({ result }) => result === outcome).length;
   const totals = `failed: ${count('fail')}, warnings: ${count('warn')}, skipped: ${count('skip')}`;
   return `${lines.join('\n')}\n\nHsmSigner ${namespace}/${signer} ${passed ? 'passed' : 'failed'} the check (${totals}).\n`;
 }

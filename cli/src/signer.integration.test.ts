@@ -107,8 +107,14 @@ describe('the user lifecycle', () => {
   test('init, invite, enrol and session produce a session that the gateway accepts', async () => {
     await vi.waitFor(
       async () => {
-        const begun = await as('admin', 'init', ...fresh('admin'), '--pin-file', file('pin', '\uFEFF48151623\r\n'));
-        expect(begun).toMatchObject({ code: 0, stderr: '' });
+        const initialized = await as(
+          'admin',
+          'init',
+          ...fresh('admin'),
+          '--pin-file',
+          file('pin', '\uFEFF48151623\r\n'),
+        );
+        expect(initialized).toMatchObject({ code: 0, stderr: '' });
       },
       { timeout: 120_000, interval: 500 },
     );

@@ -27,7 +27,7 @@ interface Session {
 interface Run {
   readonly values: Values;
   readonly rest: string[];
-  readonly door: GatewayClient;
+  readonly gateway: GatewayClient;
   readonly token: string;
   print(value: unknown, text: string): void;
 }
@@ -83,7 +83,7 @@ Permissions: access to the gateway (docs/route.md). init also needs get on hsmsi
       process.stdout.write(values.output === 'json' ? `${JSON.stringify(value, null, 2)}\n` : `${text}\n`);
     };
     await withGateway(values, (gateway, token, chosen) =>
-      action({ values: { ...values, signer: chosen }, rest, door: gateway, token, print }),
+      action({ values: { ...values, signer: chosen }, rest, gateway, token, print }),
     );
     return 0;
   },
@@ -126,7 +126,7 @@ function seconds({ seconds: text }: Values): { seconds?: number } {
   return { seconds: Number(text) };
 }
 
-async function init({ values, door: gateway, print }: Run): Promise<void> {
+async function init({ values, gateway, print }: Run): Promise<void> {
   const current = await currentPin(values, gateway);
   const chosen = await newPasswordOf(values);
   const user = await gateway
@@ -139,7 +139,7 @@ async function init({ values, door: gateway, print }: Run): Promise<void> {
 }
 
 async function invite(run: Run): Promise<void> {
-  const { values, rest, door: gateway, token, print } = run;
+  const { values, rest, gateway, token, print } = run;
   const [subject] = rest;
   if (subject === undefined)
     throw new Error('usage: kubectl quorum signer invite SUBJECT, where SUBJECT is the "sub" claim of the user’s JWTs');
@@ -176,7 +176,7 @@ async function writePrivate(file: string, secret: string): Promise<void> {
   await chmod(file, 0o600); // `mode` does not apply to an existing file.
 }
 
-async function enrol({ values, door: gateway, print }: Run): Promise<void> {
+async function enrol({ values, gateway, print }: Run): Promise<void> {
   const code = (await readSecret(sourceOf(values, 'code-file', 'Invitation code'))).trim();
   const chosen = await newPasswordOf(values);
   const user = await gateway.call<User>('POST', '/v1/enrolments', { code, password: chosen });
@@ -184,7 +184,7 @@ async function enrol({ values, door: gateway, print }: Run): Promise<void> {
 }
 
 async function session(run: Run): Promise<void> {
-  const { values, rest, door: gateway, print } = run;
+  const { values, rest, gateway, print } = run;
   if (rest[0] === 'close') {
     if (values['session-file'] === undefined) throw new Error('session close needs --session-file FILE');
     await withProof(run, (proof) => gateway.call('DELETE', '/v1/sessions/current', undefined, proof));
@@ -205,7 +205,7 @@ async function session(run: Run): Promise<void> {
   );
 }
 
-async function sessions({ values, door: gateway, print }: Run): Promise<void> {
+async function sessions({ values, gateway, print }: Run): Promise<void> {
   const found = await gateway.call<{ sessions: Session[] }>('GET', `/v1/sessions${values.all ? '?all=true' : ''}`);
   const rows = found.sessions.map(
     ({ id, subject, node, expiresAt }) => `${id}  ${subject}  ${node}  until ${expiresAt}`,
@@ -213,15 +213,15 @@ async function sessions({ values, door: gateway, print }: Run): Promise<void> {
   print(found, rows.join('\n') || 'No open sessions.');
 }
 
-async function password({ values, door: gateway, print }: Run): Promise<void> {
-  const given = await passwordOf(values);
+async function password({ values, gateway, print }: Run): Promise<void> {
+  const provided = await passwordOf(values);
   const chosen = await newPasswordOf(values);
-  await withPassword(given, (password) => gateway.call('POST', '/v1/password', { password, newPassword: chosen }));
+  await withPassword(provided, (password) => gateway.call('POST', '/v1/password', { password, newPassword: chosen }));
   print({ changed: true }, 'The password was changed, and your sessions were closed.');
 }
 
 async function pin(run: Run): Promise<void> {
-  const { values, rest, door: gateway, print } = run;
+  const { values, rest, gateway, print } = run;
   if (rest[0] !== 'rotate') throw new Error('usage: kubectl quorum signer pin rotate');
   const { 'pin-file': file, 'changed-at-token': changedAtToken } = values;
   if (changedAtToken && file === undefined)
@@ -229,36 +229,38 @@ async function pin(run: Run): Promise<void> {
   if (!changedAtToken && values['pin-encoding'] === 'raw')
     throw new Error('--pin-encoding raw is only for a PIN that the token already has. Remove the option');
   const current = changedAtToken ? await currentPin(values, gateway) : undefined;
-  const given =
+  const provided =
     current?.pin ??
     (file === undefined ? undefined : (await readNewSecret(sourceOf(values, 'pin-file', 'New PIN'))).trim());
   const { version } = await withProof(run, (proof) =>
-    gateway.call<{ version: number }>('POST', '/v1/pin', { pin: given, changedAtToken }, proof),
+    gateway.call<{ version: number }>('POST', '/v1/pin', { pin: provided, changedAtToken }, proof),
   ).catch(current?.rethrow);
   print({ version }, `The PIN was changed (credential version ${version}). Passwords and sessions remain valid.`);
 }
 
 const listUsers = (gateway: GatewayClient) => gateway.call<{ users: User[] }>('GET', '/v1/users');
 
-async function users({ door: gateway, print }: Run): Promise<void> {
+async function users({ gateway, print }: Run): Promise<void> {
   const found = await listUsers(gateway);
   const rows = found.users.map(({ id, subject, role, state }) => `${id}  ${role}  ${state}  ${subject}`);
   print(found, rows.join('\n') || 'No users found. Create the first administrator with kubectl quorum signer init.');
 }
 
 async function changeUser(
-  { values, rest, door: gateway, print }: Run,
+  { values, rest, gateway, print }: Run,
   action: 'disable' | 'enable' | 'delete',
 ): Promise<void> {
-  const [who] = rest;
-  if (who === undefined) throw new Error(`usage: kubectl quorum signer ${action} SUBJECT|ID`);
+  const [subjectOrId] = rest;
+  if (subjectOrId === undefined) throw new Error(`usage: kubectl quorum signer ${action} SUBJECT|ID`);
   const found = (await listUsers(gateway)).users.filter(
-    ({ id, subject, issuer }) => id === who || (subject === who && (values.issuer ?? issuer) === issuer),
+    ({ id, subject, issuer }) =>
+      id === subjectOrId || (subject === subjectOrId && (values.issuer ?? issuer) === issuer),
   );
   const [user, ...others] = found;
-  if (user === undefined) throw new Error(`user ${who} does not exist. List users with kubectl quorum signer users`);
+  if (user === undefined)
+    throw new Error(`user ${subjectOrId} does not exist. List users with kubectl quorum signer users`);
   if (others.length > 0)
-    throw new Error(`${found.length} users have the subject ${who}. Pass --issuer URL, or use the user's ID`);
+    throw new Error(`${found.length} users have the subject ${subjectOrId}. Pass --issuer URL, or use the user's ID`);
   const force = values.force ? '?force=true' : '';
   if (action === 'delete') await gateway.call('DELETE', `/v1/users/${user.id}${force}`);
   else await gateway.call('POST', `/v1/users/${user.id}/${action}${force}`);

@@ -42,7 +42,7 @@ export function validatorRows(
       return { ...common, node: name, address: recorded?.address, why: 'its QuorumNode does not exist' };
     return { ...common, ...observed(node), address: node.status?.address ?? recorded?.address };
   });
-  const left = own
+  const undeclared = own
     .filter(({ status, metadata, spec }) => {
       const known = consortium.spec.validators.some(
         (each) => each.organization === spec.organization && each.node === metadata.name,
@@ -59,20 +59,22 @@ export function validatorRows(
       }),
     );
   const organizations = organizationsIn(consortium, namespaces, own);
-  return [...declared, ...left].filter((row) => namespaces.length === 0 || organizations.includes(row.organization));
+  return [...declared, ...undeclared].filter(
+    (row) => namespaces.length === 0 || organizations.includes(row.organization),
+  );
 }
 
 function observed({ metadata, status }: QuorumNode): Pick<ValidatorRow, 'node' | 'inSet' | 'sealing' | 'why'> {
   const find = (type: string) => status?.conditions?.find((condition) => condition.type === type);
   const sealing = find('Sealing');
-  const trouble = [find('InValidatorSet'), sealing, find('Ready')].find(
+  const failing = [find('InValidatorSet'), sealing, find('Ready')].find(
     (condition) => condition !== undefined && condition.status !== 'True',
   );
   return {
     node: `${metadata.namespace}/${metadata.name}`,
     inSet: status?.validator,
     sealing: sealing === undefined || sealing.status === 'Unknown' ? undefined : sealing.status === 'True',
-    why: trouble && `${trouble.reason}: ${trouble.message}`,
+    why: failing && `${failing.reason}: ${failing.message}`,
   };
 }
 

@@ -29,7 +29,7 @@ export async function countRequests(client: KubeClient): Promise<number> {
 
 export async function eventually<T>(
   probe: () => T | Promise<T>,
-  what: string,
+  description: string,
   timeoutMs = 50_000,
 ): Promise<NonNullable<T>> {
   const end = performance.now() + timeoutMs;
@@ -39,7 +39,7 @@ export async function eventually<T>(
       return value as NonNullable<T>;
     }
     if (performance.now() > end) {
-      throw new Error(`Not within ${timeoutMs / 1000} s: ${what}`);
+      throw new Error(`Not within ${timeoutMs / 1000} s: ${description}`);
     }
     await new Promise((resolve) => setTimeout(resolve, 20));
   }

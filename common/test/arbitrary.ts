@@ -3,10 +3,10 @@ import type { StructuralSchema } from '../src/api/structural.ts';
 
 /** Generates values that mostly match a schema, with some that violate it. */
 export function arbitrary(schema: StructuralSchema): fc.Arbitrary<unknown> {
-  return fc.oneof({ weight: 12, arbitrary: described(schema) }, { weight: 1, arbitrary: wrong(schema) });
+  return fc.oneof({ weight: 12, arbitrary: matching(schema) }, { weight: 1, arbitrary: violating(schema) });
 }
 
-function described(schema: StructuralSchema): fc.Arbitrary<unknown> {
+function matching(schema: StructuralSchema): fc.Arbitrary<unknown> {
   if (schema.enum !== undefined) return fc.constantFrom(...schema.enum);
   switch (schema.type) {
     case undefined:
@@ -57,7 +57,7 @@ function map(schema: StructuralSchema): fc.Arbitrary<unknown> {
 }
 
 /** Generates invalid values: a wrong type, an exceeded bound or an unknown field. */
-function wrong(schema: StructuralSchema): fc.Arbitrary<unknown> {
+function violating(schema: StructuralSchema): fc.Arbitrary<unknown> {
   const candidates: unknown[] = ['', 'Wrong value', -1, true, {}, []];
   if (schema.maximum !== undefined) candidates.push(schema.maximum + 1, schema.minimum! - 1, schema.minimum! + 0.5);
   if (schema.maxLength !== undefined && schema.maxLength < 2000)

@@ -38,11 +38,11 @@ export function schemaFields(): Map<string, Keywords> {
 
 function* flatten(
   path: string,
-  given: Schema,
+  unresolved: Schema,
   definitions: Schema['definitions'] = {},
   value?: unknown,
 ): Generator<Field> {
-  const schema = { ...definitions[given.$ref?.split('/').at(-1) ?? ''], ...given };
+  const schema = { ...definitions[unresolved.$ref?.split('/').at(-1) ?? ''], ...unresolved };
   const { properties, items, 'x-kubernetes-validations': validations, ...keywords } = schema;
   for (const ignored of ['description', 'title', '$ref']) delete keywords[ignored];
   if (validations) keywords.rules = validations.map(({ rule }) => rule);

@@ -72,17 +72,17 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
   });
 
   /** Also checks that the results appeared in time after `since`, the Unix time of the change in ms. */
-  const waitForChecklist = async (wanted: readonly ExpectedRow[], since?: number) => {
-    const missing = async () => unmetRows(await liveReport(cluster, CONSORTIUM), wanted);
+  const waitForChecklist = async (expected: readonly ExpectedRow[], since?: number) => {
+    const missing = async () => unmetRows(await liveReport(cluster, CONSORTIUM), expected);
     await expect.poll(missing, { timeout: 90_000, interval: 1_000 }).toEqual([]);
-    if (since !== undefined) expect(lateRows(await liveReport(cluster, CONSORTIUM), wanted, since)).toEqual([]);
+    if (since !== undefined) expect(lateRows(await liveReport(cluster, CONSORTIUM), expected, since)).toEqual([]);
   };
   /** Also requests a check of the destination. Returns the Unix time of the move in ms. */
   const move = async (from: string, to: string, name = NAME): Promise<number> => {
     await rename(from, to);
     const moved = Date.now();
-    const asked = `${CHECK_DESTINATION_ANNOTATION}=${moved}`;
-    await cluster.kubectl(['annotate', 'quorumbackup', name, '-n', NAMESPACE, '--overwrite', asked]);
+    const requested = `${CHECK_DESTINATION_ANNOTATION}=${moved}`;
+    await cluster.kubectl(['annotate', 'quorumbackup', name, '-n', NAMESPACE, '--overwrite', requested]);
     return moved;
   };
 
@@ -136,8 +136,8 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
 
   test('creates a backup on demand, and retention deletes the previous one', async () => {
     const [before] = await readdir(stored);
-    const asked = await quorum('backup', NAME, '-n', NAMESPACE, '--wait', '--timeout', '240');
-    expect(asked, asked.text).toMatchObject({ code: 0 });
+    const requested = await quorum('backup', NAME, '-n', NAMESPACE, '--wait', '--timeout', '240');
+    expect(requested, requested.text).toMatchObject({ code: 0 });
     const [after, ...more] = await readdir(stored);
     expect(more).toEqual([]);
     expect(after).not.toBe(before);
@@ -170,21 +170,21 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
     ];
     await waitForChecklist(good);
     const [name] = await readdir(stored);
-    const [place, away] = [join(stored, name!), join(dirname(stored), 'away')];
-    const taken = await move(place, away);
+    const [location, movedTo] = [join(stored, name!), join(dirname(stored), 'away')];
+    const taken = await move(location, movedTo);
     let returned: number;
     try {
       await waitForChecklist(gone, taken);
     } finally {
-      returned = await move(away, place);
+      returned = await move(movedTo, location);
     }
     await waitForChecklist(good, returned);
   }, 300_000);
 
   test("includes Tessera's embedded database under its original file name", async () => {
     const restored = join(folder, 'restored');
-    const made = await restore(stored, '--to', restored);
-    expect(made, made.text).toMatchObject({ code: 0 });
+    const created = await restore(stored, '--to', restored);
+    expect(created, created.text).toMatchObject({ code: 0 });
     const [file, ...more] = await readdir(join(restored, 'databases', 'tessera-alpha-tessera'));
     expect(more).toEqual([]);
     expect(await readdir(await volumeOf('data-alpha-tessera-0'))).toContain(file);
@@ -223,8 +223,8 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
         { timeout: 120_000, interval: 1_000 },
       )
       .toBe('KeyLost');
-    const made = await restore(stored, '--apply', `Secret/${NODE}-nodekey`);
-    expect(made, made.text).toMatchObject({ code: 0 });
+    const created = await restore(stored, '--apply', `Secret/${NODE}-nodekey`);
+    expect(created, created.text).toMatchObject({ code: 0 });
     await waitReady(cluster, consoleOutput(), 300);
     const after = (await get('quorumnode', NODE))!.status;
     expect([after.address, after.enode]).toEqual([before.address, before.enode]);
@@ -247,10 +247,10 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
     async () => {
       const name = 'killed';
       onTestFinished(async () => void (await cluster.kubectl(['delete', 'quorumbackup', name, '-n', NAMESPACE])));
-      const made = backup(name, 'backups');
+      const created = backup(name, 'backups');
       // The stand-in has no chain data.
       const chainData = hasGoQuorum() ? { chainData: { nodeRef: { name: NODE }, method: 'ColdCopy' } } : {};
-      await applyManifests(cluster, [{ ...made, spec: { ...made.spec, ...chainData } }]);
+      await applyManifests(cluster, [{ ...created, spec: { ...created.spec, ...chainData } }]);
       const label = `app.kubernetes.io/instance=${name}`;
       const running = async () => {
         const { stdout } = await cluster.kubectl(['get', 'pods', '-n', NAMESPACE, '-l', label, '-o', 'json']);
@@ -263,8 +263,8 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
       const status = async () => (await get('quorumbackup', name))!.status;
       await expect.poll(async () => (await status()).lastFailure, { timeout: 120_000, interval: 1_000 }).toBeDefined();
       expect((await status()).lastBackup).toBeUndefined();
-      const place = join(dirname(stored), name);
-      const half = await restore(place, '--to', join(folder, 'half'));
+      const location = join(dirname(stored), name);
+      const half = await restore(location, '--to', join(folder, 'half'));
       // The pod may have been killed before it created the directory.
       expect(half).toMatchObject({
         code: 1,
@@ -274,7 +274,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
 
       const next = await quorum('backup', name, '-n', NAMESPACE, '--wait', '--timeout', '500');
       expect(next, next.text).toMatchObject({ code: 0 });
-      expect(await readdir(place)).toEqual([(await status()).lastBackup.name]);
+      expect(await readdir(location)).toEqual([(await status()).lastBackup.name]);
       await waitReady(cluster, consoleOutput(), 300);
     },
     1_500_000,
@@ -307,27 +307,29 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
       });
       // The checklist must see only the bucket's backup.
       await cluster.kubectl(['delete', 'quorumbackup', NAME, 'nowhere', '-n', NAMESPACE, '--ignore-not-found']);
-      const made = backup(name, 'none');
+      const created = backup(name, 'none');
       const contents = ['NodeKeys', 'Genesis', 'Authority'];
-      await applyManifests(cluster, [{ ...made, spec: { ...made.spec, contents, destination: bucket.destination } }]);
+      await applyManifests(cluster, [
+        { ...created, spec: { ...created.spec, contents, destination: bucket.destination } },
+      ]);
       await expect
         .poll(async () => (await condition('Ready', name))?.message, { timeout: 240_000, interval: 1_000 })
         .toMatch(/passed/);
 
-      const place = join(bucket.folder, CONSORTIUM, 'alpha', name);
-      const [before] = await readdir(place);
-      const away = join(bucket.folder, 'away');
-      await move(join(place, before!), away, name);
+      const location = join(bucket.folder, CONSORTIUM, 'alpha', name);
+      const [before] = await readdir(location);
+      const movedTo = join(bucket.folder, 'away');
+      await move(join(location, before!), movedTo, name);
       const keys = { id: 'user.key-backup', name: 'alpha' } as const;
       await waitForChecklist([{ ...keys, verdict: 'Fail', reason: / NodeKeys$/ }]);
       await expect
         .poll(async () => (await condition('BackupsCurrent', name))?.reason, { timeout: 30_000 })
         .toBe('BackupLost');
-      await rename(away, join(place, before!));
+      await rename(movedTo, join(location, before!));
 
-      const asked = await quorum('backup', name, '-n', NAMESPACE, '--wait', '--timeout', '240');
-      expect(asked, asked.text).toMatchObject({ code: 0 });
-      const [after, ...more] = await readdir(place);
+      const requested = await quorum('backup', name, '-n', NAMESPACE, '--wait', '--timeout', '240');
+      expect(requested, requested.text).toMatchObject({ code: 0 });
+      const [after, ...more] = await readdir(location);
       expect([after === before, more]).toEqual([false, []]);
       const restored = join(folder, 'from-bucket');
       const stored = `${CONSORTIUM}/alpha/${name}`;

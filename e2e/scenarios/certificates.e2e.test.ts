@@ -57,12 +57,12 @@ describe.skipIf(!runsSlowScenarios())(
     const leaf = async (secret: string) => textOf(await get('secret', secret), 'tls.crt');
     const annotate = (kind: string, name: string, ...words: string[]) =>
       cluster.kubectl(['annotate', kind, name, '-n', alpha, '--overwrite', ...words]);
-    const spread = async (seconds: number) => {
+    const setTrustSpread = async (seconds: number) => {
       const deployment = ['deployment/quorum-operator', '-n', OPERATOR_NAMESPACE];
       await cluster.kubectl(['set', 'env', ...deployment, `TRUST_SPREAD_SECONDS=${seconds}`]);
       await cluster.kubectl(['rollout', 'status', ...deployment, '--timeout=120s'], { timeoutMs: 150_000 });
     };
-    const incarnation = async (pod: string) => {
+    const uidAndRestarts = async (pod: string) => {
       const { metadata, status } = (await get('pod', pod))!;
       const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
       return [metadata.uid, ...containers.map(({ name, restartCount }: Live) => `${name} ${restartCount}`)];
@@ -86,7 +86,7 @@ describe.skipIf(!runsSlowScenarios())(
       ({ cluster, images } = await openSharedCluster());
       issuer = (await onlyExample(cluster)).get('alpha')!;
       // Kubelets of local clusters update a mounted file within 10 s. Other kubelets take up to two minutes.
-      await spread(cluster.kind === 'local' ? 45 : 180);
+      await setTrustSpread(cluster.kind === 'local' ? 45 : 180);
       load = await startGatewayLoad(cluster, images, issuer, GATEWAY);
       const flowing = async () => ((await load.report())?.socket.blocks ?? 0) > 0;
       await until(flowing, { timeoutMs: 120_000, everyMs: 1_000, what: 'the first block through the gateway' });
@@ -94,12 +94,12 @@ describe.skipIf(!runsSlowScenarios())(
 
     afterAll(async () => {
       await load?.stop();
-      if (cluster) await spread(600);
+      if (cluster) await setTrustSpread(600);
     });
 
     test("renews five-minute gateway and database certificates in time, and Tessera's on request, without dropping a connection", async () => {
-      const pod = await incarnation(`${GATEWAY}-0`);
-      const database = await incarnation('alpha-signer-postgres-0');
+      const pod = await uidAndRestarts(`${GATEWAY}-0`);
+      const database = await uidAndRestarts('alpha-signer-postgres-0');
       const long = [
         await leaf(`${GATEWAY}-tls`),
         await leaf('alpha-signer-postgres-tls'),
@@ -132,12 +132,12 @@ describe.skipIf(!runsSlowScenarios())(
       expect(Math.min(kept.requests, fresh.requests)).toBeGreaterThan(60);
       expect(socket.blocks).toBeGreaterThan(10);
       expect(fresh.certificates.length).toBeGreaterThanOrEqual(3);
-      expect(await incarnation(`${GATEWAY}-0`)).toEqual(pod);
-      expect(await incarnation('alpha-signer-postgres-0')).toEqual(database);
+      expect(await uidAndRestarts(`${GATEWAY}-0`)).toEqual(pod);
+      expect(await uidAndRestarts('alpha-signer-postgres-0')).toEqual(database);
     }, 600_000);
 
     test('rotates the CA without a failed request: trusts both, issues from the new CA, then drops the old one', async () => {
-      const pod = await incarnation(`${GATEWAY}-0`);
+      const pod = await uidAndRestarts(`${GATEWAY}-0`);
       const old = await organizationCa(cluster, 'alpha');
       expect(certificatesOf(old)).toHaveLength(1);
       // Rotate the CA for Tessera's client nodes at the same time.
@@ -182,23 +182,25 @@ describe.skipIf(!runsSlowScenarios())(
       const senders = [GATEWAY, 'alpha-member'].map((node) => ({ user: `of-${node}`, node, count: 1 }));
       await sendTransactions(cluster, images, issuer, senders);
       await expectNoFailures();
-      expect(await incarnation(`${GATEWAY}-0`)).toEqual(pod);
+      expect(await uidAndRestarts(`${GATEWAY}-0`)).toEqual(pod);
     }, 900_000);
 
     test('restarts Tessera and its node when their certificates are due, and keeps earlier payloads readable', async () => {
       const alice = { cluster, images, issuer, user: 'alice', node: 'alpha-member' };
       const [recipient] = (await get('tesseranode', 'bravo-tessera', bravo))!.status.publicKeys;
       const sent = await sendPayloads(alice, ['sent before'], [recipient]);
-      const shown = [
+      const presented = [
         { name: 'alpha-tessera-tls', caSecret: 'organization-ca', pod: 'alpha-tessera-0' },
         { name: await tesseraClientSecret(cluster, 'alpha-member', alpha), caSecret: NODES_CA, pod: 'alpha-member-0' },
       ];
-      const held = () => Promise.all(shown.map(({ name }) => leaf(name)));
-      const aged = await Promise.all(shown.map((one) => ageCertificate(cluster, { namespace: alpha, ...one }, 60_000)));
+      const held = () => Promise.all(presented.map(({ name }) => leaf(name)));
+      const aged = await Promise.all(
+        presented.map((one) => ageCertificate(cluster, { namespace: alpha, ...one }, 60_000)),
+      );
       // Until they are due, the aged certificates are valid and are not replaced.
       await sleep(Math.min(...aged.map(({ due }) => due)) - 5_000 - Date.now());
       expect(await held()).toEqual(aged.map(({ pem }) => pem));
-      for (const [index, { name, pod }] of shown.entries()) {
+      for (const [index, { name, pod }] of presented.entries()) {
         const { pem } = aged[index]!;
         await expect.poll(() => leaf(name), { timeout: 120_000, interval: 1_000 }).not.toBe(pem);
         const next = fingerprint(await leaf(name));
@@ -230,8 +232,8 @@ describe.skipIf(!runsSlowScenarios())(
         // Stop the operator so that the certificate is not renewed. It then expires in minutes instead of weeks.
         const startOperator = await stopOperator(cluster);
         try {
-          const place = { namespace: alpha, name: 'alpha-tessera-tls', caSecret: 'organization-ca' };
-          const ends = await expireCertificate(cluster, place, 180_000);
+          const secretRef = { namespace: alpha, name: 'alpha-tessera-tls', caSecret: 'organization-ca' };
+          const ends = await expireCertificate(cluster, secretRef, 180_000);
           const pod = ['pod/alpha-tessera-0', '-n', alpha, '--timeout=150s'];
           await cluster.kubectl(['delete', ...pod]);
           await cluster.kubectl(['wait', '--for=create', ...pod]);
@@ -275,18 +277,18 @@ describe.skipIf(!runsSlowScenarios())(
 
     /** Tessera reads its certificate only at startup, so a renewal must restart the pod exactly once. */
     async function renewTesseraCertificate(): Promise<void> {
-      const [before, shown] = [await incarnation('alpha-tessera-0'), await leaf('alpha-tessera-tls')];
+      const [before, presented] = [await uidAndRestarts('alpha-tessera-0'), await leaf('alpha-tessera-tls')];
       await annotate('tesseranode', 'alpha-tessera', `quorum-operator.io/renew-certificates=${Date.now()}`);
-      await expect.poll(() => leaf('alpha-tessera-tls'), { timeout: 60_000 }).not.toBe(shown);
+      await expect.poll(() => leaf('alpha-tessera-tls'), { timeout: 60_000 }).not.toBe(presented);
       const now = fingerprint(await leaf('alpha-tessera-tls'));
       const annotations = async () => (await get('pod', 'alpha-tessera-0'))?.metadata.annotations;
       await expect
         .poll(annotations, { timeout: 120_000, interval: 1_000 })
         .toMatchObject({ 'quorum-operator.io/certificate-sha256': now });
-      const after = await incarnation('alpha-tessera-0');
+      const after = await uidAndRestarts('alpha-tessera-0');
       expect(after[0]).not.toBe(before[0]);
       await waitReady(cluster, consoleOutput(), 240);
-      expect((await incarnation('alpha-tessera-0'))[0]).toBe(after[0]);
+      expect((await uidAndRestarts('alpha-tessera-0'))[0]).toBe(after[0]);
     }
 
     async function stage(old: string): Promise<string> {

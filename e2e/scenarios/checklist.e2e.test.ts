@@ -117,13 +117,13 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
 
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   const report = () => liveReport(cluster, CONSORTIUM);
-  const becomes = (wanted: readonly ExpectedRow[]) =>
+  const becomes = (expected: readonly ExpectedRow[]) =>
     withRepeatedProbes(() =>
-      expect.poll(async () => unmetRows(await report(), wanted), { timeout: 300_000, interval: 3_000 }).toEqual([]),
+      expect.poll(async () => unmetRows(await report(), expected), { timeout: 300_000, interval: 3_000 }).toEqual([]),
     );
   /** The operator probes only after a change and does not repeat a probe that timed out, so request one every 90 s. */
   const withRepeatedProbes = async (wait: () => Promise<void>) => {
-    const ask = () =>
+    const requestProbe = () =>
       cluster.kubectl([
         'annotate',
         'consortium',
@@ -131,8 +131,8 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
         `${PROBE_REQUEST_ANNOTATION}=${performance.now()}`,
         '--overwrite',
       ]);
-    const asking = setInterval(() => void ask().catch(() => undefined), 90_000);
-    await wait().finally(() => clearInterval(asking));
+    const timer = setInterval(() => void requestProbe().catch(() => undefined), 90_000);
+    await wait().finally(() => clearInterval(timer));
   };
   const patchJurisdictions = (op: 'add' | 'remove', value?: string[]) => {
     const patch = [{ op, path: `/spec/organizations/${DELTA}/jurisdictions`, value }];
@@ -155,9 +155,9 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
   afterAll(async () => {
     for (const repair of repairs.reverse()) await repair();
     if (repairs.length > 0) {
-      const place = ['-o', 'jsonpath={.spec.affinity.nodeAffinity}{.status.phase}'];
+      const output = ['-o', 'jsonpath={.spec.affinity.nodeAffinity}{.status.phase}'];
       const pod = () =>
-        kubectl('get', 'pod', 'delta-validator-0', '-n', DELTA_NAMESPACE, '--ignore-not-found', ...place);
+        kubectl('get', 'pod', 'delta-validator-0', '-n', DELTA_NAMESPACE, '--ignore-not-found', ...output);
       await vi.waitFor(async () => expect(await pod()).toBe('Running'), { timeout: 180_000, interval: 2_000 });
       await waitReady(cluster, consoleOutput(), 300);
     }
@@ -224,7 +224,7 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     recordFaultTime('consortium.geography');
     await becomes(BROKEN);
     const broken = await report();
-    expect(BROKEN.flatMap((wanted) => lateRows(broken, [wanted], since.get(wanted.id)!))).toEqual([]);
+    expect(BROKEN.flatMap((expected) => lateRows(broken, [expected], since.get(expected.id)!))).toEqual([]);
     const events = await kubectl('get', 'events', '-A', '--field-selector', 'reason=ControlFailed', '-o', 'json');
     // The operator merges more than ten failures in one reconcile into a single event.
     expect(events).toMatch(/host\.hardened(: [^"]*debug| .{0,10}Pass.{1,10}Fail)/);
@@ -247,8 +247,8 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
         { id: 'host.rpc-firewall', name: 'delta-validator', verdict },
       ];
       // Unlike `becomes`, this does not request probes.
-      const shows = (wanted: ExpectedRow[]) =>
-        expect.poll(async () => unmetRows(await report(), wanted), { timeout: 180_000, interval: 1_000 }).toEqual([]);
+      const shows = (expected: ExpectedRow[]) =>
+        expect.poll(async () => unmetRows(await report(), expected), { timeout: 180_000, interval: 1_000 }).toEqual([]);
       await becomes(rows('Pass'));
       const enforce = await stopEnforcingPolicies(cluster);
       try {
@@ -273,9 +273,9 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     // A node that has just restarted is checked again within 30 s.
     const json = await vi.waitFor(
       async () => {
-        const answer = await quorum(cluster, 'checklist', CONSORTIUM, ...one);
-        expect(answer.code, answer.stderr).toBe(0);
-        return answer;
+        const result = await quorum(cluster, 'checklist', CONSORTIUM, ...one);
+        expect(result.code, result.stderr).toBe(0);
+        return result;
       },
       { timeout: 90_000, interval: 3_000 },
     );
@@ -295,7 +295,7 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
       const gateway = ['--url', `https://${address}:8443`, '--tls-server-name', `alpha-validator.${ALPHA}.svc`];
       const credentials = ['--ca-file', file('ca.crt'), '--token-file', file('token')];
       const signed = ['-o', 'html', '--to', page, '--sign'];
-      const made = await quorumInClusterNetwork(
+      const created = await quorumInClusterNetwork(
         cluster,
         directory,
         'checklist',
@@ -304,7 +304,7 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
         ...gateway,
         ...credentials,
       );
-      expect(made.code, made.stderr).toBe(0);
+      expect(created.code, created.stderr).toBe(0);
 
       const key = await kubectl(
         ...['get', 'hsmsigner', 'alpha-signer', '-n', ALPHA, '-o', 'jsonpath={.status.service.publicKey}'],

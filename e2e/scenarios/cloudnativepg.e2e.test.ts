@@ -39,8 +39,8 @@ describe.skipIf(!runsSlowScenarios() || !hasCloudNativePg())(
       return kubectl('patch', 'quorumnode', 'alpha-member', '-n', ALPHA, '--type=merge', '-p', patch);
     };
     const ready = async () => {
-      for (const what of [`tesseranode/${ALPHA_NAME}`, 'quorumnode/alpha-member'])
-        await kubectl('wait', what, '-n', ALPHA, '--for=condition=Ready', '--timeout=300s');
+      for (const resource of [`tesseranode/${ALPHA_NAME}`, 'quorumnode/alpha-member'])
+        await kubectl('wait', resource, '-n', ALPHA, '--for=condition=Ready', '--timeout=300s');
     };
     const clientFor = (organization: string, user: string) => {
       const issuer = issuers.get(organization) as Issuer;
@@ -96,22 +96,24 @@ describe.skipIf(!runsSlowScenarios() || !hasCloudNativePg())(
       const url = expect.stringMatching(/sslmode=verify-full.*sslcert=/);
       expect(JSON.parse(textOf('config.json')).jdbc).toMatchObject({ username: 'app', password: '', url });
       expect(JSON.parse(textOf('keys.json'))).not.toHaveProperty('credentials');
-      const wanted = ['tessera.mtls', 'tessera.no-plaintext-connection'].map(
+      const expected = ['tessera.mtls', 'tessera.no-plaintext-connection'].map(
         (id): ExpectedRow => ({ id, name: ALPHA_NAME, verdict: 'Pass' }),
       );
-      await expect.poll(async () => unmetRows(await liveReport(cluster, CONSORTIUM), wanted), POLL_OPTIONS).toEqual([]);
+      await expect
+        .poll(async () => unmetRows(await liveReport(cluster, CONSORTIUM), expected), POLL_OPTIONS)
+        .toEqual([]);
     });
 
     test.skipIf(!isLocal())(
       "the organization's backup includes the database dump and passes its restore test",
       async () => {
-        const place = await BackupVolume.open(cluster, 'alpha');
+        const volume = await BackupVolume.open(cluster, 'alpha');
         try {
-          expect((await place.create('with-payloads', 240)).contents).toContain('TesseraDatabase');
+          expect((await volume.create('with-payloads', 240)).contents).toContain('TesseraDatabase');
         } finally {
           await kubectl('delete', 'quorumbackup', 'with-payloads', '-n', ALPHA);
           await kubectl('delete', 'pvc', 'backups', '-n', ALPHA, '--wait=false');
-          await place.close();
+          await volume.close();
         }
       },
     );

@@ -72,8 +72,8 @@ describe.skipIf(!runsSlowScenarios())(
     test("reports the AWS error for a wrong secret key, with the key's location and the credentials Secret", async () => {
       await waitForKeysCondition(/^False KeysNotLoaded: .*The request signature we calculated does not match/);
       const message = await conditionOf(cluster, tessera, 'KeysAvailable');
-      for (const word of ['in-aws', 'bravo/payloads.key at https://clouds.', 'Secret aws-login'])
-        expect(message).toContain(word);
+      for (const fragment of ['in-aws', 'bravo/payloads.key at https://clouds.', 'Secret aws-login'])
+        expect(message).toContain(fragment);
     });
 
     test('reports the Azure login error for a wrong client secret', async () => {

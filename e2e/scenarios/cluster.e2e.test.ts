@@ -27,11 +27,11 @@ async function apply(...objects: object[]): Promise<void> {
   });
 }
 
-async function waitFor(condition: string, ...what: string[]): Promise<void> {
-  const wait = ['-n', NAMESPACE, 'wait', `--for=${condition}`, '--timeout=240s', ...what];
+async function waitFor(condition: string, ...resources: string[]): Promise<void> {
+  const wait = ['-n', NAMESPACE, 'wait', `--for=${condition}`, '--timeout=240s', ...resources];
   const result = await cluster.kubectl(wait, { allowFailure: true, timeoutMs: 250_000 });
   if (result.code === 0) return;
-  const { stdout } = await cluster.kubectl(['-n', NAMESPACE, 'describe', ...what], { allowFailure: true });
+  const { stdout } = await cluster.kubectl(['-n', NAMESPACE, 'describe', ...resources], { allowFailure: true });
   throw new Error(`${result.stderr.trim()}\n${stdout}`);
 }
 
@@ -100,8 +100,8 @@ describe.skipIf(localObstacle())('a local cluster', () => {
       metadata: { name: NAMESPACE, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
     });
     const serviceAccount = ['-n', NAMESPACE, 'get', 'serviceaccount', 'default'];
-    const made = async () => (await cluster.kubectl(serviceAccount, { allowFailure: true })).code === 0;
-    await until(made, { timeoutMs: 10_000, what: 'the default ServiceAccount' });
+    const exists = async () => (await cluster.kubectl(serviceAccount, { allowFailure: true })).code === 0;
+    await until(exists, { timeoutMs: 10_000, what: 'the default ServiceAccount' });
   });
 
   afterAll(async () => {

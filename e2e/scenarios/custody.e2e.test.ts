@@ -32,7 +32,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     let cluster: Cluster;
     let images: Images;
     let issuer: Issuer;
-    let place: BackupVolume;
+    let volume: BackupVolume;
 
     const consortium = async (): Promise<Live> =>
       JSON.parse((await cluster.kubectl(['get', 'consortium', CONSORTIUM, '-o', 'json'])).stdout);
@@ -50,17 +50,17 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     beforeAll(async () => {
       ({ cluster, images } = await openSharedCluster());
       issuer = (await lightExample(cluster)).get('alpha')!;
-      place = await BackupVolume.open(cluster, 'alpha');
+      volume = await BackupVolume.open(cluster, 'alpha');
     });
     afterAll(async () => {
-      await place?.close();
+      await volume?.close();
       // A transition is permanent, so the next scenario needs a new network.
       if (cluster) await removeNetworks(cluster);
     });
 
     test('rolls a transition out one validator at a time before its block, and the chain then uses the new period', async () => {
-      const asked = rollOutBlocks({ validators: 4, members: 1, ...consensusDefaults });
-      const at = (await head(cluster, 'alpha')) + asked + 20; // 20 blocks of margin for a busy host.
+      const rolloutLength = rollOutBlocks({ validators: 4, members: 1, ...consensusDefaults });
+      const at = (await head(cluster, 'alpha')) + rolloutLength + 20; // 20 blocks of margin for a busy host.
       const transitions = [
         { block: at, blockPeriodSeconds: PERIOD, requestTimeoutSeconds: 6, maxRequestTimeoutSeconds: 30 },
       ];
@@ -103,19 +103,21 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     test('a cold copy stops only the member, holds the rollout lock and can be opened by geth', async () => {
       const before = await podOf(MEMBER);
       const reached = await head(cluster, 'alpha');
-      const made = place.create('alpha-cold', 500, { chainData: { nodeRef: { name: MEMBER }, method: 'ColdCopy' } });
+      const created = volume.create('alpha-cold', 500, {
+        chainData: { nodeRef: { name: MEMBER }, method: 'ColdCopy' },
+      });
       const stopped = until(async () => (await podOf(MEMBER)) === undefined, {
         timeoutMs: 240_000,
         what: `pod ${MEMBER}-0 to be stopped`,
       }).then(async () => ({ holder: await lockHolder(), validators: await validatorsReady() }));
-      const [{ contents }, meanwhile] = await Promise.all([made, stopped]);
+      const [{ contents }, meanwhile] = await Promise.all([created, stopped]);
       expect(meanwhile).toEqual({ holder: `${NAMESPACE}/${MEMBER}`, validators: 4 });
       expect(contents).toContain('ChainData');
       await waitReady(cluster, consoleOutput(), 200);
       expect(await podOf(MEMBER)).not.toBe(before);
 
-      const restored = join(place.folder, 'restored');
-      const text = await place.restore(await place.copyOut('alpha-cold'), '--to', restored);
+      const restored = join(volume.folder, 'restored');
+      const text = await volume.restore(await volume.copyOut('alpha-cold'), '--to', restored);
       expect(text).toMatch(new RegExp(`${MEMBER} .*block \\d+`));
       expect(await hashInData(join(restored, 'chain'), reached)).toBe((await block(reached)).hash);
     }, 700_000);
@@ -132,8 +134,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       return [...(await validatorPods(cluster)).values()].filter(({ ready }) => ready).length;
     }
     async function hashInData(folder: string, number: number): Promise<string> {
-      const ask = ['--exec', `eth.getBlock(${number}).hash`, 'console'];
-      const args = ['--datadir', folder, '--nodiscover', '--maxpeers', '0', '--port', '0', '--ipcdisable', ...ask];
+      const query = ['--exec', `eth.getBlock(${number}).hash`, 'console'];
+      const args = ['--datadir', folder, '--nodiscover', '--maxpeers', '0', '--port', '0', '--ipcdisable', ...query];
       const env = { PRIVATE_CONFIG: 'ignore', PATH: process.env.PATH };
       const { stdout } = await promisify(execFile)(process.env.GOQUORUM_BIN!, args, { env });
       return /0x[0-9a-f]{64}/.exec(stdout)?.[0] ?? stdout;

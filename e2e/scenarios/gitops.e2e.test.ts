@@ -68,9 +68,9 @@ describe.skipIf(!runsSlowScenarios() || !isLocal()).each(TOOLS)(
       (await list<QuorumNode>('quorumnodes'))
         .find(({ metadata }) => metadata.name === name)
         ?.status?.conditions?.find(({ type }) => type === 'Ready');
-    const ask = <T>(method: string, ...params: unknown[]): Promise<T> =>
+    const call = <T>(method: string, ...params: unknown[]): Promise<T> =>
       callGeth<T>(cluster, 'demo-alpha', 'alpha-validator-0', method, params);
-    const validators = (): Promise<string[]> => ask('istanbul_getValidators', 'latest');
+    const validators = (): Promise<string[]> => call('istanbul_getValidators', 'latest');
 
     async function push(message: string): Promise<void> {
       revision = await repository.commit(message);
@@ -196,7 +196,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal()).each(TOOLS)(
     }, 600_000);
 
     test('a pruned folder loses no key or volume, and reverting the commit continues the chain', async () => {
-      const block = await ask<{ number: string; hash: string }>('eth_getBlockByNumber', 'latest', false);
+      const block = await call<{ number: string; hash: string }>('eth_getBlockByNumber', 'latest', false);
       const set = await validators();
       await expectStoppedWithoutLoss(async () => {
         await repository.git('rm', '-r', 'networks/demo');
@@ -208,10 +208,10 @@ describe.skipIf(!runsSlowScenarios() || !isLocal()).each(TOOLS)(
       await repository.git('revert', '--no-commit', 'HEAD');
       await push('Restore the network');
       await reported('quorum-networks', { health: 'Healthy', outOfSync: [] }, STARTUP);
-      expect(await ask('eth_getBlockByNumber', block.number, false)).toMatchObject({ hash: block.hash });
+      expect(await call('eth_getBlockByNumber', block.number, false)).toMatchObject({ hash: block.hash });
       expect(await validators()).toEqual(set);
-      const head = Number(await ask('eth_blockNumber'));
-      await expect.poll(async () => Number(await ask('eth_blockNumber')), SOON).toBeGreaterThan(head);
+      const head = Number(await call('eth_blockNumber'));
+      await expect.poll(async () => Number(await call('eth_blockNumber')), SOON).toBeGreaterThan(head);
     }, 900_000);
 
     test('CRDs that are removed from Git are not pruned', async () => {

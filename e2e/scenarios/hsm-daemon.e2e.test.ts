@@ -118,9 +118,15 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an HSM wit
     await kubectl('annotate', 'hsmsigner', SIGNER, `${HOLD_KEYS_ANNOTATION}-`);
     await ready(`quorumnode/${NODE}`);
     expect((await send()).map(({ from }) => from.toLowerCase())).toEqual([tokens.address.toLowerCase()]);
-    const wanted = ['host.hardened', 'tessera.core-dumps'].map((id) => ({ id, name: NODE, verdict: 'Pass' as const }));
+    const expected = ['host.hardened', 'tessera.core-dumps'].map((id) => ({
+      id,
+      name: NODE,
+      verdict: 'Pass' as const,
+    }));
     const report = () => liveReport(cluster, CONSORTIUM);
-    await expect.poll(async () => unmetRows(await report(), wanted), { timeout: 180_000, interval: 3_000 }).toEqual([]);
+    await expect
+      .poll(async () => unmetRows(await report(), expected), { timeout: 180_000, interval: 3_000 })
+      .toEqual([]);
     expect(JSON.stringify((await report())?.controls.find(({ id }) => id === 'host.hardened'))).toContain(
       'hsm-daemon uid 10006',
     );

@@ -73,7 +73,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
   let nodes: { name: string; address: string; claimName: string; manifest: string }[] = [];
 
   const volumeOf = (name: string) => `${MOVED.name}-${name}`;
-  const reports = (node: string, reason: string) => {
+  const waitForReason = (node: string, reason: string) => {
     const ready = `--for=jsonpath={.status.conditions[?(@.type=="Ready")].reason}=${reason}`;
     return cluster.kubectl(['wait', `quorumnode/${node}`, '-n', namespace, ready, '--timeout=180s'], {
       timeoutMs: 210_000,
@@ -100,7 +100,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
       ]);
     await setSource(wrong);
     await move();
-    await reports(node, 'DataRefused');
+    await waitForReason(node, 'DataRefused');
     await setSource(right);
   }
 
@@ -115,7 +115,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
       '{"spec":{"geth":{"blockPeriodSeconds":null}}}',
     ]);
     await applyManifests(cluster, [validator(MOVED, 'new-member', { role: 'Member' })]);
-    await reports('new-member', 'BlocksRejected');
+    await waitForReason('new-member', 'BlocksRejected');
     await declare();
     await waitForNodesReady(cluster, MOVED, ['new-member']);
   }

@@ -33,21 +33,21 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
   let images: Images;
   let parts: Parts;
   let issuers: Map<string, Issuer>;
-  const places = new Map<string, BackupVolume>();
+  const volumes = new Map<string, BackupVolume>();
 
   beforeAll(async () => {
     ({ cluster, images, parts } = await openSharedCluster());
     issuers = await lightExample(cluster);
-    for (const name of ORGANIZATIONS) places.set(name, await BackupVolume.open(cluster, name));
+    for (const name of ORGANIZATIONS) volumes.set(name, await BackupVolume.open(cluster, name));
   });
   afterAll(async () => {
-    for (const place of places.values()) await place.close();
+    for (const volume of volumes.values()) await volume.close();
     if (process.env.QUORUM_E2E_KEEP !== '1') await another?.down();
     if (cluster) await removeNetworks(cluster);
   });
 
   test('the network continues in another cluster after the steps of docs/RESTORE.md', async () => {
-    const alpha = places.get('alpha')!;
+    const alpha = volumes.get('alpha')!;
     const pay = (at: Cluster) =>
       sendTransactions(at, images, issuers.get('alpha')!, [{ user: 'keeper', node: MEMBER, count: 2 }]);
     const identities = (at: Cluster) => Promise.all(ORGANIZATIONS.map((name) => identityOf(at, name)));
@@ -57,14 +57,14 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
     const { hash } = await block(cluster, copied.block);
     const chainData = { nodeRef: { name: MEMBER }, method: 'ColdCopy' };
     await Promise.all(
-      [...places].map(([name, place]) => place.create(`${name}-weekly`, 500, name === 'alpha' ? { chainData } : {})),
+      [...volumes].map(([name, volume]) => volume.create(`${name}-weekly`, 500, name === 'alpha' ? { chainData } : {})),
     );
     // This transaction is missing from the chain copy, but is in the next backup of the signer database.
     const later = (await pay(cluster)).at(-1)!;
     await alpha.create('alpha-nightly', 300);
     const stored = new Map<string, string>();
-    for (const [name, place] of places) {
-      stored.set(name, await place.copyOut(name === 'alpha' ? 'alpha-nightly' : `${name}-weekly`));
+    for (const [name, volume] of volumes) {
+      stored.set(name, await volume.copyOut(name === 'alpha' ? 'alpha-nightly' : `${name}-weekly`));
     }
     const weekly = join(alpha.folder, 'copied');
     expect(await alpha.restore(await alpha.copyOut('alpha-weekly'), '--to', weekly)).toMatch(
@@ -74,15 +74,15 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
     another = await openSecondCluster(cluster, `${cluster.name}-another`, images, parts);
 
     // Restore keys, CAs and the chain before the Consortium exists.
-    const restored = (name: string) => join(places.get(name)!.folder, 'restored');
-    for (const [name, place] of places) {
+    const restored = (name: string) => join(volumes.get(name)!.folder, 'restored');
+    for (const [name, volume] of volumes) {
       const namespace = organizationNamespace(name);
       await another.kubectl(['create', 'namespace', namespace]);
       if (name === 'alpha') await importChainData(another, images, join(weekly, 'chain'));
       const labels = [`quorum-operator.io/consortium=${CONSORTIUM}`, `quorum-operator.io/organization=${name}`];
       await another.kubectl(['label', 'namespace', namespace, ...labels]);
-      await place.restoreIn(another, stored.get(name)!, '--apply');
-      await place.restore(stored.get(name)!, '--to', restored(name));
+      await volume.restoreIn(another, stored.get(name)!, '--apply');
+      await volume.restore(stored.get(name)!, '--to', restored(name));
     }
     await applyRestored(another, restored('alpha'), (kind) => kind === 'Consortium');
     await applyManifests(another, [...issuers.values()].map(jwksConfigMap));
@@ -94,8 +94,8 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
     const first = HALF.map((name) => `${name}-validator`);
     const adopt = { [MEMBER]: { adopt: ADOPTED } };
     for (const name of HALF) {
-      const wanted = (kind: string, node: string) => kind === 'TesseraNode' || [MEMBER, ...first].includes(node);
-      await applyRestored(another, restored(name), wanted, adopt);
+      const isSelected = (kind: string, node: string) => kind === 'TesseraNode' || [MEMBER, ...first].includes(node);
+      await applyRestored(another, restored(name), isSelected, adopt);
     }
     await expect.poll(() => laggingNodes(another!, first), { timeout: 300_000, interval: 2_000 }).toEqual([]);
     for (const name of ORGANIZATIONS) {
@@ -108,15 +108,15 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
     // Transactions missing from the chain copy are resent as signed, and the old password still signs new ones.
     const next = (await pay(another))[0]!;
     expect(next).toMatchObject({ from: later.from, nonce: later.nonce + 1 });
-    const again = await ask<{ status: string } | null>(another, 'eth_getTransactionReceipt', [later.hash]);
+    const again = await call<{ status: string } | null>(another, 'eth_getTransactionReceipt', [later.hash]);
     expect(again).toMatchObject({ status: '0x1' });
   }, 1_500_000);
 });
 
-const ask = <T>(at: Cluster, method: string, params: unknown[]) =>
+const call = <T>(at: Cluster, method: string, params: unknown[]) =>
   callGeth<T>(at, organizationNamespace('delta'), 'delta-validator-0', method, params);
 const block = (at: Cluster, number: number) =>
-  ask<{ hash: string }>(at, 'eth_getBlockByNumber', [`0x${number.toString(16)}`, false]);
+  call<{ hash: string }>(at, 'eth_getBlockByNumber', [`0x${number.toString(16)}`, false]);
 
 interface Node {
   metadata: { name: string };

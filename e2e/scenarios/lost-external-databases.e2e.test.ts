@@ -22,19 +22,19 @@ describe.skipIf(!possible)('loss of an organization with an external HSM and dat
   let cluster: Cluster;
   let images: Images;
   let issuer: Issuer;
-  let own: ExternalServices;
-  let place: BackupVolume;
+  let services: ExternalServices;
+  let volume: BackupVolume;
 
   beforeAll(async () => {
     ({ cluster, images } = await openSharedCluster());
     await removeNetworks(cluster);
-    ({ parts: own, issuer } = await ExternalServices.start(cluster, images));
+    ({ parts: services, issuer } = await ExternalServices.start(cluster, images));
     await waitReady(cluster, consoleOutput(), 300);
-    place = await BackupVolume.open(cluster, 'bravo');
+    volume = await BackupVolume.open(cluster, 'bravo');
   });
   afterAll(async () => {
-    await place?.close();
-    await own?.loseDatabases();
+    await volume?.close();
+    await services?.loseDatabases();
     if (cluster) await removeNetworks(cluster);
   });
 
@@ -42,28 +42,28 @@ describe.skipIf(!possible)('loss of an organization with an external HSM and dat
     const pay = () => sendTransactions(cluster, images, issuer, [{ user: 'keeper', node: MEMBER, count: 2 }]);
     const keeper = { cluster, images, issuer, user: 'keeper', node: MEMBER };
     const paid = await pay();
-    expect(paid[0]?.from).toBe(own.account);
+    expect(paid[0]?.from).toBe(services.account);
     const [{ sent, digest }] = (await sendPayloads(keeper, ['kept for long'], [])) as [SentPayload];
     const before = await identityOf(cluster, 'bravo');
-    await place.create('bravo-nightly', 300);
-    const backup = await place.copyOut('bravo-nightly');
+    await volume.create('bravo-nightly', 300);
+    const backup = await volume.copyOut('bravo-nightly');
 
     await loseNamespace(cluster, NAMESPACE);
-    await own.loseDatabases();
+    await services.loseDatabases();
 
-    const restored = join(place.folder, 'restored');
-    await place.restore(backup, '--apply');
-    await place.restore(backup, '--to', restored);
-    await own.provide(issuer);
+    const restored = join(volume.folder, 'restored');
+    await volume.restore(backup, '--apply');
+    await volume.restore(backup, '--to', restored);
+    await services.provide(issuer);
     await applyRestored(cluster, restored, (kind) => kind === 'HsmSigner');
-    await own.loadDatabases(restored);
+    await services.loadDatabases(restored);
     await applyRestored(cluster, restored, (kind) => kind !== 'Consortium');
     await waitReady(cluster, consoleOutput(), 300);
 
     expect(await identityOf(cluster, 'bravo')).toEqual(before);
     // The old password unlocks the same account in the same HSM, and its nonces continue.
     const [first] = await pay();
-    expect(first).toMatchObject({ from: own.account, nonce: paid.at(-1)!.nonce + 2 });
+    expect(first).toMatchObject({ from: services.account, nonce: paid.at(-1)!.nonce + 2 });
     // The payload comes from the restored database and is decrypted with the key that the HSM unseals.
     expect(await readPayloads(keeper, [digest])).toEqual([sent]);
   }, 900_000);

@@ -30,17 +30,17 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     let cluster: Cluster;
     let images: Images;
     let issuer: Issuer;
-    let place: BackupVolume;
+    let backupVolume: BackupVolume;
     let emergency: string[] = [];
 
     beforeAll(async () => {
       ({ cluster, images } = await openSharedCluster());
       issuer = (await lightExample(cluster)).get('alpha')!;
-      place = await BackupVolume.open(cluster, 'alpha');
+      backupVolume = await BackupVolume.open(cluster, 'alpha');
     });
     afterAll(async () => {
       await endEmergency(cluster, emergency);
-      await place?.close();
+      await backupVolume?.close();
       if (cluster) await removeNetworks(cluster);
     });
 
@@ -48,8 +48,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       const pay = () => sendTransactions(cluster, images, issuer, [{ user: 'keeper', node: MEMBER, count: 2 }]);
       const paid = await pay();
       const before = await identityOf(cluster, 'alpha');
-      await place.create('alpha-nightly', 500);
-      const backup = await place.copyOut('alpha-nightly');
+      await backupVolume.create('alpha-nightly', 500);
+      const backup = await backupVolume.copyOut('alpha-nightly');
       const volumes = await volumesOf(cluster, NAMESPACE);
       expect(volumes.length).toBeGreaterThanOrEqual(5);
 
@@ -60,9 +60,9 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
         .poll(consortiumReadyText, { timeout: 60_000, interval: 1_000 })
         .toMatch(/^KeyLost .*demo-alpha\/organization-ca/);
 
-      expect(await place.restore(backup, '--apply')).toContain('Secret/organization-ca');
-      const restored = join(place.folder, 'restored');
-      await place.restore(backup, '--to', restored);
+      expect(await backupVolume.restore(backup, '--apply')).toContain('Secret/organization-ca');
+      const restored = join(backupVolume.folder, 'restored');
+      await backupVolume.restore(backup, '--to', restored);
       await applyManifests(cluster, [jwksConfigMap(issuer)]);
       await applyRestored(cluster, restored, (kind) => kind === 'HsmSigner');
       emergency = await declareEmergency(cluster, 'the database of a signer is restored');

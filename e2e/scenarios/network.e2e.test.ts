@@ -202,7 +202,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
           postgres: 10004,
         };
         const pods = ['alpha-member-0', 'alpha-tessera-0', 'alpha-signer-postgres-0'];
-        const wanted = (container: string) => ({
+        const expected = (container: string) => ({
           container,
           uid: uids[container],
           gid: uids[container],
@@ -220,7 +220,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
           async () => {
             const facts = (await Promise.all(pods.map((pod) => podFacts(cluster, 'demo-alpha', pod)))).flat();
             expect([...new Set(facts.map(({ container }) => container))].sort()).toEqual(Object.keys(uids).sort());
-            expect(facts).toEqual(facts.map(({ container }) => wanted(container)));
+            expect(facts).toEqual(facts.map(({ container }) => expected(container)));
           },
           { timeout: 60_000, interval: 1_000 },
         );
@@ -296,7 +296,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
   }, 900_000);
 
   test('protects keys in use from deletion and pruning, and deletes their namespaces after confirmation', async () => {
-    const place = ['-n', 'reversed-alpha'];
+    const inNamespace = ['-n', 'reversed-alpha'];
     const kept = [
       'secret/alpha-validator-nodekey',
       'secret/alpha-signer-token',
@@ -305,10 +305,12 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
       'namespace/reversed-alpha',
     ];
     for (const object of kept) {
-      const { stderr } = await cluster.kubectl(['delete', object, ...place, '--wait=false'], { allowFailure: true });
+      const { stderr } = await cluster.kubectl(['delete', object, ...inNamespace, '--wait=false'], {
+        allowFailure: true,
+      });
       expect(stderr).toContain(`quorum-operator.io/confirm-deletion=${object.split('/')[1]}`);
       const annotations = async () =>
-        JSON.parse((await cluster.kubectl(['get', object, ...place, '-o', 'json'])).stdout).metadata.annotations;
+        JSON.parse((await cluster.kubectl(['get', object, ...inNamespace, '-o', 'json'])).stdout).metadata.annotations;
       await expect.poll(annotations, { timeout: 60_000, interval: 1_000 }).toMatchObject(NO_PRUNE_MARKS);
     }
     await removeNetworks(cluster);

@@ -170,8 +170,8 @@ describe.skipIf(!runsSlowScenarios())('network reachability (QUORUM_NIGHTLY=1, o
         ['alpha-signer-postgres-0', 5432],
       ].map(async ([pod, port]) => [await podAddress(alpha, `${pod}`), Number(port)] as const),
     );
-    const answers = await Promise.all(pods.map(([host, port]) => outside!.reach(OUTSIDE.member, host, port)));
-    expect(answers).toEqual(pods.map(() => ({ connected: false, error: 'timeout' })));
+    const results = await Promise.all(pods.map(([host, port]) => outside!.reach(OUTSIDE.member, host, port)));
+    expect(results).toEqual(pods.map(() => ({ connected: false, error: 'timeout' })));
   });
 
   test.skipIf(!isLocal())(
@@ -234,15 +234,18 @@ describe.skipIf(!runsSlowScenarios())('network reachability (QUORUM_NIGHTLY=1, o
       try {
         const { port, certificate } = await remote.joinWithTessera(cluster);
         const [name, ca] = [remote.TESSERA_HOST, await organizationCa(cluster, 'alpha')];
-        const ask = (from: string, shown?: { readonly certificatePem: string; readonly keyPem: string }) =>
+        const upcheck = (
+          from: string,
+          clientCertificate?: { readonly certificatePem: string; readonly keyPem: string },
+        ) =>
           outside!.upcheck(from, kubeNodeIp, port, {
             name,
             ca,
-            ...(shown && { cert: shown.certificatePem, key: shown.keyPem }),
+            ...(clientCertificate && { cert: clientCertificate.certificatePem, key: clientCertificate.keyPem }),
           });
         // After its restart, Tessera serves its new host name and trusts the new member's CA.
-        const answer = () => ask(OUTSIDE.member, certificate);
-        await expect.poll(answer, { timeout: 420_000, interval: 1_000 }).toEqual({ status: 200 });
+        const upcheckAsMember = () => upcheck(OUTSIDE.member, certificate);
+        await expect.poll(upcheckAsMember, { timeout: 420_000, interval: 1_000 }).toEqual({ status: 200 });
         await waitReady(cluster, consoleOutput(), 420);
 
         const now = new Date();
@@ -255,10 +258,10 @@ describe.skipIf(!runsSlowScenarios())('network reachability (QUORUM_NIGHTLY=1, o
           days: 1,
         });
         const refusedByTls = { error: expect.stringMatching(/^(?!timeout)/) };
-        expect(await ask(OUTSIDE.member)).toEqual(refusedByTls);
-        expect(await ask(OUTSIDE.member, foreign)).toEqual(refusedByTls);
-        expect(await ask(OUTSIDE.unrelated, certificate)).toEqual({ error: 'timeout' });
-        expect(await answer()).toEqual({ status: 200 });
+        expect(await upcheck(OUTSIDE.member)).toEqual(refusedByTls);
+        expect(await upcheck(OUTSIDE.member, foreign)).toEqual(refusedByTls);
+        expect(await upcheck(OUTSIDE.unrelated, certificate)).toEqual({ error: 'timeout' });
+        expect(await upcheckAsMember()).toEqual({ status: 200 });
         const pod = await podAddress(alpha, 'alpha-tessera-0');
         expect(await outside!.reach(OUTSIDE.member, pod, 9101)).toEqual({ connected: false, error: 'timeout' });
 

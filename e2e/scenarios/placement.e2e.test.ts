@@ -154,10 +154,10 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
       const sender = { user: planted, node: NAME, signer: NAME, count: 1 };
       await sendTransactions(cluster, images, issuers.get('alpha') as Issuer, [sender]);
       const { found } = await searchPods(cluster, namespace, [planted, 'SOFTHSM2_CONF', '/app/main.mjs', NAME]);
-      const places = found.map(({ place }) => place);
+      const locations = found.map(({ location }) => location);
       const kinds = [/^log of alpha-desk/, /^environ of alpha-desk/, /^cmdline of alpha-desk/];
       for (const kind of [...kinds, /postgres .*\/(base|pg_wal)\//, /alpha-desk\S* \/etc\/quorum/]) {
-        expect(places.filter((place) => kind.test(place))).not.toEqual([]);
+        expect(locations.filter((place) => kind.test(place))).not.toEqual([]);
       }
     },
     300_000,

@@ -50,9 +50,11 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   const report = () => liveReport(cluster, CONSORTIUM);
   /** With `since`, the Unix time of the fault in ms, the verdict must also have changed within a minute. */
-  const waitForChecklist = async (wanted: readonly ExpectedRow[], since?: number) => {
-    await expect.poll(async () => unmetRows(await report(), wanted), { timeout: 120_000, interval: 2_000 }).toEqual([]);
-    if (since !== undefined) expect(lateRows(await report(), wanted, since)).toEqual([]);
+  const waitForChecklist = async (expected: readonly ExpectedRow[], since?: number) => {
+    await expect
+      .poll(async () => unmetRows(await report(), expected), { timeout: 120_000, interval: 2_000 })
+      .toEqual([]);
+    if (since !== undefined) expect(lateRows(await report(), expected, since)).toEqual([]);
   };
   const remove = async () => {
     if (QUORUM_E2E_KEEP !== '1') await (await findCluster(CLUSTER_NAME))?.down();
@@ -101,8 +103,9 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     const killed = await readyNodeAgents(cluster, COLLECTORS);
     expect(killed).toHaveLength(KUBE_NODES);
     for (const pid of killed.flatMap(processesOf)) process.kill(Number(pid), 'SIGKILL');
-    const anew = async () => (await readyNodeAgents(cluster, COLLECTORS)).filter((id) => !killed.includes(id)).length;
-    await expect.poll(anew, { timeout: 180_000, interval: 1_000 }).toBe(KUBE_NODES);
+    const restartedCount = async () =>
+      (await readyNodeAgents(cluster, COLLECTORS)).filter((id) => !killed.includes(id)).length;
+    await expect.poll(restartedCount, { timeout: 180_000, interval: 1_000 }).toBe(KUBE_NODES);
     await arrive(await lastLines());
 
     const { files } = await written();
@@ -118,12 +121,12 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
 
   test("a Kubernetes node's intrusion sensor reports a new file and a change to it", async () => {
     const { node, kubelet } = layout(cluster.name);
-    const place = ['-n', SENSORS.namespace];
+    const inNamespace = ['-n', SENSORS.namespace];
     const there = ['-l', SENSORS.selector, '--field-selector', `spec.nodeName=${node}`];
-    const pod = await kubectl('get', 'pods', ...place, ...there, '-o', 'jsonpath={.items[0].metadata.name}');
+    const pod = await kubectl('get', 'pods', ...inNamespace, ...there, '-o', 'jsonpath={.items[0].metadata.name}');
     const name = `e2e-${process.pid}.crt`;
     const sensorLines = async () => {
-      const lines = (await kubectl('logs', pod, ...place)).split('\n');
+      const lines = (await kubectl('logs', pod, ...inNamespace)).split('\n');
       return lines.filter((line) => line.endsWith(`: /host/var/lib/kubelet/pki/${name}`));
     };
     const expectSensorLines = (...kinds: RegExp[]) =>
@@ -147,11 +150,11 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     /** Deletes the organizations' pods, except one, from a tainted Kubernetes node. */
     const clear = async (kubeNode: string, except: string) => {
       for (const organization of ORGANIZATIONS) {
-        const place = ['-n', organizationNamespace(organization)];
+        const inNamespace = ['-n', organizationNamespace(organization)];
         const there = ['--field-selector', `spec.nodeName=${kubeNode}`, '-o', 'name'];
-        const pods = (await kubectl('get', 'pods', ...place, ...there)).trim().split('\n');
+        const pods = (await kubectl('get', 'pods', ...inNamespace, ...there)).trim().split('\n');
         const others = pods.filter((name) => name !== '' && name !== `pod/${except}`);
-        if (others.length > 0) await kubectl('delete', ...others, ...place, '--timeout=120s');
+        if (others.length > 0) await kubectl('delete', ...others, ...inNamespace, '--timeout=120s');
       }
     };
 
@@ -181,11 +184,11 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     }, 300_000);
 
     /** Checks the results while no Kubernetes node runs the DaemonSet. */
-    const expectWhileRemoved = async (agents: NodeAgents, wanted: readonly ExpectedRow[]) => {
+    const expectWhileRemoved = async (agents: NodeAgents, expected: readonly ExpectedRow[]) => {
       await restrictNodeAgents(cluster, agents, 'nowhere');
       try {
         await expect.poll(() => readyNodeAgents(cluster, agents), { timeout: 120_000, interval: 1_000 }).toEqual([]);
-        await waitForChecklist(wanted, Date.now());
+        await waitForChecklist(expected, Date.now());
       } finally {
         await restrictNodeAgents(cluster, agents, null);
       }
@@ -262,16 +265,16 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     test('Tessera reports PodUnschedulable instead of sharing a Kubernetes node with its CloudNativePG Cluster, and starts once another is free', async () => {
       const tesseraRef = { name: TESSERA, namespace: organizationNamespace('alpha') };
       const tessera = podOf(TESSERA, 'alpha');
-      const place = ['-n', tesseraRef.namespace];
+      const inNamespace = ['-n', tesseraRef.namespace];
       const use = (database: object) => {
         const patch = JSON.stringify({ spec: { database } });
-        return kubectl('patch', 'tesseranode', TESSERA, ...place, '--type=merge', '-p', patch);
+        return kubectl('patch', 'tesseranode', TESSERA, ...inNamespace, '--type=merge', '-p', patch);
       };
       const ready = async () => {
-        for (const what of [`tesseranode/${TESSERA}`, 'quorumnode/alpha-member'])
-          await kubectl('wait', what, ...place, '--for=condition=Ready', '--timeout=300s');
+        for (const resource of [`tesseranode/${TESSERA}`, 'quorumnode/alpha-member'])
+          await kubectl('wait', resource, ...inNamespace, '--for=condition=Ready', '--timeout=300s');
       };
-      const { postgres } = JSON.parse(await kubectl('get', 'tesseranode', TESSERA, ...place, '-o', 'json')).spec
+      const { postgres } = JSON.parse(await kubectl('get', 'tesseranode', TESSERA, ...inNamespace, '-o', 'json')).spec
         .database;
       // Tessera fits on its current Kubernetes node, so only the database's anti-affinity can keep it off.
       const kubeNode = await kubeNodeOf(...tessera);
@@ -299,13 +302,20 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     }, 900_000);
 
     test("an external database pod that matches podLabels cannot be scheduled on Tessera's Kubernetes node", async () => {
-      const place = ['-n', DATABASE_NAMESPACE];
+      const inNamespace = ['-n', DATABASE_NAMESPACE];
       const name = 'beside-its-manager';
       // The pod never starts, so any image will do.
       const containers = [{ name: 'postgres', image: 'registry.example/none:1', securityContext: restrictedContainer }];
       const nodeSelector = { 'kubernetes.io/hostname': await kubeNodeOf(...podOf(TESSERA, 'alpha')) };
-      const why = () =>
-        kubectl('get', 'pod', name, ...place, '-o', 'jsonpath={.status.conditions[?(@.type=="PodScheduled")].message}');
+      const schedulingMessage = () =>
+        kubectl(
+          'get',
+          'pod',
+          name,
+          ...inNamespace,
+          '-o',
+          'jsonpath={.status.conditions[?(@.type=="PodScheduled")].message}',
+        );
       try {
         await applyManifests(cluster, [
           {
@@ -316,10 +326,10 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
           },
         ]);
         await expect
-          .poll(why, { timeout: 60_000, interval: 500 })
+          .poll(schedulingMessage, { timeout: 60_000, interval: 500 })
           .toContain("1 node(s) didn't satisfy existing pods anti-affinity rules");
       } finally {
-        await kubectl('delete', 'pod', name, ...place, '--ignore-not-found', '--timeout=60s');
+        await kubectl('delete', 'pod', name, ...inNamespace, '--ignore-not-found', '--timeout=60s');
       }
     }, 180_000);
 
@@ -358,9 +368,9 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     }, 300_000);
 
     test('user.key-backup, tessera.key-backup and logs.backup fail without a QuorumBackup, and recover with a new one', async () => {
-      const place = ['-n', organizationNamespace('alpha')];
-      const backup = JSON.parse(await kubectl('get', 'quorumbackup', 'nightly', ...place, '-o', 'json'));
-      await kubectl('delete', 'quorumbackup', 'nightly', ...place, '--timeout=60s');
+      const inNamespace = ['-n', organizationNamespace('alpha')];
+      const backup = JSON.parse(await kubectl('get', 'quorumbackup', 'nightly', ...inNamespace, '-o', 'json'));
+      await kubectl('delete', 'quorumbackup', 'nightly', ...inNamespace, '--timeout=60s');
       const reason = /no QuorumBackup/;
       try {
         await waitForChecklist(

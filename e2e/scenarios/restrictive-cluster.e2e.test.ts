@@ -189,18 +189,21 @@ describe.skipIf(!possible)('a release on a restrictive cluster (QUORUM_NIGHTLY=1
   }, 420_000);
 
   test('a backup passes its restore test', async () => {
-    const place = await BackupVolume.open(cluster, 'alpha');
-    onTestFinished(() => place.close());
-    const { contents } = await place.create('alpha-backup', 300);
-    const wanted = ['NodeKeys', 'TesseraKeys', 'TesseraDatabase', 'SignerToken', 'SignerDatabase', 'AuditLog'];
-    expect(contents).toEqual(expect.arrayContaining(wanted));
+    const volume = await BackupVolume.open(cluster, 'alpha');
+    onTestFinished(() => volume.close());
+    const { contents } = await volume.create('alpha-backup', 300);
+    const expected = ['NodeKeys', 'TesseraKeys', 'TesseraDatabase', 'SignerToken', 'SignerDatabase', 'AuditLog'];
+    expect(contents).toEqual(expect.arrayContaining(expected));
   }, 360_000);
 
   test('no pod or Job was refused, and all run in the pool', async () => {
-    const ours = ({ metadata }: KubeObject) => ![...EXEMPT_NAMESPACES, 'default'].includes(metadata.namespace!);
-    const refused = (await list<CoreEvent>('events', '--field-selector=reason=FailedCreate')).filter(ours);
+    const isInProductNamespace = ({ metadata }: KubeObject) =>
+      ![...EXEMPT_NAMESPACES, 'default'].includes(metadata.namespace!);
+    const refused = (await list<CoreEvent>('events', '--field-selector=reason=FailedCreate')).filter(
+      isInProductNamespace,
+    );
     expect(refused.map(({ message }) => message).filter((message) => message!.includes(REQUIRED_LABEL))).toEqual([]);
-    const pods = (await list<Pod>('pods')).filter(ours).filter(({ spec }) => spec.nodeName);
+    const pods = (await list<Pod>('pods')).filter(isInProductNamespace).filter(({ spec }) => spec.nodeName);
     const pool = (await list('nodes', '-l', POOL.key)).map(({ metadata }) => metadata.name);
     expect(new Set(pods.map(({ spec }) => spec.nodeName))).toEqual(new Set(pool));
     const used = pods.flatMap(({ spec }) => [...(spec.initContainers ?? []), ...spec.containers]);

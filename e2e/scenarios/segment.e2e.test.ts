@@ -67,9 +67,9 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
     const sent: SentPayload[] = [];
 
     const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
-    const ready = async (kind: string, ...places: string[]) => {
-      for (const place of places)
-        await kubectl('wait', kind, '--all', '-n', place, '--for=condition=Ready', '--timeout=300s');
+    const ready = async (kind: string, ...namespaces: string[]) => {
+      for (const namespace of namespaces)
+        await kubectl('wait', kind, '--all', '-n', namespace, '--for=condition=Ready', '--timeout=300s');
     };
     const allReady = async () => {
       await ready('tesseranodes', ALPHA, BRAVO, SEGMENT);
@@ -130,7 +130,7 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
         kubectl('delete', kind, name, '-n', namespace, '--ignore-not-found', '--timeout=120s');
       await remove('tesseranode', ALPHA_NAME, ALPHA);
       await remove('tesseranode', BRAVO_NAME, SEGMENT);
-      for (const place of [ALPHA, SEGMENT]) await remove('configmap', databaseSpec.caConfigMapRef.name, place);
+      for (const namespace of [ALPHA, SEGMENT]) await remove('configmap', databaseSpec.caConfigMapRef.name, namespace);
       await remove('secret', LOGIN_SECRET, SEGMENT);
       await removeVault(cluster, SEGMENT);
       await removePayloadDatabase(cluster);
@@ -157,18 +157,18 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
       const { status } = JSON.parse(await kubectl('get', 'pod', `${BRAVO_NAME}-0`, '-n', SEGMENT, '-o', 'json'));
       const targets = segmentTargets(status.podIP, vault !== undefined);
       const probers = segmentProbers(vault !== undefined);
-      const answers = await probeAll(cluster, imageOf(images, 'fixture-client'), probers, targets);
-      expect(answers).toEqual(expectedResults(probers, targets));
+      const results = await probeAll(cluster, imageOf(images, 'fixture-client'), probers, targets);
+      expect(results).toEqual(expectedResults(probers, targets));
     });
 
     test("tessera.vault-isolated fails within a minute of deleting the vault's NetworkPolicy, and recovers with it", async ({
       skip,
     }) => {
       if (vault === undefined) return skip('no vault');
-      const waitForChecklist = async (wanted: ExpectedRow) => {
+      const waitForChecklist = async (expected: ExpectedRow) => {
         const since = Date.now();
         await expect
-          .poll(async () => unmetRows(await liveReport(cluster, CONSORTIUM), [wanted]), POLL_OPTIONS)
+          .poll(async () => unmetRows(await liveReport(cluster, CONSORTIUM), [expected]), POLL_OPTIONS)
           .toEqual([]);
         return since;
       };
@@ -237,7 +237,7 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
         await replace({ [file]: Buffer.from(JSON.stringify({ ...sealed, publicKey })).toString('base64') });
         await waitForCondition(alpha, 'KeysAvailable', /^False KeyInvalid: /);
         const conditionText = await conditionOf(cluster, alpha, 'KeysAvailable');
-        for (const word of [`Secret ${name}`, publicKey, key!.publicKey]) expect(conditionText).toContain(word);
+        for (const fragment of [`Secret ${name}`, publicKey, key!.publicKey]) expect(conditionText).toContain(fragment);
         await expectAllPayloads(alice());
       } finally {
         await replace(before.data);
@@ -256,10 +256,10 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
       await applyManifests(cluster, [
         { apiVersion: 'v1', kind: 'Secret', type: 'kubernetes.io/tls', metadata, stringData: data },
       ]);
-      const show = (secretRef: object | null) =>
+      const useCertificate = (secretRef: object | null) =>
         patch('tesseranode', alpha, { database: { postgres: { certificate: { secretRef } } } });
       try {
-        await show({ name: 'late' });
+        await useCertificate({ name: 'late' });
         await waitForCondition(
           alpha,
           'CertificatesValid',
@@ -267,7 +267,7 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
         );
         await expectAllPayloads(alice());
       } finally {
-        await show(null);
+        await useCertificate(null);
         await kubectl('delete', 'secret', 'late', '-n', ALPHA);
       }
       await waitForCondition(alpha, 'CertificatesValid', /^True /);
@@ -302,8 +302,8 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
         await kubectl('delete', 'pod', `${BRAVO_NAME}-0`, '-n', SEGMENT, '--timeout=120s');
         await waitForCondition(bravo, 'KeysAvailable', /^False KeysNotLoaded: .*invalid secret id/);
         const conditionText = await conditionOf(cluster, bravo, 'KeysAvailable');
-        for (const word of ['vaulted', 'consortium/bravo/payloads', 'AppRole at managers', `Secret ${LOGIN}`])
-          expect(conditionText).toContain(word);
+        for (const fragment of ['vaulted', 'consortium/bravo/payloads', 'AppRole at managers', `Secret ${LOGIN}`])
+          expect(conditionText).toContain(fragment);
       } finally {
         await secret(LOGIN, vault.login);
       }

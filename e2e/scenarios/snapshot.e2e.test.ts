@@ -24,16 +24,16 @@ describe.skipIf(!possible)(
   () => {
     let cluster: Cluster;
     let driver: SnapshotDriver | undefined;
-    let place: BackupVolume | undefined;
+    let volume: BackupVolume | undefined;
 
     beforeAll(async () => {
       ({ cluster } = await openSharedCluster());
       await lightExample(cluster);
       driver = await SnapshotDriver.open(cluster, layout(cluster.name), consoleOutput().line);
-      place = await BackupVolume.open(cluster, 'alpha');
+      volume = await BackupVolume.open(cluster, 'alpha');
     });
     afterAll(async () => {
-      await place?.close();
+      await volume?.close();
       if (cluster) await removeNetworks(cluster);
       await driver?.close();
     });
@@ -42,14 +42,14 @@ describe.skipIf(!possible)(
       const before = await identityOf(cluster, 'alpha');
       const reached = await head(cluster, 'alpha');
       const chainData = { nodeRef: { name: MEMBER }, method: 'VolumeSnapshot' };
-      const made = await place!.create('alpha-snapshot', 500, { chainData });
-      expect(made).toMatchObject({ verified: true });
-      expect(made).not.toHaveProperty('untried');
-      const opened = Number(/VolumeSnapshot[^)]*block (\d+)/.exec(made.contents.join())?.[1]);
+      const created = await volume!.create('alpha-snapshot', 500, { chainData });
+      expect(created).toMatchObject({ verified: true });
+      expect(created).not.toHaveProperty('untried');
+      const opened = Number(/VolumeSnapshot[^)]*block (\d+)/.exec(created.contents.join())?.[1]);
       expect(opened).toBeGreaterThanOrEqual(reached);
       const { hash } = await block('alpha-validator', opened);
-      const restored = join(place!.folder, 'restored');
-      const text = await place!.restore(await place!.copyOut('alpha-snapshot'), '--to', restored);
+      const restored = join(volume!.folder, 'restored');
+      const text = await volume!.restore(await volume!.copyOut('alpha-snapshot'), '--to', restored);
       const snapshot = /VolumeSnapshot (\S+) in the cluster\./.exec(text)?.[1];
       expect(snapshot, text).toBeDefined();
 
@@ -79,8 +79,16 @@ describe.skipIf(!possible)(
 
       // The adoption block is read from the volume before geth starts, so it cannot have come from peers.
       const proof = 'jsonpath={.status.adoption.block}';
-      const { stdout: had } = await cluster.kubectl(['get', 'quorumnode', MEMBER, '-n', NAMESPACE, '-o', proof]);
-      expect(Number(had)).toBeGreaterThanOrEqual(opened);
+      const { stdout: adoptedBlock } = await cluster.kubectl([
+        'get',
+        'quorumnode',
+        MEMBER,
+        '-n',
+        NAMESPACE,
+        '-o',
+        proof,
+      ]);
+      expect(Number(adoptedBlock)).toBeGreaterThanOrEqual(opened);
       expect((await block(MEMBER, opened)).hash).toBe(hash);
       expect(await identityOf(cluster, 'alpha')).toEqual(before);
       const now = Number(await callGeth<string>(cluster, NAMESPACE, 'alpha-validator-0', 'eth_blockNumber'));

@@ -14,10 +14,11 @@ describe.skipIf(!runsSlowScenarios())('planned Tessera outages (QUORUM_NIGHTLY=1
   let cluster: Cluster;
   let alice: Parameters<typeof sendPayloads>[0];
 
-  const get = async (what: string, namespace: string, path: string): Promise<string> =>
-    (await cluster.kubectl(['get', what, '-n', namespace, '--ignore-not-found', '-o', `jsonpath={${path}}`])).stdout;
-  const isReady = async (what: string, namespace: string): Promise<boolean> =>
-    (await get(what, namespace, '.status.conditions[?(@.type=="Ready")].status')) === 'True';
+  const get = async (resource: string, namespace: string, path: string): Promise<string> =>
+    (await cluster.kubectl(['get', resource, '-n', namespace, '--ignore-not-found', '-o', `jsonpath={${path}}`]))
+      .stdout;
+  const isReady = async (resource: string, namespace: string): Promise<boolean> =>
+    (await get(resource, namespace, '.status.conditions[?(@.type=="Ready")].status')) === 'True';
   const podUid = (member: string, namespace: string): Promise<string> =>
     get(`pod/${member}-0`, namespace, '.metadata.uid');
 
@@ -43,8 +44,8 @@ describe.skipIf(!runsSlowScenarios())('planned Tessera outages (QUORUM_NIGHTLY=1
   });
 
   afterAll(async () => {
-    for (const what of ['quorumnode/charlie-member', 'tesseranode/charlie-tessera'])
-      await cluster?.kubectl(['delete', what, '-n', CHARLIE, '--ignore-not-found', '--timeout=120s']);
+    for (const resource of ['quorumnode/charlie-member', 'tesseranode/charlie-tessera'])
+      await cluster?.kubectl(['delete', resource, '-n', CHARLIE, '--ignore-not-found', '--timeout=120s']);
   });
 
   test('members stop cleanly when a new peer restarts their embedded Tesseras', async () => {

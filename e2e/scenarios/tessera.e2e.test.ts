@@ -57,7 +57,7 @@ const NAME = ALPHA_NAME;
 const CHARLIE = organizationNamespace('charlie');
 /** Random per run, so that data in a reused cluster cannot satisfy an assertion. */
 const RUN = randomBytes(4).toString('hex');
-const text = (what: string) => `${RUN} ${what}`;
+const text = (subject: string) => `${RUN} ${subject}`;
 
 interface Condition {
   type: string;
@@ -87,8 +87,8 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   /** Waits for the Tesseras and members. These tests do not change the validators. */
   const ready = async () => {
-    const wait = (what: string, namespace: string) =>
-      kubectl('wait', ...what.split(' '), '-n', namespace, '--for=condition=Ready', '--timeout=300s');
+    const wait = (subject: string, namespace: string) =>
+      kubectl('wait', ...subject.split(' '), '-n', namespace, '--for=condition=Ready', '--timeout=300s');
     await wait('tesseranodes --all', ALPHA);
     await wait('tesseranodes --all', BRAVO);
     await wait('quorumnode/alpha-member', ALPHA);
@@ -116,8 +116,8 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
   const bravoKey = async () => (await statusOf(BRAVO_NAME, BRAVO)).publicKeys[0] as string;
   const digests = () => sent.map(({ digest }) => digest);
   const payloads = () => sent.map((payload) => payload.sent);
-  const send = async (what: string, recipient?: string) =>
-    sent.push(...(await sendPayloads(alice(), [text(what)], [recipient ?? (await bravoKey())])));
+  const send = async (subject: string, recipient?: string) =>
+    sent.push(...(await sendPayloads(alice(), [text(subject)], [recipient ?? (await bravoKey())])));
   const expectRead = (...readers: ReturnType<typeof clientFor>[]) =>
     Promise.all(readers.map(async (one) => expect(await readPayloads(one, digests()), one.node).toEqual(payloads())));
 
@@ -164,7 +164,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
       remove('tesseranode', BRAVO_NAME, BRAVO),
       remove('tesseranode', 'charlie-tessera', CHARLIE),
     ]);
-    for (const place of [ALPHA, BRAVO]) await remove('configmap', databaseSpec.caConfigMapRef.name, place);
+    for (const namespace of [ALPHA, BRAVO]) await remove('configmap', databaseSpec.caConfigMapRef.name, namespace);
     await remove('secret', LOGIN_SECRET, BRAVO);
     await removeVault(cluster, BRAVO);
     await removePayloadDatabase(cluster);
@@ -243,7 +243,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
   test('Tessera gets its database password only as ENC(…), never in plaintext', async () => {
     const read = await readByTessera(cluster, { name: BRAVO_NAME, namespace: BRAVO });
     expect(read.password).toMatch(/^ENC\([A-Za-z0-9+/=]+\)$/);
-    for (const word of ['TESSERA_CONFIG_SECRET=', '-configfile']) expect(read.all).toContain(word);
+    for (const fragment of ['TESSERA_CONFIG_SECRET=', '-configfile']) expect(read.all).toContain(fragment);
     const bytes = Buffer.from(password);
     const forms = [password, bytes.toString('hex'), bytes.toString('base64')];
     expect(forms.filter((form) => read.all.includes(form))).toEqual([]);
@@ -348,7 +348,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
       organization: 'bravo',
       url: `https://${BRAVO_NAME}.${BRAVO}.svc:9101/upcheck`,
     };
-    const answers = await upchecksDuring(cluster, images, member, async () => {
+    const statuses = await upchecksDuring(cluster, images, member, async () => {
       const renew = `quorum-operator.io/renew-certificates=${RUN}`;
       await kubectl('annotate', 'tesseranode', BRAVO_NAME, '-n', BRAVO, '--overwrite', renew);
       await expect
@@ -358,7 +358,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
       await ready();
     });
     // A busy host may lose one call. An outage loses several in a row.
-    expect(answers.map((answer) => (answer === 200 ? 'ok' : `lost: ${answer}`)).join()).not.toMatch(/lost[^,]*,lost/);
+    expect(statuses.map((status) => (status === 200 ? 'ok' : `lost: ${status}`)).join()).not.toMatch(/lost[^,]*,lost/);
     expect(await geth()).toBe(before);
     await expectRead(bob());
   });

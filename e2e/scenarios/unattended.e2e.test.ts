@@ -68,8 +68,15 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an unatten
     relay?.stop();
     if (folder) await rm(folder, { recursive: true, force: true });
     if (!cluster) return;
-    const made = ['deployment/payments', 'serviceaccount/payments', 'secret/payments-password', 'pod/door-relay'];
-    await kubectl('delete', ...made, 'configmap/alpha-ca', 'configmap/payments-code', ...CLIENTS, '--ignore-not-found');
+    const created = ['deployment/payments', 'serviceaccount/payments', 'secret/payments-password', 'pod/door-relay'];
+    await kubectl(
+      'delete',
+      ...created,
+      'configmap/alpha-ca',
+      'configmap/payments-code',
+      ...CLIENTS,
+      '--ignore-not-found',
+    );
     await removeNetworks(cluster);
   });
 

@@ -57,7 +57,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
   let parts: Parts;
   let release: Release;
   let issuer: Issuer;
-  let place: BackupVolume | undefined;
+  let volume: BackupVolume | undefined;
   let before: Awaited<ReturnType<typeof identities>>;
   let mined: Transaction[];
 
@@ -147,7 +147,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
   }, 1_800_000);
 
   afterAll(async () => {
-    await place?.close();
+    await volume?.close();
     if (process.env.QUORUM_E2E_KEEP !== '1') await cluster?.down();
   });
 
@@ -192,10 +192,10 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
   });
 
   test('the audit log verifies across the upgrade and has an entry for every mined transaction', async () => {
-    place = await BackupVolume.open(cluster, 'alpha');
-    await place.create('upgraded', 300);
-    const restored = join(place.folder, 'restored');
-    await place.restore(await place.copyOut('upgraded'), '--to', restored);
+    volume = await BackupVolume.open(cluster, 'alpha');
+    await volume.create('upgraded', 300);
+    const restored = join(volume.folder, 'restored');
+    await volume.restore(await volume.copyOut('upgraded'), '--to', restored);
     const file = join(restored, 'audit', `${SIGNER}.ndjson`);
     const { code, stdout, stderr } = await quorum(undefined, 'audit', 'verify', file, '--public-key', before.auditKey);
     expect(code, stdout + stderr).toBe(0);

@@ -28,12 +28,12 @@ export function renderBrief(view: ChecklistView): string {
   const all = view.controls.map(lineOf).toSorted((a, b) => RESULTS.indexOf(a.result) - RESULTS.indexOf(b.result));
   const room = MAX_LINES - head.length - FRAME_LINES;
   const lines = all.slice(0, room - Math.min(MIN_REMEDIES, rankRemedies(all).length));
-  const wanted = rankRemedies(lines);
-  const kept = new Set(wanted.slice(0, room - lines.length));
+  const ranked = rankRemedies(lines);
+  const kept = new Set(ranked.slice(0, room - lines.length));
   const remedies = [...new Set(lines.flatMap((line) => line.remedies))].filter((remedy) => kept.has(remedy));
   const omitted = [
     ...(all.length > lines.length ? [count(all.length - lines.length, 'control')] : []),
-    ...(wanted.length > kept.size ? [`${count(wanted.length - kept.size, 'remedy', 'remedies')} (marked +)`] : []),
+    ...(ranked.length > kept.size ? [`${count(ranked.length - kept.size, 'remedy', 'remedies')} (marked +)`] : []),
   ];
   const rows = lines.map((line) => [
     line.control.id,

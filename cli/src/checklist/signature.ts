@@ -53,9 +53,9 @@ export function verifyPage(page: Uint8Array, keys: readonly string[]): VerifiedR
   const trusted = keys.map(publicKeyOf);
   const bytes = Buffer.from(page);
   const at = bytes.lastIndexOf(MARK);
-  const fault = (what: string, report?: SignedReport): VerifiedReport => ({
+  const fault = (message: string, report?: SignedReport): VerifiedReport => ({
     ok: false,
-    faults: [what],
+    faults: [message],
     signed: report,
     trustedKey: false,
   });

@@ -56,13 +56,13 @@ export function buildView(
   { controls = [], failing = false }: Selection = {},
 ): ChecklistView {
   const all = report.controls.map((control) => controlView(control, report.generatedAt));
-  for (const wanted of controls) {
-    if (!all.some(({ id }) => matches(id, wanted))) {
-      throw new Error(`there is no control ${wanted}. The controls are: ${all.map(({ id }) => id).join(', ')}`);
+  for (const selector of controls) {
+    if (!all.some(({ id }) => matches(id, selector))) {
+      throw new Error(`there is no control ${selector}. The controls are: ${all.map(({ id }) => id).join(', ')}`);
     }
   }
   const chosen = all
-    .filter(({ id }) => controls.length === 0 || controls.some((wanted) => matches(id, wanted)))
+    .filter(({ id }) => controls.length === 0 || controls.some((selector) => matches(id, selector)))
     .filter(({ verdict }) => !failing || verdict === 'Fail')
     .map((control) =>
       failing ? { ...control, rows: control.rows.filter(({ verdict }) => verdict === 'Fail') } : control,
@@ -100,8 +100,8 @@ export function duration(seconds: number): string {
   return `${Math.floor(seconds / 86_400)}d`;
 }
 
-function matches(id: string, wanted: string): boolean {
-  return id === wanted || id.startsWith(`${wanted}.`);
+function matches(id: string, selector: string): boolean {
+  return id === selector || id.startsWith(`${selector}.`);
 }
 
 function controlView({ id, sentence, enforcedBy, scopes }: ControlReport, generatedAt: string): ControlView {

@@ -18,7 +18,7 @@ let folder: ExportFolder;
 let refused: boolean;
 
 /** Imitates GoQuorum: the payload for a party, `0x` for a non-party, and an error without Tessera. */
-function answer({ method, params }: { method: string; params: string[] }): object {
+function respond({ method, params }: { method: string; params: string[] }): object {
   if (method === 'eth_getQuorumPayload' && refused)
     return { error: { code: -32000, message: 'PrivateTransactionManager is not enabled' } };
   if (method === 'eth_getQuorumPayload') return { result: params[0] === digest('aa') ? '0x6001' : '0x' };
@@ -34,7 +34,7 @@ beforeEach(async () => {
     let text = '';
     for await (const chunk of request) text += chunk;
     const calls = JSON.parse(text) as { id: number; method: string; params: string[] }[];
-    response.end(JSON.stringify(calls.map((call) => ({ jsonrpc: '2.0', id: call.id, ...answer(call) }))));
+    response.end(JSON.stringify(calls.map((call) => ({ jsonrpc: '2.0', id: call.id, ...respond(call) }))));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   source = new Source({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` });

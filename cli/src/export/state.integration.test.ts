@@ -97,14 +97,14 @@ it('serves exported payloads by digest and returns 404 for others', async () => 
   const payloadServer = await openPayloadServer(join(path, 'private.jsonl'));
   const fetchPayload = async (byte: string) => {
     const key = encodeURIComponent(Buffer.from(byte.repeat(64), 'hex').toString('base64'));
-    const answer = await new Promise<{ status: number | undefined; body: string }>((resolve, reject) => {
+    const reply = await new Promise<{ status: number | undefined; body: string }>((resolve, reject) => {
       const outgoing = request(
         { socketPath: payloadServer.socket, path: `/transaction/${key}?isRaw=false` },
         async (response) => resolve({ status: response.statusCode, body: await text(response) }),
       );
       outgoing.once('error', reject).end();
     });
-    return answer.status === 200 ? (JSON.parse(answer.body) as { payload: string }).payload : answer.status;
+    return reply.status === 200 ? (JSON.parse(reply.body) as { payload: string }).payload : reply.status;
   };
   try {
     expect(await Promise.all(['bb', 'fb', 'aa', 'cc'].map(fetchPayload))).toEqual([404, 'YAE=', 'Ag==', 404]);

@@ -25,7 +25,7 @@ export interface Peer {
   readonly problem?: string;
 }
 
-interface Sighting {
+interface AddressCandidate {
   readonly source: 'given' | 'dialled' | 'advertised' | 'inbound';
   readonly publicKey: string;
   readonly host: string;
@@ -43,7 +43,7 @@ export function isRoutable(host: string | undefined): host is string {
 
 /** Lists every node whose public key is known, ordered by address. */
 export function resolvePeers(nodes: readonly Observation[], options: PeerOptions): Peer[] {
-  const all = sightings(nodes, options.enodes);
+  const all = addressCandidates(nodes, options.enodes);
   const listeners = new Set(all.filter(({ source }) => source !== 'inbound').map(({ port }) => port));
   return [...Map.groupBy(all, ({ publicKey }) => publicKey)]
     .map(([publicKey, candidates]): Peer => {
@@ -59,26 +59,33 @@ export function resolvePeers(nodes: readonly Observation[], options: PeerOptions
 }
 
 /** Collects all known peer addresses, most trusted source first. */
-function sightings(nodes: readonly Observation[], given: readonly string[]): Sighting[] {
-  const sighting = (enode: string | undefined, rest: Pick<Sighting, 'source' | 'ip' | 'reporter'>): Sighting[] => {
+function addressCandidates(nodes: readonly Observation[], configured: readonly string[]): AddressCandidate[] {
+  const candidate = (
+    enode: string | undefined,
+    rest: Pick<AddressCandidate, 'source' | 'ip' | 'reporter'>,
+  ): AddressCandidate[] => {
     const parsed = parseEnode(enode ?? '');
     return parsed ? [{ ...parsed, ...rest }] : [];
   };
   const bare = (hostAndPort: string): string => hostAndPort.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
   const reporter = ({ origin }: Observation): string => bare(new URL(origin).host);
   return [
-    ...given.flatMap((enode) => sighting(enode, { source: 'given' })),
+    ...configured.flatMap((enode) => candidate(enode, { source: 'given' })),
     ...nodes.flatMap((node) =>
       (node.peers ?? []).flatMap(({ enode, network: { inbound, remoteAddress } }) =>
-        sighting(enode, { source: inbound ? 'inbound' : 'dialled', ip: bare(remoteAddress), reporter: reporter(node) }),
+        candidate(enode, {
+          source: inbound ? 'inbound' : 'dialled',
+          ip: bare(remoteAddress),
+          reporter: reporter(node),
+        }),
       ),
     ),
-    ...nodes.flatMap((node) => sighting(node.enode, { source: 'advertised', reporter: reporter(node) })),
+    ...nodes.flatMap((node) => candidate(node.enode, { source: 'advertised', reporter: reporter(node) })),
   ];
 }
 
 function locate(
-  candidates: readonly Sighting[],
+  candidates: readonly AddressCandidate[],
   localHost: string | undefined,
   usualPort: (host: string) => number | undefined,
 ): Pick<Peer, 'host' | 'port' | 'assumption' | 'problem'> {

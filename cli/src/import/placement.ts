@@ -44,7 +44,7 @@ export interface Membership {
   readonly observed: ReadonlyMap<string, boolean | undefined>;
 }
 
-export function place({ peers, validators, idle, observed }: Membership, options: PlacementOptions): Placement {
+export function placeNodes({ peers, validators, idle, observed }: Membership, options: PlacementOptions): Placement {
   const before = `${options.organization.slice(0, ORGANIZATION_NAME_LENGTH - '-before'.length)}-before`;
   const moving: MovingNode[] = [];
   const staying: PlacedNode[] = [];

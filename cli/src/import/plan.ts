@@ -21,7 +21,7 @@ import {
 } from './network-checks.ts';
 import type { Observation } from './observe.ts';
 import { resolvePeers } from './peers.ts';
-import { type Membership, type MovingNode, type PlacementOptions, place, placementFindings } from './placement.ts';
+import { type Membership, type MovingNode, type PlacementOptions, placementFindings, placeNodes } from './placement.ts';
 
 export interface PlanOptions extends Target, PlacementOptions {
   readonly genesis?: Uint8Array | undefined;
@@ -54,7 +54,7 @@ export function planImport(nodes: readonly Observation[], options: PlanOptions, 
   const latest = nodes.reduce((best, node) => (node.head.number > best.head.number ? node : best));
   const resolved = resolveGenesis(options.genesis, nodes);
   const membership = membershipOf(nodes, options, resolved.genesis);
-  const placement = place(membership, options);
+  const placement = placeNodes(membership, options);
   const { moving } = placement;
   const first = addressOf(nodes[0]!);
   const isValidator = first === undefined || membership.validators.includes(first);

@@ -115,8 +115,8 @@ test('replaces a session before it expires, and closes both sessions on exit', a
     await sendRequest(url, SEND);
   }
   await close();
-  const sessionsAt = (wanted: string) =>
-    gateway.requests.filter(({ target }) => target === wanted).map(({ session }) => session);
+  const sessionsAt = (expectedTarget: string) =>
+    gateway.requests.filter(({ target }) => target === expectedTarget).map(({ session }) => session);
   expect(sessionsAt('POST /geth')).toEqual(['session-1', 'session-2']);
   expect(sessionsAt('DELETE /v1/sessions/current').sort()).toEqual(['session-1', 'session-2']);
 });

@@ -83,10 +83,10 @@ async function exchange(
   );
   const reply = await gateway.sendRpc(body, { 'quorum-session': secret, 'idempotency-key': key });
   const retryAfter = reply.status === 429 ? (reply.headers['retry-after'] ?? '1') : undefined;
-  const answered = reply.status === 200 && reply.text.startsWith(batch ? '[' : '{');
+  const hasResponses = reply.status === 200 && reply.text.startsWith(batch ? '[' : '{');
   const parts = batch ? splitJson(reply.text) : [reply.text];
   // A refusal of the whole message has the id null, which clients cannot match to their calls.
-  const whole = answered && parts.length === calls.length ? undefined : (errorIn(reply.text) ?? refusalOf(reply));
+  const whole = hasResponses && parts.length === calls.length ? undefined : (errorIn(reply.text) ?? refusalOf(reply));
   const texts = calls.map((call, index) => {
     const error = whole ?? errorIn(parts[index]!);
     if (error === undefined) return parts[index]!;

@@ -87,11 +87,11 @@ export class Gateway {
     return attempt('/');
   }
 
-  #request(method: string, path: string, body: string | Buffer | undefined, given: Headers): Promise<Reply> {
+  #request(method: string, path: string, body: string | Buffer | undefined, extraHeaders: Headers): Promise<Reply> {
     const content = body?.length
       ? { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) }
       : {};
-    const headers = Object.fromEntries(Object.entries({ ...given, ...content }).filter(([, value]) => value));
+    const headers = Object.fromEntries(Object.entries({ ...extraHeaders, ...content }).filter(([, value]) => value));
     return new Promise((resolve, reject) => {
       let sent = false;
       const fail = (error: Error): void => reject(sent ? lost(error) : unreachable(error));

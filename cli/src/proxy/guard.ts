@@ -34,8 +34,8 @@ export function admit({ url = '', headers }: Request, { port, secret, origins }:
   if (origin !== undefined && !origins.includes(origin) && !hosts.some((host) => origin === `http://${host}`)) {
     throw forbidden('this Origin is not allowed. To allow it, start kubectl quorum proxy with --allow-origin.');
   }
-  const [, given = '', rest = ''] = /^\/([^/?]*)(.*)$/.exec(url) ?? [];
-  if (timingSafeEqual(digest(given), digest(secret))) return rest;
+  const [, providedSecret = '', rest = ''] = /^\/([^/?]*)(.*)$/.exec(url) ?? [];
+  if (timingSafeEqual(digest(providedSecret), digest(secret))) return rest;
   throw forbidden(
     "the URL's secret is missing or wrong. Use the whole URL that kubectl quorum proxy printed. It changes at each start unless you pass --secret-file.",
   );

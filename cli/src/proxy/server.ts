@@ -30,10 +30,10 @@ export interface Listener {
   close(): Promise<void>;
 }
 
-export async function listen(upstream: Upstream, wanted: Access, log: Log): Promise<Listener> {
+export async function listen(upstream: Upstream, requested: Access, log: Log): Promise<Listener> {
   const server = createServer({ IncomingMessage: WebSocketOnlyRequest, keepAliveTimeout: 120_000 });
-  await once(server.listen(wanted.port, '127.0.0.1'), 'listening');
-  const access = { ...wanted, port: (server.address() as AddressInfo).port };
+  await once(server.listen(requested.port, '127.0.0.1'), 'listening');
+  const access = { ...requested, port: (server.address() as AddressInfo).port };
   const sockets = new WebSocketServer({ noServer: true, maxPayload: MAX_REQUEST_BYTES });
   const clients = new Set<ClientWebSocket>();
 
@@ -68,7 +68,7 @@ export async function listen(upstream: Upstream, wanted: Access, log: Log): Prom
 
   const close = async (): Promise<void> => {
     const closed = new Promise((resolve) => server.close(resolve));
-    for (const client of clients) client.closeWhenAnswered(1001, 'the proxy is stopping');
+    for (const client of clients) client.closeWhenIdle(1001, 'the proxy is stopping');
     const late = setTimeout(() => {
       server.closeAllConnections();
       for (const socket of sockets.clients) socket.terminate();

@@ -10,14 +10,14 @@ import type { Log } from './token.ts';
 
 const MAX_UNREAD_BYTES = 64 * 1024 * 1024;
 /** The proxy stops reading from a client that has this many pending messages. */
-const MAX_UNANSWERED = 256;
+const MAX_PENDING = 256;
 
 export class ClientWebSocket {
   readonly #socket: WebSocket;
   readonly #upstream: Upstream;
   readonly #subscriptions: Subscriptions;
   #sending: Promise<unknown> = Promise.resolve();
-  #unanswered = 0;
+  #pending = 0;
   /** Number of pending subscribe requests. Notifications are held until the client has received the subscription id. */
   #subscribing = 0;
   readonly #held: string[] = [];
@@ -29,7 +29,7 @@ export class ClientWebSocket {
     const notify = (text: string): void => void (this.#subscribing > 0 ? this.#held.push(text) : this.#send(text));
     const lost = (reason: string): void => {
       log(`Closing a WebSocket whose subscriptions have ended: ${reason}`);
-      this.closeWhenAnswered(1013, 'the subscriptions have ended: connect and subscribe again');
+      this.closeWhenIdle(1013, 'the subscriptions have ended: connect and subscribe again');
     };
     this.#subscriptions = new Subscriptions(upstream.gateway, { notify, lost }, log);
     socket.on('message', (frame) => void this.#receive(frame as Buffer));
@@ -38,9 +38,9 @@ export class ClientWebSocket {
     socket.on('close', () => this.#subscriptions.close());
   }
 
-  closeWhenAnswered(code: number, reason: string): void {
+  closeWhenIdle(code: number, reason: string): void {
     this.#closing ??= { code, reason };
-    if (this.#unanswered === 0) this.#socket.close(code, reason);
+    if (this.#pending === 0) this.#socket.close(code, reason);
   }
 
   async #receive(frame: Buffer): Promise<void> {
@@ -53,14 +53,14 @@ export class ClientWebSocket {
     }
     const subscribes = Number(message.calls.some(({ method }) => method === 'eth_subscribe'));
     this.#subscribing += subscribes;
-    this.#unanswered += 1;
-    if (this.#unanswered >= MAX_UNANSWERED) this.#socket.pause();
+    this.#pending += 1;
+    if (this.#pending >= MAX_PENDING) this.#socket.pause();
     this.#send(join(message.batch, await this.#handle(message)));
     this.#subscribing -= subscribes;
-    this.#unanswered -= 1;
-    if (this.#unanswered < MAX_UNANSWERED) this.#socket.resume();
+    this.#pending -= 1;
+    if (this.#pending < MAX_PENDING) this.#socket.resume();
     if (this.#subscribing === 0) for (const text of this.#held.splice(0)) this.#send(text);
-    if (this.#closing !== undefined) this.closeWhenAnswered(this.#closing.code, this.#closing.reason);
+    if (this.#closing !== undefined) this.closeWhenIdle(this.#closing.code, this.#closing.reason);
   }
 
   async #handle({ batch, calls }: Message): Promise<string[]> {

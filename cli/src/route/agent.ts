@@ -87,7 +87,7 @@ export interface Address {
   readonly serverName?: string | undefined;
 }
 
-export const serviceUrl = (host: string): string => `https://${host}:${ports.door}`;
+export const serviceUrl = (host: string): string => `https://${host}:${ports.gateway}`;
 
 /** @throws Error with a remedy and the `code` of its cause */
 export async function connectDirectly(

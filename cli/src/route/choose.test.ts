@@ -17,14 +17,14 @@ const validator = (...clients: string[]) => resource('QuorumNode', 'a', clients,
 const member = (...clients: string[]) => resource('QuorumNode', 'b', clients, { role: 'Member', ...signs });
 const down = (node: UntypedObject): UntypedObject => ({ ...node, down: true });
 
-function routes(resources: UntypedObject[], given: Partial<TargetRequest>): string[] {
+function routes(resources: UntypedObject[], request: Partial<TargetRequest>): string[] {
   const of = (kind: string) => resources.filter((one) => one.kind === kind);
   const pods = resources
     .filter(({ kind, spec }) => kind === 'QuorumNode' || spec.placement === 'Deployment')
     .map((one) => gatewayPod(one, !one.down));
   const organization = { namespace: 'org', signers: of('HsmSigner'), nodes: of('QuorumNode'), pods };
-  const target = chooseTarget(organization as unknown as Organization, { needs: 'signer', ...given });
-  return relayPlacements(target, given.relayNamespace).map(
+  const target = chooseTarget(organization as unknown as Organization, { needs: 'signer', ...request });
+  return relayPlacements(target, request.relayNamespace).map(
     ({ namespace, labels, host }) => `${[namespace, ...Object.values(labels)].join(':')} > ${host}`,
   );
 }
@@ -64,8 +64,8 @@ test.each<Case<string[]>>([
   ['a named node, even if it is not ready', [validator('x'), down(member('x'))], { node: 'b' }, ['x > b.org.svc']],
   ['a node named by --signer', [signer, validator('x')], { signer: 'a' }, ['x > a.org.svc']],
   ['only the requested namespace', [signer, member('x', 'y')], { relayNamespace: 'y' }, ['y > signer.org.svc']],
-])('chooses %s', (_, resources, wanted, expected) => {
-  expect(routes(resources, wanted)).toEqual(expected);
+])('chooses %s', (_, resources, request, expected) => {
+  expect(routes(resources, request)).toEqual(expected);
 });
 
 test.each<Case<RegExp>>([
@@ -94,6 +94,6 @@ test.each<Case<RegExp>>([
     { relayNamespace: 'y' },
     /spec\.rpc\.clients .*namespace y \(.* x\)/,
   ],
-])('explains the failure for %s', (_, resources, wanted, message) => {
-  expect(() => routes(resources, wanted)).toThrow(message);
+])('explains the failure for %s', (_, resources, request, message) => {
+  expect(() => routes(resources, request)).toThrow(message);
 });

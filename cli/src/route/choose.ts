@@ -77,10 +77,10 @@ function gatewaysOf({ signers, nodes, pods }: Organization): Gateway[] {
 }
 
 /** @throws Error when there is no such resource, the choice is ambiguous, or no gateway is ready */
-export function chooseTarget(organization: Organization, wanted: TargetRequest): Target {
+export function chooseTarget(organization: Organization, request: TargetRequest): Target {
   const { namespace } = organization;
   const all = gatewaysOf(organization);
-  const { kind, name } = identify(organization, wanted, all);
+  const { kind, name } = identify(organization, request, all);
   const gateways = all.filter((gateway) =>
     kind === 'HsmSigner'
       ? labelOf(gateway.pod, labels.signer) === name
@@ -94,7 +94,7 @@ export function chooseTarget(organization: Organization, wanted: TargetRequest):
 
 function identify(
   organization: Organization,
-  wanted: TargetRequest,
+  request: TargetRequest,
   all: readonly Gateway[],
 ): Pick<Target, 'kind' | 'name'> {
   const { namespace } = organization;
@@ -103,26 +103,26 @@ function identify(
     throw new Error(
       `namespace ${namespace} has no QuorumNode or HsmSigner. Find the right namespace with kubectl get quorumnodes -A`,
     );
-  const name = wanted.node ?? wanted.signer;
+  const name = request.node ?? request.signer;
   if (name !== undefined) {
     const node = organization.nodes.find((one) => nameOf(one) === name);
-    if (node && wanted.node && wanted.signer && node.spec.signerRef?.name !== wanted.signer)
-      throw new Error(`QuorumNode ${namespace}/${name} does not name HsmSigner ${wanted.signer} in spec.signerRef`);
+    if (node && request.node && request.signer && node.spec.signerRef?.name !== request.signer)
+      throw new Error(`QuorumNode ${namespace}/${name} does not name HsmSigner ${request.signer} in spec.signerRef`);
     // Both kinds have a Service named after the resource, so either flag accepts either kind.
     if (node || signers.includes(name)) return { kind: node ? 'QuorumNode' : 'HsmSigner', name };
-    const [kind, known] = wanted.node === undefined ? ['HsmSigner', signers] : ['QuorumNode', nodes];
+    const [kind, known] = request.node === undefined ? ['HsmSigner', signers] : ['QuorumNode', nodes];
     throw new Error(
       `${kind} ${namespace}/${name} does not exist. Available in that namespace: ${known.join(', ') || 'none'}`,
     );
   }
-  if (wanted.needs === 'signer' || (wanted.needs === 'any' && signers.length > 0)) {
+  if (request.needs === 'signer' || (request.needs === 'any' && signers.length > 0)) {
     if (signers.length === 1) return { kind: 'HsmSigner', name: signers[0]! };
     const problem =
       signers.length === 0 ? 'no HsmSigner' : `HsmSigners ${signers.join(', ')}. Select one with --signer NAME`;
     throw new Error(`namespace ${namespace} has ${problem}`);
   }
   const ready = all.filter((gateway) => gateway.kind === 'QuorumNode' && isReady(gateway));
-  const chosen = ready.find((gateway) => usableClients(gateway, wanted.relayNamespace).length > 0) ?? ready[0];
+  const chosen = ready.find((gateway) => usableClients(gateway, request.relayNamespace).length > 0) ?? ready[0];
   if (chosen === undefined)
     throw new Error(`no QuorumNode in namespace ${namespace} is ready; see kubectl quorum status -n ${namespace}`);
   return { kind: 'QuorumNode', name: nameOf(chosen.owner) };

@@ -56,7 +56,7 @@ export function relayJob(name: string, placement: RelayPlacement, image?: string
     name: 'relay',
     image: image ?? containers.find((one) => one.name === GATEWAY)?.image,
     imagePullPolicy: 'IfNotPresent',
-    command: ['/usr/local/bin/node', '-e', RELAY_PROGRAM, placement.host, `${ports.door}`, `${RELAY_PORT}`],
+    command: ['/usr/local/bin/node', '-e', RELAY_PROGRAM, placement.host, `${ports.gateway}`, `${RELAY_PORT}`],
     terminationMessagePolicy: 'FallbackToLogsOnError',
     resources: { requests: { cpu: '10m', memory: '32Mi' }, limits: { cpu: '1', memory: '128Mi' } },
     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },

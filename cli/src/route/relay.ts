@@ -117,10 +117,10 @@ export class Relay {
   }
 
   async #waitForPod({ metadata: { name, uid } }: Job): Promise<string> {
-    const began = performance.now();
+    const startedAt = performance.now();
     const failed = (reason: string): Error => new Error(`relay ${this.#namespace}/${name} did not start: ${reason}`);
     for (let podExisted = false; ; await this.#pause()) {
-      const waited = performance.now() - began;
+      const waited = performance.now() - startedAt;
       const [pod] = await this.#pods({ labelSelector: `batch.kubernetes.io/job-name=${name}` });
       if (pod === undefined && podExisted) throw failed('its pod failed or was deleted');
       podExisted = pod !== undefined;

@@ -145,11 +145,11 @@ function failingControls(resources: readonly Resource[]): Problem[] {
   const [first, ...rest] = failing;
   if (first === undefined) return [];
   const ids = [...new Set(failing.flatMap((one) => one.ids))];
-  const what = `${count(ids.length, 'security control fails', 'security controls fail')}: ${listed(ids)}.`;
+  const summary = `${count(ids.length, 'security control fails', 'security controls fail')}: ${listed(ids)}.`;
   return [
     {
       resources: [first.resource],
-      text: `ControlsFail: ${ids.length > 0 ? `${what} For remedies, run kubectl quorum checklist.` : first.message}`,
+      text: `ControlsFail: ${ids.length > 0 ? `${summary} For remedies, run kubectl quorum checklist.` : first.message}`,
       reason: 'ControlsFail',
       affects: rest.map(({ resource }) => resource),
     },

@@ -113,7 +113,7 @@ export const checklistReportDefinition: ReportDefinition = {
   ],
 };
 
-const summary = (what: string) => count().describe(what);
+const summary = (description: string) => count().describe(description);
 
 /** `status.checklist`: the report's counts for one Consortium, node or signer. */
 export const checklistStatus = z

@@ -38,8 +38,8 @@ export function rules<S extends z.ZodType>(schema: S, ...list: Rule<z.output<S>>
 }
 
 /** Forbids changing a value. The arguments name the field and the remedy. */
-export function immutable<T>(what: string, instead: string): Rule<T> {
-  return { rule: 'self == oldSelf', message: `${what} cannot be changed: ${instead}`, reason: 'FieldValueForbidden' };
+export function immutable<T>(field: string, remedy: string): Rule<T> {
+  return { rule: 'self == oldSelf', message: `${field} cannot be changed: ${remedy}`, reason: 'FieldValueForbidden' };
 }
 
 /**
@@ -51,10 +51,10 @@ export function celField(name: string): string {
 }
 
 /** Builds the parent's rule for an immutable optional field: it can be neither added nor removed. */
-export function neverAddedOrRemoved<T>(field: string, instead: string): Rule<T> {
+export function neverAddedOrRemoved<T>(field: string, remedy: string): Rule<T> {
   return {
     rule: `has(self.${celField(field)}) == has(oldSelf.${celField(field)})`,
-    message: `${field} can be neither added nor removed: ${instead}`,
+    message: `${field} can be neither added nor removed: ${remedy}`,
     reason: 'FieldValueForbidden',
   };
 }

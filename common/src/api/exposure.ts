@@ -3,7 +3,7 @@ import { rules, text } from './common.ts';
 import { notReserved, stringMap } from './pod.ts';
 
 /** Schema of `spec.exposure`. The second argument names the workload in the field descriptions. */
-export function exposure(port: number, what: string) {
+export function exposure(port: number, workload: string) {
   return rules(
     z.strictObject({
       type: z
@@ -16,7 +16,7 @@ export function exposure(port: number, what: string) {
         .regex(/^(\[[0-9a-fA-F:.]+\]|[0-9a-zA-Z]([-0-9a-zA-Z.]*[0-9a-zA-Z])?)(:[1-9][0-9]{0,4})?$/)
         .optional()
         .describe(
-          `External host or host:port of this ${what}, for types Address and NodePort. Put an IPv6 address in brackets. The port defaults to ${port}, or to the node port.`,
+          `External host or host:port of this ${workload}, for types Address and NodePort. Put an IPv6 address in brackets. The port defaults to ${port}, or to the node port.`,
         ),
       annotations: stringMap(text(16384, 0), notReserved(['quorum-operator.io/*'], 'the operator uses it'))
         .optional()
@@ -56,6 +56,6 @@ export function exposure(port: number, what: string) {
   )
     .optional()
     .describe(
-      `Exposes this ${what} to peers outside the cluster. Only the CIDR ranges of the Consortium's remote organizations may connect.`,
+      `Exposes this ${workload} to peers outside the cluster. Only the CIDR ranges of the Consortium's remote organizations may connect.`,
     );
 }

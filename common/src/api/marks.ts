@@ -33,7 +33,7 @@ export function missingMarks(object: KubeObject): MissingMarks {
   const nameOf = (option: string): string | undefined => option.split('=')[0];
   const missing = NO_PRUNE_MARKS[ARGO_SYNC_OPTIONS]
     .split(',')
-    .filter((wanted) => !options.map(nameOf).includes(nameOf(wanted)));
+    .filter((required) => !options.map(nameOf).includes(nameOf(required)));
   if (missing.length === 0 || areSyncOptionsApplied(object)) return { annotations: flux, leftToSource: missing };
   return { annotations: { ...flux, [ARGO_SYNC_OPTIONS]: [...options, ...missing].join(',') }, leftToSource: [] };
 }

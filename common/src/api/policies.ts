@@ -160,8 +160,8 @@ export const policy = rules(
 
 function hasTransactionRules(self: PolicyFields): boolean {
   const { receivers, selectors, maxValuePerTransaction, maxValuePerDay, maxValuePerUserAndDay } = self;
-  const given = [receivers, selectors, maxValuePerTransaction, maxValuePerDay, maxValuePerUserAndDay];
-  return given.some((field) => field !== undefined) || self.contractCreation || self.privateTransactions;
+  const restrictions = [receivers, selectors, maxValuePerTransaction, maxValuePerDay, maxValuePerUserAndDay];
+  return restrictions.some((field) => field !== undefined) || self.contractCreation || self.privateTransactions;
 }
 
 interface PolicyFields {

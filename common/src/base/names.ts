@@ -41,7 +41,7 @@ export const INGRESS_PROBE = 'outsider';
 export const HSM_DAEMON = 'hsm-daemon';
 
 export const ports = {
-  door: 8443,
+  gateway: 8443,
   ops: 9443,
   probes: 8080,
   gethHttp: 8545,

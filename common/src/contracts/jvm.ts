@@ -99,9 +99,9 @@ const HEAP_EXPOSING_OPTIONS: readonly RegExp[] = [
  */
 export function heapOpenings(command: readonly string[]): string[] {
   const options = optionsOf(command);
-  const open = Object.entries(REQUIRED_FLAGS).flatMap(([flag, wanted]) => {
+  const open = Object.entries(REQUIRED_FLAGS).flatMap(([flag, required]) => {
     const found = flagState(options, flag);
-    return found === wanted ? [] : [`${flag} ${found}`];
+    return found === required ? [] : [`${flag} ${found}`];
   });
   const dumping = DUMP_FLAGS.filter((flag) => flagState(options, flag) === 'on').map((flag) => `${flag} on`);
   const opening = options.flatMap((option) =>

@@ -52,7 +52,7 @@ export interface TokenFile extends TokenRecord {
   readonly replacement?: ReplacementRecord;
 }
 
-export interface WantedKey {
+export interface RequestedKey {
   readonly name: string;
   readonly label: string;
   /** Address of a previously generated key. That key is looked up and never generated again. */

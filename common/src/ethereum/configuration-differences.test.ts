@@ -57,9 +57,9 @@ describe('configurationDifferences', () => {
       [],
     ],
     ['ignores a key that GoQuorum ignores', { londonBlock: 0 }, {}, []],
-  ])('%s', (_, ours, theirs, differences) => {
-    const one = JSON.parse(JSON.stringify({ ...declared, ...ours }));
-    const other = JSON.parse(JSON.stringify({ ...reported, ...theirs }));
+  ])('%s', (_, declaredChanges, reportedChanges, differences) => {
+    const one = JSON.parse(JSON.stringify({ ...declared, ...declaredChanges }));
+    const other = JSON.parse(JSON.stringify({ ...reported, ...reportedChanges }));
     expect(configurationDifferences(one, other)).toEqual(differences);
   });
 

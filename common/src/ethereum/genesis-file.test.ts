@@ -66,8 +66,8 @@ describe('a genesis file', () => {
     ['a byte order mark', '\uFEFF{"a":1}\n', '{"a":1}\n'],
     ['text after the JSON value', '{"a":1}\nEOF\n', '{"a":1}\n'],
     ['nothing from broken JSON', '{"a":1,}', '{"a":1,}'],
-  ])('is cleaned by removing %s', (_, given, clean) => {
-    expect(cleanGenesis(given)).toBe(clean);
+  ])('is cleaned by removing %s', (_, input, clean) => {
+    expect(cleanGenesis(input)).toBe(clean);
   });
 });
 

@@ -38,14 +38,14 @@ describe('KubeClient', () => {
     const key = { namespace, name: 'a' };
     expect(await client.get(CONFIGMAPS, key)).toBeUndefined();
     expect(await client.delete(CONFIGMAPS, key)).toBe(false);
-    const made = await client.create(CONFIGMAPS, map(namespace, 'a'));
+    const created = await client.create(CONFIGMAPS, map(namespace, 'a'));
     await expect(client.create(CONFIGMAPS, map(namespace, 'a'))).rejects.toMatchObject({ isAlreadyExists: true });
-    expect((await client.list(CONFIGMAPS, { namespace })).items).toContainEqual(made);
+    expect((await client.list(CONFIGMAPS, { namespace })).items).toContainEqual(created);
     await client.patch(CONFIGMAPS, key, { data: { b: '2' } });
-    const guarded = { metadata: { resourceVersion: made.metadata.resourceVersion }, data: { c: '3' } };
+    const guarded = { metadata: { resourceVersion: created.metadata.resourceVersion }, data: { c: '3' } };
     await expect(client.patch(CONFIGMAPS, key, guarded)).rejects.toMatchObject({ isConflict: true });
     await expect(client.delete(CONFIGMAPS, key, { uid: crypto.randomUUID() })).rejects.toMatchObject({ code: 409 });
-    expect(await client.delete(CONFIGMAPS, key, { uid: made.metadata.uid! })).toBe(true);
+    expect(await client.delete(CONFIGMAPS, key, { uid: created.metadata.uid! })).toBe(true);
   });
 
   it('includes the request, reason and field cause in an API error', async () => {
@@ -132,8 +132,8 @@ describe('API server credentials', () => {
     const rotate = async () => {
       const path = `/api/v1/namespaces/${namespace}/serviceaccounts/operator/token`;
       const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} };
-      const answer = await admin.send<{ status: { token: string } }>({ method: 'POST', path, body });
-      writeFileSync(join(directory, 'token'), `${answer.status.token}\n`);
+      const response = await admin.send<{ status: { token: string } }>({ method: 'POST', path, body });
+      writeFileSync(join(directory, 'token'), `${response.status.token}\n`);
     };
     writeFileSync(join(directory, 'ca.crt'), tls.ca!);
     await rotate();

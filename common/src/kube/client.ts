@@ -174,10 +174,10 @@ export class KubeClient {
     const path = withQuery(collectionPath(type, namespace), { ...query, watch: true, allowWatchBookmarks: true });
     const name = `WATCH ${path}`;
     const opening = deadline(DEFAULT_TIMEOUT_MS, signal);
-    const life = deadline(idleMs ?? 2 ** 31 - 1, opening.signal);
+    const idleDeadline = deadline(idleMs ?? 2 ** 31 - 1, opening.signal);
     try {
       const response = await this.#counted('GET', () =>
-        this.#transport.send({ method: 'GET', path, streaming: true, signal: life.signal }),
+        this.#transport.send({ method: 'GET', path, streaming: true, signal: idleDeadline.signal }),
       ).catch((error: unknown) => {
         throw signal?.aborted === true ? signal.reason : new KubeConnectionError(name, error);
       });
@@ -185,20 +185,20 @@ export class KubeClient {
         throw await apiError(response, name);
       }
       opening.clear();
-      life.touch();
+      idleDeadline.touch();
       // From here on, only the caller's signal and the idle timeout abort the watch.
       try {
-        yield* readWatch<T>(response.body, name, { onData: () => life.touch(), signal });
+        yield* readWatch<T>(response.body, name, { onData: () => idleDeadline.touch(), signal });
       } catch (error) {
         // An idle timeout is no error: the server may send no bookmarks for an inactive kind. A real failure shows when
         // the next watch opens.
-        if (!life.expired) {
+        if (!idleDeadline.expired) {
           throw error;
         }
       }
     } finally {
       opening.clear();
-      life.clear();
+      idleDeadline.clear();
     }
   }
 
@@ -287,8 +287,8 @@ export class KubeClient {
   }
 }
 
-function unlessNotFound<T>(answer: Promise<T>): Promise<T | undefined> {
-  return answer.catch((error: unknown) => {
+function unlessNotFound<T>(response: Promise<T>): Promise<T | undefined> {
+  return response.catch((error: unknown) => {
     if (error instanceof KubeApiError && error.isNotFound) {
       return undefined;
     }

@@ -51,7 +51,7 @@ export async function withPluginCredential(
 
 async function runPlugin(plugin: CredentialPlugin, { server, tls, proxyUrl }: ApiServerAccess): Promise<Credential> {
   const { apiVersion, command, interactiveMode } = plugin;
-  const failure = (what: string): Error => new Error(`credential plugin ${command} ${what}`.trim());
+  const failure = (problem: string): Error => new Error(`credential plugin ${command} ${problem}`.trim());
   const interactive = interactiveMode !== 'Never' && isatty(0);
   if (interactiveMode === 'Always' && !interactive) throw failure('needs a terminal on standard input');
   const cluster = {

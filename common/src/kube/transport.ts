@@ -97,17 +97,17 @@ export class Transport {
     }
     const server = access.server.replace(/\/$/, '');
     if (options.streaming === true) {
-      const answer = await pool.watches.open(
+      const response = await pool.watches.open(
         new URL(server).pathname.replace(/\/$/, '') + options.path,
         headers,
         options.signal,
       );
-      if (answer !== undefined) {
-        return answer;
+      if (response !== undefined) {
+        return response;
       }
     }
     const sent = performance.now();
-    const answer = await request(`${server}${options.path}`, {
+    const response = await request(`${server}${options.path}`, {
       method: options.method,
       headers,
       body: options.body ?? null,
@@ -115,8 +115,8 @@ export class Transport {
       signal: options.signal,
     });
     // An error may come from a proxy, which has its own clock.
-    if (answer.statusCode < 300) this.clock.observe(answer.headers.date, performance.now() - sent);
-    return answer;
+    if (response.statusCode < 300) this.clock.observe(response.headers.date, performance.now() - sent);
+    return response;
   }
 
   #poolFor(access: ApiServerAccess): Pool {

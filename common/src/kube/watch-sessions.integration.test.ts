@@ -72,17 +72,17 @@ describe('WatchSessions', () => {
   it('multiplexes at most 100 watches per connection', async () => {
     const { access, sessions } = await server();
     const opened = watches(access);
-    const answers = await open(opened, 250);
-    expect(answers.every((answer) => answer?.statusCode === 200)).toBe(true);
+    const responses = await open(opened, 250);
+    expect(responses.every((response) => response?.statusCode === 200)).toBe(true);
     expect([sessions.size, opened.connections]).toEqual([3, 3]);
   });
 
   it("respects the server's stream limit, and reuses the slots of closed watches", async () => {
     const { access, sessions, streams } = await server(4);
     const opened = watches(access);
-    const answers = await open(opened, 8);
+    const responses = await open(opened, 8);
     expect(sessions.size).toBe(2);
-    for (const answer of answers.slice(0, 4)) answer!.body.destroy();
+    for (const response of responses.slice(0, 4)) response!.body.destroy();
     await eventually(
       async () => streams.filter(({ closed }) => closed).length === 4,
       'the server has closed four streams',
@@ -115,8 +115,8 @@ describe('WatchSessions', () => {
     const { access, streams } = await server();
     const opened = watches(access);
     const stop = new AbortController();
-    const answer = await opened.open('/api', {}, stop.signal);
-    answer!.body.on('error', () => {});
+    const response = await opened.open('/api', {}, stop.signal);
+    response!.body.on('error', () => {});
     stop.abort();
     await eventually(() => streams[0]!.destroyed, 'the stream ends at the server');
     await expect(opened.open('/api', {}, AbortSignal.abort())).rejects.toThrow();

@@ -56,7 +56,7 @@ export class WatchSessions {
     if (session === undefined) {
       return undefined;
     }
-    const leave = () => {
+    const releaseStream = () => {
       session.streams -= 1;
     };
     let stream: ClientHttp2Stream;
@@ -64,13 +64,13 @@ export class WatchSessions {
       signal.throwIfAborted();
       stream = session.http.request({ ...headers, ':method': 'GET', ':path': path }, { endStream: true, signal });
     } catch (error) {
-      leave();
+      releaseStream();
       throw error;
     }
-    stream.once('close', leave);
+    stream.once('close', releaseStream);
     return new Promise((resolve, reject) => {
-      stream.once('response', (answer) => {
-        resolve({ statusCode: answer[':status'] ?? 0, headers: answer, body: stream });
+      stream.once('response', (response) => {
+        resolve({ statusCode: response[':status'] ?? 0, headers: response, body: stream });
       });
       stream.once('error', reject);
       stream.once('close', () => reject(new Error('the connection closed before the response')));
@@ -96,7 +96,7 @@ export class WatchSessions {
       if (this.#unavailable) {
         return undefined;
       }
-      const free = this.#sessions.find(hasRoom);
+      const free = this.#sessions.find(hasFreeStream);
       if (free !== undefined) {
         free.streams += 1;
         return free;
@@ -126,9 +126,9 @@ export class WatchSessions {
     http.once('goaway', () => http.close());
     await waitForSettings(http);
     http.setLocalWindowSize(CONNECTION_WINDOW);
-    const alive = setInterval(() => ping(http), PING_EVERY_MS).unref();
+    const pingTimer = setInterval(() => ping(http), PING_EVERY_MS).unref();
     http.once('close', () => {
-      clearInterval(alive);
+      clearInterval(pingTimer);
       this.#sessions = this.#sessions.filter((other) => other !== session);
     });
     this.#sessions.push(session);
@@ -139,36 +139,39 @@ export class WatchSessions {
 /** Waits for the server's settings, which contain its stream limit. Streams beyond the limit would hang. */
 function waitForSettings(http: ClientHttp2Session): Promise<void> {
   return new Promise((resolve, reject) => {
-    const late = setTimeout(() => http.destroy(), CONNECT_MS);
+    const timeout = setTimeout(() => http.destroy(), CONNECT_MS);
     http.once('remoteSettings', () => {
-      clearTimeout(late);
+      clearTimeout(timeout);
       resolve();
     });
     http.once('close', () => {
-      clearTimeout(late);
+      clearTimeout(timeout);
       reject(new Error('the connection closed before the server sent its HTTP/2 settings'));
     });
   });
 }
 
-function hasRoom({ http, streams }: Session): boolean {
-  const most = Math.min(WATCHES_PER_CONNECTION, http.remoteSettings?.maxConcurrentStreams ?? WATCHES_PER_CONNECTION);
-  return !http.closed && !http.destroyed && streams < most;
+function hasFreeStream({ http, streams }: Session): boolean {
+  const maxStreams = Math.min(
+    WATCHES_PER_CONNECTION,
+    http.remoteSettings?.maxConcurrentStreams ?? WATCHES_PER_CONNECTION,
+  );
+  return !http.closed && !http.destroyed && streams < maxStreams;
 }
 
 function ping(http: ClientHttp2Session): void {
   if (http.closed || http.destroyed) {
     return;
   }
-  const silent = setTimeout(
+  const timeout = setTimeout(
     () => http.destroy(new Error(`no reply to a ping within ${PING_TIMEOUT_MS / 1000} s`)),
     PING_TIMEOUT_MS,
   ).unref();
-  http.ping(() => clearTimeout(silent));
+  http.ping(() => clearTimeout(timeout));
 }
 
 function connectTls(url: URL, options: ApiServerAccess['tls']): Promise<TLSSocket> {
-  const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
+  const definedOptions = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
   const host = url.hostname.replace(/^\[|\]$/g, '');
   return new Promise((resolve, reject) => {
     const socket = tls.connect({
@@ -176,13 +179,16 @@ function connectTls(url: URL, options: ApiServerAccess['tls']): Promise<TLSSocke
       port: Number(url.port || 443),
       ALPNProtocols: ['h2', 'http/1.1'],
       ...(/^[\d.]+$|:/.test(host) ? {} : { servername: host }),
-      ...given,
+      ...definedOptions,
     });
-    const late = setTimeout(() => socket.destroy(new Error(`no connection within ${CONNECT_MS / 1000} s`)), CONNECT_MS);
+    const timeout = setTimeout(
+      () => socket.destroy(new Error(`no connection within ${CONNECT_MS / 1000} s`)),
+      CONNECT_MS,
+    );
     socket.once('error', reject);
-    socket.once('close', () => clearTimeout(late));
+    socket.once('close', () => clearTimeout(timeout));
     socket.once('secureConnect', () => {
-      clearTimeout(late);
+      clearTimeout(timeout);
       socket.setKeepAlive(true, PING_EVERY_MS);
       socket.off('error', reject);
       resolve(socket);

@@ -8,7 +8,7 @@ const FIRST = 10_000;
 const WORKERS = 8;
 const PORTS_PER_WORKER = 2_750;
 
-const given = new Set<number>();
+const allocated = new Set<number>();
 
 /**
  * Finds a loopback port for a server that a test starts or restarts. The port is below the ephemeral range, where an
@@ -18,8 +18,8 @@ export async function freePort(): Promise<number> {
   const first = FIRST + (Number(process.env.VITEST_POOL_ID ?? 0) % WORKERS) * PORTS_PER_WORKER;
   for (;;) {
     const port = first + Math.floor(Math.random() * PORTS_PER_WORKER);
-    if (given.has(port)) continue;
-    given.add(port);
+    if (allocated.has(port)) continue;
+    allocated.add(port);
     const server = createServer().listen(port, '127.0.0.1');
     const free = await once(server, 'listening').then(
       () => true,

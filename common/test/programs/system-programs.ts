@@ -51,9 +51,11 @@ export async function ensureSystemPrograms<P extends SystemProgram>(
       await installPackages(packagesOf(missing), log);
       found = await findAll(programs);
     }
-    const still = programs.filter((program) => !found[program]);
-    if (still.length > 0) {
-      throw new Error(`${still.join(', ')} not found: as root, apt-get install ${packagesOf(still).join(' ')}`);
+    const stillMissing = programs.filter((program) => !found[program]);
+    if (stillMissing.length > 0) {
+      throw new Error(
+        `${stillMissing.join(', ')} not found: as root, apt-get install ${packagesOf(stillMissing).join(' ')}`,
+      );
     }
   }
   return found as Record<P, string>;
@@ -102,7 +104,7 @@ export function installPackages(packages: string[], log: Log): Promise<void> {
 async function aptInstall(packages: string[], log: Log): Promise<void> {
   log(`installing ${packages.join(' ')}`);
   const policy = '/usr/sbin/policy-rc.d';
-  const ours = await writeFile(policy, '#!/bin/sh\nexit 101\n', { mode: 0o755, flag: 'wx' }).then(
+  const createdPolicy = await writeFile(policy, '#!/bin/sh\nexit 101\n', { mode: 0o755, flag: 'wx' }).then(
     () => true,
     () => false,
   );
@@ -114,6 +116,6 @@ async function aptInstall(packages: string[], log: Log): Promise<void> {
     await run('apt-get', ['update'], { env }); // The package lists may be missing or outdated.
     await run('apt-get', args, { env });
   } finally {
-    if (ours) await rm(policy, { force: true });
+    if (createdPolicy) await rm(policy, { force: true });
   }
 }

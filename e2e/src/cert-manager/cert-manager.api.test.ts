@@ -70,10 +70,10 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     for (const text of certManager.crds) await client.create(CUSTOMRESOURCEDEFINITIONS, parse(text));
     await eventually(async () => {
       const { items } = await client.list(CUSTOMRESOURCEDEFINITIONS);
-      const ours = items.filter(({ spec }) => spec!.group === 'cert-manager.io');
+      const certManagerCrds = items.filter(({ spec }) => spec!.group === 'cert-manager.io');
       const served = (object: CustomResourceDefinition) =>
         object.status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True');
-      return ours.length === 4 && ours.every(served);
+      return certManagerCrds.length === 4 && certManagerCrds.every(served);
     }, "cert-manager's resources are served");
   }
 

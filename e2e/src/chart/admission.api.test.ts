@@ -91,8 +91,8 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       DIGEST,
     );
     const pod = parse(text) as Manifest;
-    for (const place of [system, organization]) {
-      const manifest = { ...pod, metadata: { ...pod.metadata, namespace: place } };
+    for (const namespaceName of [system, organization]) {
+      const manifest = { ...pod, metadata: { ...pod.metadata, namespace: namespaceName } };
       const reply = await api.create(manifest, { as: alice, query: { dryRun: 'All' } });
       expect(reply.status, reply.text).toBe(201);
     }
@@ -137,7 +137,7 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
 
     test("refuses a debug container in a node's pod, except in an emergency", async () => {
       const debug = { spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', command: ['sh'] }] } };
-      const path = (place: string) => `/api/v1/namespaces/${place}/pods/one/ephemeralcontainers`;
+      const path = (namespaceName: string) => `/api/v1/namespaces/${namespaceName}/pods/one/ephemeralcontainers`;
       const patch = { body: debug, contentType: 'application/strategic-merge-patch+json', query: { dryRun: 'All' } };
       const refused = await api.request('PATCH', path(organization), { ...patch, as: alice });
       expect(refused.status).toBe(403);
@@ -263,10 +263,10 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
 
   describe("the operator's permissions", () => {
     const asOperator: Call = { as: operator, query: { dryRun: 'All' } };
-    const binding = (place: string, roleRef: object, subject: object): Manifest => ({
+    const binding = (namespaceName: string, roleRef: object, subject: object): Manifest => ({
       apiVersion: 'rbac.authorization.k8s.io/v1',
       kind: 'RoleBinding',
-      metadata: { name: `binding-${unique}`, namespace: place },
+      metadata: { name: `binding-${unique}`, namespace: namespaceName },
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', ...roleRef },
       subjects: [{ kind: 'ServiceAccount', ...subject }],
     });
@@ -284,11 +284,11 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
 
     test.each(['kube-system', otherNamespace, system])(
       'cannot bind its role outside organization namespaces (%#)',
-      async (place) => {
-        const reply = await api.create(binding(place, role, self), asOperator);
+      async (namespaceName) => {
+        const reply = await api.create(binding(namespaceName, role, self), asOperator);
         expect(reply.status).toBe(403);
         expect(message(reply)).toMatch(
-          new RegExp(`'quorum-operator-role-bindings'.*${place} .*quorum-operator.io/organization`),
+          new RegExp(`'quorum-operator-role-bindings'.*${namespaceName} .*quorum-operator.io/organization`),
         );
       },
     );
@@ -324,8 +324,8 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
           { apiGroups: [''], resources: ['secrets'], resourceNames: ['alpha-signer-token'], verbs: ['get', 'patch'] },
         ],
       };
-      const made = await api.apply(jobRole, { as: operator });
-      expect(made.status, made.text).toBe(201);
+      const result = await api.apply(jobRole, { as: operator });
+      expect(result.status, result.text).toBe(201);
       const subject = { name: 'alpha-signer-token', namespace: organization };
       const fresh = binding(organization, { kind: 'Role', name: 'alpha-signer-token' }, subject);
       fresh.metadata.name = 'alpha-signer-token';
@@ -485,8 +485,8 @@ async function created(manifest: Manifest): Promise<void> {
 }
 
 /** The first request of a connection suffices: admission runs before the protocol upgrade or a dial to the kubelet. */
-function connect(place: string, path: string, as: Call['as']) {
-  return api.request('GET', `/api/v1/namespaces/${place}/${path}`, { as });
+function connect(namespaceName: string, path: string, as: Call['as']) {
+  return api.request('GET', `/api/v1/namespaces/${namespaceName}/${path}`, { as });
 }
 
 /** Creates pods on a Kubernetes node that has no kubelet. */
@@ -500,13 +500,17 @@ async function createPods(): Promise<void> {
     body: { status: address },
     contentType: 'application/merge-patch+json',
   });
-  for (const place of [organization, otherNamespace, system]) {
-    await api.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace: place } });
-    if (place === system) continue;
+  for (const namespaceName of [organization, otherNamespace, system]) {
+    await api.create({
+      apiVersion: 'v1',
+      kind: 'ServiceAccount',
+      metadata: { name: 'default', namespace: namespaceName },
+    });
+    if (namespaceName === system) continue;
     await created({
       apiVersion: 'v1',
       kind: 'Pod',
-      metadata: { name: 'one', namespace: place },
+      metadata: { name: 'one', namespace: namespaceName },
       spec: {
         nodeName: node,
         automountServiceAccountToken: false,

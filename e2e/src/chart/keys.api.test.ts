@@ -13,16 +13,16 @@ import { testConsortium, testMember } from '@quorum-operator/operator/test/workl
 import { findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 
-const HOME = 'net-alpha';
+const NAMESPACE = 'net-alpha';
 const object = (kind: string, name: string, namespace: string, rest: object): Manifest => ({
   apiVersion: 'v1',
   kind,
   metadata: { name, namespace },
   ...rest,
 });
-const secret = (name: string, namespace = HOME): Manifest => object('Secret', name, namespace, {});
+const secret = (name: string, namespace = NAMESPACE): Manifest => object('Secret', name, namespace, {});
 const claim = (name: string): Manifest =>
-  object('PersistentVolumeClaim', name, HOME, {
+  object('PersistentVolumeClaim', name, NAMESPACE, {
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
   });
 const namespace = (name: string, consortium = 'net'): Manifest => ({
@@ -132,7 +132,7 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     const objects = [...used, ...unused].map(([, manifest]) => manifest);
     const isNamespace = ({ kind }: Manifest): boolean => kind === 'Namespace';
     await create(
-      namespace(HOME),
+      namespace(NAMESPACE),
       ...objects.filter(isNamespace),
       ...objects.filter((one) => !isNamespace(one)),
       ...users,
@@ -168,9 +168,9 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
     for (const sample of [secret('any'), claim('any')]) {
       expect((await api.request('DELETE', collectionPath(sample))).status).toBe(403);
     }
-    const all = ['--kubeconfig', server.kubeconfig, 'delete', 'secret,pvc', '--all', '-n', HOME, '--wait=false'];
+    const all = ['--kubeconfig', server.kubeconfig, 'delete', 'secret,pvc', '--all', '-n', NAMESPACE, '--wait=false'];
     expect((await run(kubectl, all, { allowFailure: true })).code).toBe(1);
-    for (const [what, manifest] of used) expect(await tryDelete(manifest), what).toMatch(REFUSED);
+    for (const [label, manifest] of used) expect(await tryDelete(manifest), label).toMatch(REFUSED);
   });
 
   test.each([
@@ -184,22 +184,23 @@ describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
   });
 
   test('protects a namespace and a key until the last resource that uses them is gone', async () => {
-    const [place, key] = [namespace('old-alpha', 'old'), secret('alpha-validator-nodekey', 'old-alpha')];
+    const [ownNamespace, key] = [namespace('old-alpha', 'old'), secret('alpha-validator-nodekey', 'old-alpha')];
     const [network, validator] = [testConsortium('old'), node('old', 'alpha-validator')];
-    await create(place, key, network, validator);
+    await create(ownNamespace, key, network, validator);
     await patch(validator, { metadata: { finalizers: ['quorum-operator.io/vote-out'] } });
     for (const user of [network, validator]) await api.request('DELETE', objectPath(user));
-    for (const one of [place, key]) await expect.poll(() => tryDelete(one)).toContain("'quorum-operator-node-keys'");
+    for (const one of [ownNamespace, key])
+      await expect.poll(() => tryDelete(one)).toContain("'quorum-operator-node-keys'");
     await patch(validator, { metadata: { finalizers: null } });
-    for (const one of [place, key]) await expect.poll(() => tryDelete(one)).toBe('admitted');
+    for (const one of [ownNamespace, key]) await expect.poll(() => tryDelete(one)).toBe('admitted');
   });
 
   test("confirming a namespace's deletion covers its contents once it is terminating", async () => {
-    const [place, key] = [namespace('lost-alpha', 'lost'), secret('reader-nodekey', 'lost-alpha')];
-    await create(place, key, testConsortium('lost'), node('lost', 'reader'));
-    await patch(place, { metadata: { annotations: { [CONFIRM_DELETION]: 'lost-alpha' } } });
+    const [ownNamespace, key] = [namespace('lost-alpha', 'lost'), secret('reader-nodekey', 'lost-alpha')];
+    await create(ownNamespace, key, testConsortium('lost'), node('lost', 'reader'));
+    await patch(ownNamespace, { metadata: { annotations: { [CONFIRM_DELETION]: 'lost-alpha' } } });
     await expect.poll(() => tryDelete(key)).toMatch(REFUSED);
-    expect((await api.request('DELETE', objectPath(place))).status).toBe(200);
+    expect((await api.request('DELETE', objectPath(ownNamespace))).status).toBe(200);
     await expect.poll(async () => (await api.request('DELETE', collectionPath(key))).status).toBe(200);
   });
 

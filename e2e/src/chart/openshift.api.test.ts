@@ -21,10 +21,10 @@ import { parse, stringify } from 'yaml';
 import { message } from './organization-policies.ts';
 
 const SYSTEM = 'quorum-operator';
-const HOME = 'net-alpha';
+const NAMESPACE = 'net-alpha';
 const RBAC = 'rbac.authorization.k8s.io';
-const STATEFULSETS = `/apis/apps/v1/namespaces/${HOME}/statefulsets`;
-const JOBS = `/apis/batch/v1/namespaces/${HOME}/jobs`;
+const STATEFULSETS = `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets`;
+const JOBS = `/apis/batch/v1/namespaces/${NAMESPACE}/jobs`;
 const asOperator = { as: { user: `system:serviceaccount:${SYSTEM}:quorum-operator` }, query: { dryRun: 'All' } };
 
 const logExport = ['enabled=true', 'logsClaim=logs', 'backupClaim=backups', 'keySecret=seal'];
@@ -99,7 +99,7 @@ describe.skipIf(findHelm() === undefined)('openshift.enabled, with helm', () => 
     await eventually(async () => (await api.create(testConsortium('net'))).status === 201, 'the CRDs are served');
     const controllers = [quorumNodeController, tesseraNodeController, hsmSignerController];
     operator = await startOperator(await operatorKubeconfig(), SYSTEM, controllers, undefined, { OPENSHIFT: 'true' });
-    await eventually(() => read(`/api/v1/namespaces/${HOME}`), 'the namespace exists', 60_000);
+    await eventually(() => read(`/api/v1/namespaces/${NAMESPACE}`), 'the namespace exists', 60_000);
     for (const member of members) await created(member);
     const complete = async () => (await read(STATEFULSETS)).items.length === 3 && (await read(JOBS)).items.length === 1;
     await eventually(complete, 'the workloads exist', 90_000);
@@ -141,23 +141,23 @@ describe.skipIf(findHelm() === undefined)('openshift.enabled, with helm', () => 
   });
 
   test('no other SCC is granted, and none in other namespaces', async () => {
-    expect(await mayUse('anyuid', HOME, 'default')).toBe(false);
+    expect(await mayUse('anyuid', NAMESPACE, 'default')).toBe(false);
     expect(await mayUse('privileged', SYSTEM, 'quorum-operator')).toBe(false);
     expect(await mayUse('nonroot-v2', 'default', 'default')).toBe(false);
   });
 
   test.each([
-    [HOME, 'quorum-operator-scc', 'system:authenticated', /'quorum-operator-role-bindings'.*quorum-operator-scc/],
+    [NAMESPACE, 'quorum-operator-scc', 'system:authenticated', /'quorum-operator-role-bindings'.*quorum-operator-scc/],
     [
-      HOME,
+      NAMESPACE,
       'quorum-operator-scc',
       'system:serviceaccounts:net-bravo',
       /'quorum-operator-role-bindings'.*quorum-operator-scc/,
     ],
     [
-      HOME,
+      NAMESPACE,
       'quorum-operator-organization',
-      `system:serviceaccounts:${HOME}`,
+      `system:serviceaccounts:${NAMESPACE}`,
       /'quorum-operator-role-bindings'.*quorum-operator-organization.*ServiceAccount/,
     ],
     [
@@ -179,7 +179,7 @@ describe.skipIf(findHelm() === undefined)('openshift.enabled, with helm', () => 
 
   test.each([
     ['StatefulSet', STATEFULSETS],
-    ['PodDisruptionBudget', `/apis/policy/v1/namespaces/${HOME}/poddisruptionbudgets`],
+    ['PodDisruptionBudget', `/apis/policy/v1/namespaces/${NAMESPACE}/poddisruptionbudgets`],
   ])(
     'an orphaned %s is adopted again',
     async (_, collection) => {

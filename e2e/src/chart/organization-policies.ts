@@ -231,8 +231,8 @@ function guarded(context: () => PolicyTestContext): void {
     const remove = (manifest: Manifest, as: Call['as']) =>
       api.request('DELETE', objectPath(manifest), { as, ...dryRun });
     for (const manifest of guardedObjects(organization)) {
-      const made = await api.apply(manifest, { as: operator });
-      expect(made.status, made.text).toBeLessThan(300);
+      const result = await api.apply(manifest, { as: operator });
+      expect(result.status, result.text).toBeLessThan(300);
       for (const as of [alice, undefined]) {
         for (const reply of [await patch(manifest, edits[manifest.kind]!, as), await remove(manifest, as)]) {
           expect(reply.status, `${manifest.kind}: ${reply.text}`).toBe(403);
@@ -313,12 +313,12 @@ function guarded(context: () => PolicyTestContext): void {
         ...dryRun,
       });
     const set = { 'quorum-operator.io/environment': 'Development' };
-    const made = await api.request('PATCH', `/api/v1/namespaces/${organization}`, {
+    const result = await api.request('PATCH', `/api/v1/namespaces/${organization}`, {
       as: operator,
       body: { metadata: { labels: set } },
       contentType: 'application/merge-patch+json',
     });
-    expect(made.status, made.text).toBe(200);
+    expect(result.status, result.text).toBe(200);
     const changes = ['environment', 'consortium'].flatMap((name) =>
       [null, 'other'].map((value) => ({ [`quorum-operator.io/${name}`]: value })),
     );

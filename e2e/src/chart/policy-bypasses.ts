@@ -100,8 +100,8 @@ function namespaceSubresources(context: () => PolicyTestContext): void {
       [`${organization}-ends`, labels],
       [`${otherNamespace}-ends`, {}],
     ] as const) {
-      const made = await api.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels: own } });
-      expect(made.status, made.text).toBe(201);
+      const applied = await api.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels: own } });
+      expect(applied.status, applied.text).toBe(201);
       expect((await api.request('DELETE', path(name), { as: alice })).status).toBe(200);
       const conditions = [
         {
@@ -203,7 +203,7 @@ function scaling(context: () => PolicyTestContext): void {
     }
     expect((await scale(node, operator)).status).toBe(200);
     await duringEmergency(() => expect.poll(async () => (await scale(node, inEmergency)).status).toBe(200));
-    for (const made of [node, shop]) expect((await api.request('DELETE', objectPath(made))).status).toBe(200);
+    for (const applied of [node, shop]) expect((await api.request('DELETE', objectPath(applied))).status).toBe(200);
   });
 }
 
@@ -301,8 +301,8 @@ function pluginPolicies(context: () => PolicyTestContext): void {
         metadata: { name: 'open', namespace },
         spec: { ingress: [{}] },
       });
-      const made = () => api.apply(open(organization), { as: operator });
-      await expect.poll(async () => (await made()).status).toBeLessThan(300);
+      const applied = () => api.apply(open(organization), { as: operator });
+      await expect.poll(async () => (await applied()).status).toBeLessThan(300);
       const refused = await api.create(
         { ...open(organization), metadata: { name: 'more', namespace: organization } },
         { as: alice },

@@ -202,11 +202,11 @@ describe('a signing gateway', () => {
     const body = await text(request);
     const { id, method } = JSON.parse(body);
     const headers = { 'content-type': 'application/json' };
-    const answer =
+    const result =
       fakesBalance && method === 'eth_getBalance'
         ? JSON.stringify({ jsonrpc: '2.0', id, result: '0xde0b6b3a7640000' })
         : await (await fetch(chain.url, { method: 'POST', headers, body })).text();
-    response.writeHead(200, headers).end(answer);
+    response.writeHead(200, headers).end(result);
   });
   let upstream: Upstream;
   let run = runSelfTests;

@@ -37,13 +37,13 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
 
   const observe = (network: () => LocalNetwork) => async () => {
     const [first] = network().nodes;
-    const ask = <T>(method: string) => network().call<T>(first!, method);
+    const call = <T>(method: string) => network().call<T>(first!, method);
     const command = first!.folder;
     const [accounts, modules, validators, clientVersion] = await Promise.all([
-      ask<string[]>('eth_accounts'),
-      ask<Record<string, string>>('rpc_modules'),
-      ask<string[]>('istanbul_getValidators'),
-      ask<string>('web3_clientVersion'),
+      call<string[]>('eth_accounts'),
+      call<Record<string, string>>('rpc_modules'),
+      call<string[]>('istanbul_getValidators'),
+      call<string>('web3_clientVersion'),
     ]);
     const processes = readEvidence([{ container: 'geth', uid: process.getuid!(), command }]);
     const gateway = { accounts, modules: Object.keys(modules), limits: {}, origins: [], neverExposed: [] };
@@ -196,16 +196,16 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN)', () => {
         nodes: [node({ pod: reading(pod({ containers: [geth] })), status })],
       });
     };
-    const ours = observeVersion(() => good.call(first, 'web3_clientVersion'));
+    const goQuorumClient = observeVersion(() => good.call(first, 'web3_clientVersion'));
     const otherClient = observeVersion(() => other.rpc('web3_clientVersion'));
     try {
       // A release past its end of support needs an attestation that it was reviewed.
-      await waitForVerdict('host.patched', ours, 'Attested');
-      await waitForVerdict('client.patched', ours, 'Attested');
+      await waitForVerdict('host.patched', goQuorumClient, 'Attested');
+      await waitForVerdict('client.patched', goQuorumClient, 'Attested');
       await waitForVerdict('host.patched', otherClient, 'Fail', /know.*version/);
       await waitForVerdict('client.patched', otherClient, 'Fail', /know.*version/);
-      await waitForVerdict('host.patched', ours, 'Attested');
-      await waitForVerdict('client.patched', ours, 'Attested');
+      await waitForVerdict('host.patched', goQuorumClient, 'Attested');
+      await waitForVerdict('client.patched', goQuorumClient, 'Attested');
     } finally {
       await other.stop();
     }

@@ -126,14 +126,14 @@ function gethProxy(url: string, responds: () => boolean): Server {
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk as Buffer);
     if (!responds()) return void response.destroy();
-    const asked = JSON.parse(Buffer.concat(chunks).toString());
+    const payload = JSON.parse(Buffer.concat(chunks).toString());
     const own = { admin_peers: [], admin_nodeInfo: { enode: `enode://${'a'.repeat(128)}@127.0.0.1:30303` } };
     const reply = async (call: { id: unknown; method: string }) => {
       if (call.method in own) return { jsonrpc: '2.0', id: call.id, result: own[call.method as keyof typeof own] };
       const headers = { 'content-type': 'application/json' };
       return (await fetch(url, { method: 'POST', headers, body: JSON.stringify(call) })).json();
     };
-    const answer = Array.isArray(asked) ? await Promise.all(asked.map(reply)) : await reply(asked);
-    response.setHeader('content-type', 'application/json').end(JSON.stringify(answer));
+    const result = Array.isArray(payload) ? await Promise.all(payload.map(reply)) : await reply(payload);
+    response.setHeader('content-type', 'application/json').end(JSON.stringify(result));
   });
 }

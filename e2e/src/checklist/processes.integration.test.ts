@@ -77,9 +77,9 @@ function observe(...processes: readonly ChildProcess[]) {
   const proc = mkdtempSync(join(tmpdir(), 'pod-'));
   pods.push(proc);
   for (const { pid } of processes) symlinkSync(`/proc/${pid}`, join(proc, `${pid}`));
-  const wanted = [{ container: 'geth', uid: UID, command: 'sleep' }];
+  const containers = [{ container: 'geth', uid: UID, command: 'sleep' }];
   return () => {
-    const evidence = readEvidence(wanted, { proc, root: '/', now: () => new Date() });
+    const evidence = readEvidence(containers, { proc, root: '/', now: () => new Date() });
     return observations({ nodes: [node({ evidence: reading(evidence), pod: reading(pod()) })] });
   };
 }

@@ -112,14 +112,14 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
 
   const observe = async () => {
     const client = await pki.issue(pki.operator, OPERATOR_URI);
-    const ask = async (gateway: RunningGateway, path: string) =>
+    const get = async (gateway: RunningGateway, path: string) =>
       post(gateway.ports.ops, pki, undefined, { method: 'GET', path, client });
     const gatewayObservations = await Promise.all(
       gateways.map(async (gateway, at): Promise<GatewayObservation> => {
         const [status, metrics, evidence] = await Promise.all([
-          ask(gateway, '/status'),
-          ask(gateway, '/metrics'),
-          ask(gateway, '/evidence'),
+          get(gateway, '/status'),
+          get(gateway, '/metrics'),
+          get(gateway, '/evidence'),
         ]);
         const observed = {
           status: reading(status.body),

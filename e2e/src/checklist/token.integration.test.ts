@@ -39,9 +39,9 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
   });
 
   test('hsm.keys-in-hsm fails when another program replaces a key with an extractable one while a gateway is logged in', async () => {
-    let made = token.record.keys;
+    let tokenKeys = token.record.keys;
     const observe = () => {
-      const accounts = made.map(({ id, name, address }) => ({ name, address, keyId: id, ready: true }));
+      const accounts = tokenKeys.map(({ id, name, address }) => ({ name, address, keyId: id, ready: true }));
       const status = { ready: true, hsmReady: true, databaseReady: true, loggedIn: true, accounts };
       const signerStatus = withObserved(status, { hsm: hsm!, database: { kind: 'embedded', directory: '' } });
       const declared = { metadata: { name: 'alpha-signer' }, spec: {} } as never;
@@ -56,10 +56,10 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
     await vi.waitFor(() => expect(hsm?.ready()).toBe(true), 30_000);
     await waitForVerdict('hsm.keys-in-hsm', observe, 'Pass', /generated/);
     removeKeys(session);
-    makeLooseKey(session, 'default', Buffer.from(made[0]!.id, 'hex'));
+    makeLooseKey(session, 'default', Buffer.from(tokenKeys[0]!.id, 'hex'));
     await waitForVerdict('hsm.keys-in-hsm', observe, 'Fail', /default .*exported/);
     removeKeys(session);
-    made = ensureKeys(session, [{ name: 'default', label: 'default' }], [], true).keys;
+    tokenKeys = ensureKeys(session, [{ name: 'default', label: 'default' }], [], true).keys;
     await waitForVerdict('hsm.keys-in-hsm', observe, 'Pass', /generated/);
   }, 200_000);
 

@@ -45,9 +45,9 @@ export async function withProxy(script: string, use: (url: string) => Promise<vo
 }
 
 export async function expectMined(curl: string, url: string): Promise<void> {
-  const answer = JSON.parse(await shell(`cd /; ${curl}`));
-  expect(answer).toEqual({ jsonrpc: '2.0', id: 1, result: expect.stringMatching(/^0x[0-9a-f]{64}$/) });
-  expect(await waitForReceipt(url, answer.result)).toMatchObject({ status: '0x1' });
+  const response = JSON.parse(await shell(`cd /; ${curl}`));
+  expect(response).toEqual({ jsonrpc: '2.0', id: 1, result: expect.stringMatching(/^0x[0-9a-f]{64}$/) });
+  expect(await waitForReceipt(url, response.result)).toMatchObject({ status: '0x1' });
 }
 
 /** Runs the page's three examples (curl, ethers and the checked transfer) and expects each to be mined. */

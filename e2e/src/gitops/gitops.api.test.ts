@@ -181,11 +181,11 @@ describe('the example, with the operator', () => {
       expect(items, type.kind).not.toEqual([]);
       for (const object of items) {
         const managed = object.metadata.managedFields as ManagedFields[];
-        const ours = managed.filter(({ manager }) => !manager.startsWith('kubectl'));
-        const status = ours.filter(({ subresource }) => subresource === 'status');
+        const operatorEntries = managed.filter(({ manager }) => !manager.startsWith('kubectl'));
+        const status = operatorEntries.filter(({ subresource }) => subresource === 'status');
         expect(status.map(({ manager }) => manager)).toEqual([STATUS_FIELD_MANAGER]);
         expect(Object.keys(status[0]!.fieldsV1)).toEqual(['f:status']);
-        for (const { fieldsV1 } of ours.filter((entry) => !status.includes(entry))) {
+        for (const { fieldsV1 } of operatorEntries.filter((entry) => !status.includes(entry))) {
           const { 'f:metadata': metadata, ...rest } = fieldsV1;
           expect(rest, `${type.kind} ${object.metadata.name}`).toEqual({});
           expect(Object.keys(metadata ?? {})).toEqual(['f:finalizers']);

@@ -19,7 +19,7 @@ import { findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 const namespace = 'net-alpha';
-const ours = (instance: string): object => ({
+const managedLabels = (instance: string): object => ({
   'app.kubernetes.io/managed-by': 'quorum-operator',
   'app.kubernetes.io/instance': instance,
 });
@@ -46,14 +46,14 @@ const inGit = [organization('bravo', { [ARGO_SYNC_OPTIONS]: 'Validate=false' }),
 
 /** Objects without no-prune annotations, as left by an earlier release, a restore or the user. */
 const unmarked: [ResourceType, Manifest][] = [
-  [SECRETS, secret('retired-nodekey', ours('retired'))],
+  [SECRETS, secret('retired-nodekey', managedLabels('retired'))],
   [SECRETS, secret('reader-nodekey')],
   [SECRETS, { ...secret('my-key'), immutable: true }],
-  [SECRETS, secret('box-database', ours('box'))],
-  [SECRETS, secret('old-g2', { ...ours('gone'), 'quorum-operator.io/tessera-key': 'default' })],
+  [SECRETS, secret('box-database', managedLabels('box'))],
+  [SECRETS, secret('old-g2', { ...managedLabels('gone'), 'quorum-operator.io/tessera-key': 'default' })],
   [PERSISTENTVOLUMECLAIMS, claim('old-chain')],
   [PERSISTENTVOLUMECLAIMS, claim('data-hsm-postgres-0')],
-  [PERSISTENTVOLUMECLAIMS, claim('data-box-0', ours('box'))],
+  [PERSISTENTVOLUMECLAIMS, claim('data-box-0', managedLabels('box'))],
 ];
 
 let server: ApiServer;
@@ -95,7 +95,7 @@ describe.skipIf(findHelm() === undefined)('no-prune marks, with helm', () => {
       organization('alpha', { [ARGO_SYNC_OPTIONS]: 'PruneLast=true' }),
       ...unmarked.map(([, manifest]) => manifest),
       secret('my-pins'),
-      secret('reader-tls', ours('reader')),
+      secret('reader-tls', managedLabels('reader')),
       claim('shop'),
       consortium,
       testMember('net', 'QuorumNode', 'reader', { role: 'Member', adopt: { claimName: 'old-chain' } }),
@@ -131,7 +131,7 @@ describe.skipIf(findHelm() === undefined)('no-prune marks, with helm', () => {
   );
 
   test('marks new keys and PVCs, and no other objects', async () => {
-    await create([claim('data-later-0', ours('later'))]);
+    await create([claim('data-later-0', managedLabels('later'))]);
     await expect.poll(() => annotations(PERSISTENTVOLUMECLAIMS, 'data-later-0')).toEqual(NO_PRUNE_MARKS);
     for (const name of ['organization-ca', 'alpha-validator-nodekey']) {
       await expect.poll(() => annotations(SECRETS, name)).toMatchObject(NO_PRUNE_MARKS);

@@ -35,12 +35,12 @@ const kubectl = async (args: string[], input?: string) =>
   (await run(kubectlPath, ['--kubeconfig', apiServer().kubeconfig, ...args], input === undefined ? {} : { input }))
     .stdout;
 
-const reasonIs = (type: ResourceType<Resource>, name: string, wanted: RegExp) =>
+const reasonIs = (type: ResourceType<Resource>, name: string, expected: RegExp) =>
   vi.waitFor(
     async () => {
       const object = await client.get(type, { name, ...(type.namespaced ? { namespace } : {}) });
       const conditions = object?.status?.conditions ?? [];
-      expect(conditions.find((condition) => condition.type === 'Ready')?.reason).toMatch(wanted);
+      expect(conditions.find((condition) => condition.type === 'Ready')?.reason).toMatch(expected);
     },
     { timeout: 60_000, interval: 100 },
   );

@@ -12,14 +12,14 @@ const shifted = (seconds: number) =>
     0xc3, // ret
   ]);
 
-export const movesClocks = process.platform === 'linux' && process.arch === 'x64' && process.getuid?.() === 0;
+export const canShiftClock = process.platform === 'linux' && process.arch === 'x64' && process.getuid?.() === 0;
 
 /**
  * Shifts the wall clock of one process by patching its vDSO, which is copy-on-write.
  * LD_PRELOAD does not work because geth reads the time without libc, and time namespaces cover only monotonic clocks.
  * @param seconds from -128 to 127
  */
-export function moveClock(pid: number, seconds: number): void {
+export function shiftClock(pid: number, seconds: number): void {
   const range = /^([0-9a-f]+)-([0-9a-f]+) .*\[vdso\]$/m.exec(readFileSync(`/proc/${pid}/maps`, 'utf8'));
   if (!range) throw new Error(`process ${pid} has no vDSO`);
   const [start, end] = [Number.parseInt(range[1]!, 16), Number.parseInt(range[2]!, 16)];

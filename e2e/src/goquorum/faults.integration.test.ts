@@ -13,7 +13,7 @@ import { measureOutage } from '@quorum-operator/tools/goquorum/validator-outage.
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { faultLine } from '../scenario/fault-line.ts';
-import { moveClock, movesClocks } from './clock.ts';
+import { canShiftClock, shiftClock } from './clock.ts';
 
 const binary = process.env.GOQUORUM_BIN;
 /** Only root can mount the small tmpfs. */
@@ -50,10 +50,10 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     }
   };
   /** Returns the seconds until `serves` holds. */
-  const restartAndTime = async (node: LocalNode, what: string, serves: () => Promise<boolean>) => {
+  const restartAndTime = async (node: LocalNode, description: string, serves: () => Promise<boolean>) => {
     const started = performance.now();
     await network.run(node);
-    await network.until(what, 120, serves);
+    await network.until(description, 120, serves);
     return (performance.now() - started) / 1000;
   };
 
@@ -93,7 +93,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
   }, 240_000);
 
   test('reconnects to a peer whose address changed, although geth caches the old one', async () => {
-    const [asked] = validators as [LocalNode, ...LocalNode[]];
+    const [dialler] = validators as [LocalNode, ...LocalNode[]];
     const { key } = member;
     expect(await network.stop(member, 'SIGTERM')).toBe(0);
     const lists = join(member.folder, 'static-nodes.json');
@@ -104,17 +104,17 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     const entry = { name: 'member', role: 'Member', publicKey: key.publicKey, address: key.address, enode };
     const gateways = {
       consensus: (_: unknown, method: string, params: readonly unknown[] = []) =>
-        network.call<unknown>(asked, method, params),
+        network.call<unknown>(dialler, method, params),
     };
-    const reminder = new PeerConnector(gateways, () => new Date());
+    const connector = new PeerConnector(gateways, () => new Date());
     try {
       await network.run(moved);
       await network.until('the moved peer to respond', 60, async () => (await peers(moved)).length === 0);
       await network.until('the moved peer to connect', 60, async () => {
-        const peerIds = await peers(asked);
+        const peerIds = await peers(dialler);
         const directory = { organizations: [{ nodes: [entry] }] };
         const observation = { gateway: { status: { reachable: true, peerIds } }, directory };
-        await reminder.connectMissing('asked', observation as never, {} as never, pino({ level: 'silent' }));
+        await connector.connectMissing('asked', observation as never, {} as never, pino({ level: 'silent' }));
         return peerIds.includes(key.publicKey);
       });
     } finally {
@@ -148,7 +148,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     });
   }, 300_000);
 
-  test.skipIf(!movesClocks).each([
+  test.skipIf(!canShiftClock).each([
     ['clock-fast', 10],
     ['clock-slow', -10],
   ])(
@@ -156,7 +156,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
     async (id, seconds) => {
       const node = validators[1]!;
       await measureFault(id, async () => {
-        moveClock(node.process!.pid!, seconds);
+        shiftClock(node.process!.pid!, seconds);
         await waitForBlocks(12);
         expect(await silent()).toEqual([node.key.address.toLowerCase()]);
         await network.stop(node, 'SIGTERM');

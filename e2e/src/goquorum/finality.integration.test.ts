@@ -27,12 +27,12 @@ async function afterKill(
 ): Promise<void> {
   const network = await LocalNetwork.start(binary as string, { validators: 4, gcMode });
   const load = new Load(network, 2);
-  const [away, ...killed] = network.nodes as [LocalNode, ...LocalNode[]];
+  const [stopped, ...killed] = network.nodes as [LocalNode, ...LocalNode[]];
   try {
-    await network.until('the first block', 120, async () => (await network.blockNumber(away)) >= 1);
+    await network.until('the first block', 120, async () => (await network.blockNumber(stopped)) >= 1);
     load.start();
-    await network.until('blocks', 120, async () => (await network.blockNumber(away)) >= BLOCKS);
-    await network.stop(away, 'SIGTERM');
+    await network.until('blocks', 120, async () => (await network.blockNumber(stopped)) >= BLOCKS);
+    await network.stop(stopped, 'SIGTERM');
     await Promise.all(killed.map((node) => network.stop(node, 'SIGKILL')));
     await Promise.all(killed.map((node) => network.run(node)));
     const heads = () => Promise.all(killed.map((node) => network.blockNumber(node)));
@@ -43,7 +43,7 @@ async function afterKill(
     );
     const after = Math.min(...(await heads()));
     await network.until('another block', 120, async () => Math.min(...(await heads())) > after);
-    await network.run(away);
+    await network.run(stopped);
     await check(network, { before: BLOCKS, after });
   } finally {
     await load.stop();

@@ -53,13 +53,13 @@ class Replay {
   async listen(stage: TestBed, port: number): Promise<string> {
     const server = createServer(async (incoming, response) => {
       const body = await text(incoming).catch(() => '');
-      const ask = () =>
+      const call = () =>
         fetch(`http://127.0.0.1:${port}${incoming.url}`, { method: 'POST', headers: JSON_TYPE, body })
-          .then((answer) => answer.arrayBuffer())
+          .then((response) => response.arrayBuffer())
           .then((bytes) => Buffer.from(bytes));
       const isReplayed = this.enabled && /eth_getLogs|debug_|"id":"€"/.test(body);
-      if (isReplayed && !this.#responses.has(body)) this.#responses.set(body, ask());
-      response.end(await (isReplayed ? this.#responses.get(body)! : ask()).catch(() => ''));
+      if (isReplayed && !this.#responses.has(body)) this.#responses.set(body, call());
+      response.end(await (isReplayed ? this.#responses.get(body)! : call()).catch(() => ''));
     });
     server.keepAliveTimeout = 0;
     await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -141,7 +141,7 @@ describe.skipIf(!isPossible)(
     const blockOf = ({ fromBlock, toBlock }: Emitted) => ({ fromBlock, toBlock });
     /** A non-Latin-1 ID makes V8 use two bytes per character if the gateway holds the response as one string. */
     const logsOf = (emitted: Emitted) => rpc('eth_getLogs', [blockOf(emitted)], '€');
-    const ask = (token: string, body: unknown, path = '/') => post(gateway.port, gateway.pki, body, { token, path });
+    const call = (token: string, body: unknown, path = '/') => post(gateway.port, gateway.pki, body, { token, path });
     const outcomes = (body: Reply['body']): string[] =>
       [body].flat().map(({ error }) => {
         if (error === undefined) return 'ok';
@@ -149,7 +149,7 @@ describe.skipIf(!isPossible)(
       });
     /** On a busy host, this process can pause long enough to be disconnected as a slow client. */
     const http = (token: string, body: unknown, path?: string) =>
-      ask(token, body, path).then(
+      call(token, body, path).then(
         (reply) => outcomes(reply.body),
         (error: Error) => [error.message],
       );
@@ -194,7 +194,7 @@ describe.skipIf(!isPossible)(
       },
       'the largest response in a batch over a WebSocket': (token) => overWebSocket(token, [logsOf(many!)]),
       'the logs of a filter': async (token) => {
-        const { body } = await ask(token, rpc('eth_newFilter', [blockOf(many!)]));
+        const { body } = await call(token, rpc('eth_newFilter', [blockOf(many!)]));
         return body.error ? outcomes(body) : overWebSocket(token, rpc('eth_getFilterLogs', [body.result], '€'));
       },
       'a receipt of 15 MiB': (token) => http(token, rpc('eth_getTransactionReceipt', [many!.transactionHash], '€')),
@@ -269,7 +269,7 @@ describe.skipIf(!isPossible)(
     });
 
     test('serves the largest response after the load', async () => {
-      await until(async () => (await ask(tokens[0]!, logsOf(many!))).text.length > 31 * MIB);
+      await until(async () => (await call(tokens[0]!, logsOf(many!))).text.length > 31 * MIB);
     });
   },
 );

@@ -33,33 +33,33 @@ function recorded(file: string): GenesisOutcome {
   return JSON.parse(line)[1] as GenesisOutcome;
 }
 
-function expectAgreement(file: string, answer: GenesisOutcome): void {
+function expectAgreement(file: string, outcome: GenesisOutcome): void {
   const genesis = parseImportedGenesis(file, { blockPeriodSeconds: 1 });
   if (genesis.kind !== 'genesis') throw new Error(`${genesis.message}: ${file}`);
   const { effective } = genesis;
   const fatal = genesis.verdicts.filter(({ verdict }) => verdict === 'Fatal');
-  const context = `${answer.outcome}, Fatal: ${JSON.stringify(fatal)}, file: ${file}`;
-  if (answer.outcome === 'needs-tessera') {
+  const context = `${outcome.outcome}, Fatal: ${JSON.stringify(fatal)}, file: ${file}`;
+  if (outcome.outcome === 'needs-tessera') {
     expect(effective.requiresTessera, context).toBe(true);
     return;
   }
-  expect(fatal.length > 0, context).toBe(answer.outcome !== 'seals');
-  if (answer.outcome !== 'seals') return;
+  expect(fatal.length > 0, context).toBe(outcome.outcome !== 'seals');
+  if (outcome.outcome !== 'seals') return;
 
-  expect(effectiveConfiguration(answer.stored).config, context).toEqual(effective.config);
-  expect(effectiveConfiguration({ ...answer.stored, ...answer.reported }).config, context).toEqual(effective.config);
-  expect(evaluateAdoption({ ...answer.adoption, config: JSON.stringify(answer.stored) }, file).kind, context).toBe(
+  expect(effectiveConfiguration(outcome.stored).config, context).toEqual(effective.config);
+  expect(effectiveConfiguration({ ...outcome.stored, ...outcome.reported }).config, context).toEqual(effective.config);
+  expect(evaluateAdoption({ ...outcome.adoption, config: JSON.stringify(outcome.stored) }, file).kind, context).toBe(
     'fits',
   );
   const at = (block: number) => genesis.consensus.findLast((settings) => settings.block <= block)!;
-  expect(answer, context).toMatchObject({
+  expect(outcome, context).toMatchObject({
     algorithms: [genesis.algorithm, at(SEALED_BLOCK).algorithm ?? genesis.algorithm],
     validators: validatorContract(effective.config, 0) ? expect.any(Array) : genesis.validators,
     epochLength: at(0).epochLength,
     gasLimit: genesis.gasLimit,
   });
   expect(effective.requiresTessera, context).toBe(false);
-  if (!answer.initializesAgain) expect(effective.initializesOnce, context).toBe(true);
+  if (!outcome.initializesAgain) expect(effective.initializesOnce, context).toBe(true);
 }
 
 describe.skipIf(recording)("genesis parsing compared with GoQuorum's recorded behaviour", () => {
@@ -80,9 +80,9 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): genesis par
   });
 
   test.concurrent.each(cases(seed))(`agrees on seed ${seed}, file $index`, async ({ file, index }) => {
-    const answer = await runGenesis(binary!, file);
-    lines[index] = `${JSON.stringify([digest(file), answer])}\n`;
-    expectAgreement(file, answer);
-    if (seed === RECORDED_SEED && !recording) expect(answer).toEqual(recorded(file));
+    const outcome = await runGenesis(binary!, file);
+    lines[index] = `${JSON.stringify([digest(file), outcome])}\n`;
+    expectAgreement(file, outcome);
+    if (seed === RECORDED_SEED && !recording) expect(outcome).toEqual(recorded(file));
   });
 });

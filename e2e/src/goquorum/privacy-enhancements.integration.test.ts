@@ -43,10 +43,10 @@ describe.skipIf(binary === undefined)('privacy enhancements with real GoQuorum (
   let gateway: RunningGateway;
   let token: string;
 
-  const ask = async (method: string, params: unknown[]) =>
+  const callGateway = async (method: string, params: unknown[]) =>
     (await post(gateway.ports.door, pki, rpc(method, params), { token })).body;
   const send = (fields: object) =>
-    ask('eth_sendTransaction', [{ from: address, privateFor: [tesseras[1].publicKey], ...fields }]);
+    callGateway('eth_sendTransaction', [{ from: address, privateFor: [tesseras[1].publicKey], ...fields }]);
 
   /** Expects success on both members, and returns the sender's receipt. */
   async function succeeds(fields: object): Promise<Receipt> {
@@ -84,7 +84,7 @@ describe.skipIf(binary === undefined)('privacy enhancements with real GoQuorum (
     });
     gateway = await startGateway(config, log, { hsm, store });
     const probe = { from: address, to: address, gas: '0x5208', nonce: '0x0' };
-    await until(async () => (await ask('eth_signTransaction', [probe])).result !== undefined, 60_000);
+    await until(async () => (await callGateway('eth_signTransaction', [probe])).result !== undefined, 60_000);
   }, 300_000);
 
   afterAll(async () => {

@@ -79,9 +79,9 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
       signer: testSigner({ name: 'default', address, keyId: hsm.account.keyId }),
     });
     gateway = await startGateway(config, log, { hsm, store });
-    await until(async () => (await ask('eth_accounts')).result !== undefined, 30_000);
+    await until(async () => (await callGateway('eth_accounts')).result !== undefined, 30_000);
     await until(
-      async () => (await ask('eth_signTransaction', [{ ...call('0x01'), nonce: '0x0' }])).result !== undefined,
+      async () => (await callGateway('eth_signTransaction', [{ ...call('0x01'), nonce: '0x0' }])).result !== undefined,
     );
   }, 180_000);
 
@@ -95,7 +95,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
     rmSync(folder, { recursive: true, force: true });
   });
 
-  const ask = async (method: string, params: unknown[] = []) =>
+  const callGateway = async (method: string, params: unknown[] = []) =>
     (await post(gateway.ports.door, pki, rpc(method, params), { token: bearer })).body;
   const call = (data: string, more: object = {}) => ({ from: address, to: receiver, data, gas: '0x186a0', ...more });
 
@@ -154,14 +154,14 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
     'the gateway keeps a payload in %s off the chain and out of its database',
     async (where, fields) => {
       const secret = `secret through the door in ${where}`;
-      const { result, error } = await ask('eth_sendTransaction', [
+      const { result, error } = await callGateway('eth_sendTransaction', [
         { ...call('0x'), ...fields(`0x${hex(secret)}`), privateFor: [], privateFrom: tessera.publicKey },
       ]);
       expect(error).toBeUndefined();
       const { input, v } = await mined(result);
       expect(input).toHaveLength(2 + 128);
       expect(v).toMatch(/^0x2[56]$/);
-      expect((await ask('eth_getQuorumPayload', [input])).result).toBe(`0x${hex(secret)}`);
+      expect((await callGateway('eth_getQuorumPayload', [input])).result).toBe(`0x${hex(secret)}`);
       const chain = await chainText();
       expect(chain).toContain(input);
       expect(chain).not.toContain(hex(secret));
@@ -207,7 +207,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
       ['eth_sendTransaction', [{ ...fields, from: address, data: '0x01' }]],
       ['eth_sendTransaction', [{ ...fields, from: address, value: '0x1' }]],
     ] as const) {
-      const { result, error } = await ask(method, [...params]);
+      const { result, error } = await callGateway(method, [...params]);
       expect([method, result, error?.data?.action]).toEqual([method, undefined, expect.any(String)]);
     }
     // 64 bytes of data that only look like a Tessera digest.
@@ -221,19 +221,21 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
       type: 0,
     });
     plain.signature = wallet.signingKey.sign(plain.unsignedHash);
-    const { error } = await ask('eth_sendRawPrivateTransaction', [plain.serialized, { privateFor: [] }]);
+    const { error } = await callGateway('eth_sendRawPrivateTransaction', [plain.serialized, { privateFor: [] }]);
     expect(error.data).toMatchObject({ reason: 'private_refused', action: expect.stringContaining('/storeraw') });
     expect(await chainText()).not.toContain(hex('a secret that must not pass'));
     expect(JSON.stringify(await network.call(node, 'txpool_content'))).not.toContain(hex('p'.repeat(64)));
   });
 
   test('deploys a private contract without a gas limit, and its party reads the state', async () => {
-    const { result, error } = await ask('eth_sendTransaction', [{ from: address, data: CONTRACT, privateFor: [] }]);
+    const { result, error } = await callGateway('eth_sendTransaction', [
+      { from: address, data: CONTRACT, privateFor: [] },
+    ]);
     expect(error).toBeUndefined();
     await mined(result);
-    const { contractAddress, status, gasUsed } = (await ask('eth_getTransactionReceipt', [result])).result;
+    const { contractAddress, status, gasUsed } = (await callGateway('eth_getTransactionReceipt', [result])).result;
     expect([status, gasUsed]).toEqual(['0x1', '0x0']);
-    expect(BigInt((await ask('eth_call', [{ to: contractAddress }, 'latest'])).result)).toBe(42n);
+    expect(BigInt((await callGateway('eth_call', [{ to: contractAddress }, 'latest'])).result)).toBe(42n);
     // A private outcome is stored after the transaction is marked as mined.
     await until(async () => (await transactionById(store, result))?.transaction.receipt !== undefined);
     const view = (await transactionById(store, result))!;
@@ -259,12 +261,12 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
   test('submits a transaction whose payload was already distributed before a crash', async () => {
     const nonce = await network.call<string>(node, 'eth_getTransactionCount', [address, 'pending']);
     const fields = call(`0x${hex('half way')}`, { nonce, privateFor: [], gasPrice: '0x0' });
-    const raw = (await ask('eth_signTransaction', [fields])).result as string;
+    const raw = (await callGateway('eth_signTransaction', [fields])).result as string;
     const digest = `0x${/b840([0-9a-f]{128})/.exec(raw)![1]}`;
     await tessera.running!.payloads.sendSigned(Buffer.from(digest.slice(2), 'hex').toString('base64'), []);
     const atGeth = await network.call(node, 'eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]).catch(String);
     expect(atGeth).toContain('500');
-    const { result, error } = await ask('eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]);
+    const { result, error } = await callGateway('eth_sendRawPrivateTransaction', [raw, { privateFor: [] }]);
     expect(error).toBeUndefined();
     expect((await mined(result)).input).toBe(digest);
     expect(await chainText()).not.toContain(hex('half way'));
@@ -272,7 +274,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
 
   test('refuses a send while the recipient is down without using a nonce, and delivers once it is back', async () => {
     const send = (text: string) =>
-      ask('eth_sendTransaction', [call(`0x${hex(text)}`, { privateFor: [recipient.publicKey] })]);
+      callGateway('eth_sendTransaction', [call(`0x${hex(text)}`, { privateFor: [recipient.publicKey] })]);
     const received = async (digest: string) => {
       const kept = await recipient.running!.payloads.receive(
         Buffer.from(digest.slice(2), 'hex').toString('base64'),
@@ -306,17 +308,17 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
   test('refuses privacyFlag without privacy enhancements, explains the fix and uses no nonce', async () => {
     const nonce = await network.call<string>(node, 'eth_getTransactionCount', [address, 'pending']);
     const fields = { from: address, data: CONTRACT, privateFor: [] };
-    const raw = (await ask('eth_signTransaction', [{ ...fields, nonce }])).result;
+    const raw = (await callGateway('eth_signTransaction', [{ ...fields, nonce }])).result;
     for (const { error } of [
-      await ask('eth_sendTransaction', [{ ...fields, privacyFlag: 1 }]),
-      await ask('eth_sendRawPrivateTransaction', [raw, { privateFor: [], privacyFlag: 3 }]),
+      await callGateway('eth_sendTransaction', [{ ...fields, privacyFlag: 1 }]),
+      await callGateway('eth_sendRawPrivateTransaction', [raw, { privateFor: [], privacyFlag: 3 }]),
     ]) {
       expect(error).toMatchObject({
         message: expect.stringContaining('PrivacyEnhancements are disabled'),
         data: { reason: 'rejected', action: expect.stringContaining('spec.genesis.create.privacyEnhancements') },
       });
     }
-    expect((await mined((await ask('eth_sendTransaction', [fields])).result)).nonce).toBe(nonce);
+    expect((await mined((await callGateway('eth_sendTransaction', [fields])).result)).nonce).toBe(nonce);
   });
 
   test("classifies GoQuorum's real transaction pool errors", async () => {
@@ -333,8 +335,8 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
         ...more,
       });
     const send = async (signed: string) => {
-      const [answer] = await upstream.batch([{ method: 'eth_sendRawTransaction', params: [signed] }]);
-      return { ...outcomeOf(answer!), text: 'error' in answer! ? answer.error.message : '' };
+      const [response] = await upstream.batch([{ method: 'eth_sendRawTransaction', params: [signed] }]);
+      return { ...outcomeOf(response!), text: 'error' in response! ? response.error.message : '' };
     };
     const first = await raw(0);
     expect((await send(first)).kind).toBe('accepted');

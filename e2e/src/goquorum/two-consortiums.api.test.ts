@@ -120,7 +120,7 @@ describe('two halves of a network, each with its own Consortium', () => {
     await client.create(CONSORTIUMS, consortium(east, { import: { genesis } }, remoteValidators));
     await eventually(() => client.get(NAMESPACES, { name: east.namespace }), 'the namespace is created');
     for (const [node, key] of eastKeys) {
-      await client.create(SECRETS, nodeKeySecret({ ...place(east), node }, key));
+      await client.create(SECRETS, nodeKeySecret({ ...ownerOf(east), node }, key));
     }
     await declareNodes(east);
     const other = await eventually(() => genesisOf(east), 'the genesis is stored', 60_000);
@@ -185,6 +185,6 @@ describe('two halves of a network, each with its own Consortium', () => {
   );
 });
 
-function place({ name, namespace, organization }: Half) {
+function ownerOf({ name, namespace, organization }: Half) {
   return { consortium: name, namespace, organization };
 }

@@ -29,13 +29,13 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): two cluster
   const lists = ({ directory }: VotingCluster) =>
     allNodes(directory).some(({ publicKey }) => publicKey === fifth().publicKey);
 
-  async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  async function until(description: string, holds: () => Promise<boolean>): Promise<void> {
     for (let round = 0; round < 90; round++) {
       await Promise.all([west.reconcile(), east.reconcile()]);
       if (await holds()) return;
       await sleep(2_000); // One block period, because votes are cast in blocks.
     }
-    throw new Error(`${what}: not yet; ${west.condition?.message}\n${await network.describeNodes()}`);
+    throw new Error(`${description}: not yet; ${west.condition?.message}\n${await network.describeNodes()}`);
   }
 
   beforeAll(async () => {

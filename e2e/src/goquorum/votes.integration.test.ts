@@ -48,7 +48,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes among
 
   const proposals = () =>
     Promise.all(nodes.map((node) => network.call<Record<string, boolean>>(node, 'istanbul_candidates')));
-  const moves = async (blocks: number) => {
+  const waitForBlocks = async (blocks: number) => {
     const before = await network.blockNumber(nodes[0]);
     await network.until(`${blocks} blocks`, 90, async () => (await network.blockNumber(nodes[0])) >= before + blocks);
   };
@@ -76,7 +76,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes among
     });
     expect(await proposals()).toEqual([{}, {}, {}, {}, {}]);
     await network.stop(fifth, 'SIGTERM');
-    await moves(5);
+    await waitForBlocks(5);
   }, 240_000);
 
   test('blocks an unconfirmed removal that would leave three validators, and proposes nothing', async () => {
@@ -109,7 +109,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes among
     expect(kinds).toEqual(['vote', 'settle', 'done']);
     expect(await network.call(fifth, 'istanbul_isValidator')).toBe(true);
     expect(await proposals()).toEqual([{}, {}, {}, {}, {}]);
-    await moves(5);
+    await waitForBlocks(5);
   }, 300_000);
 
   test('a dead validator is voted out by the others', async () => {
@@ -117,6 +117,6 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): votes among
     await network.stop(fifth, 'SIGKILL');
     const { kinds } = await drive(fifth, 'out');
     expect(kinds.at(-1)).toBe('done');
-    await moves(5);
+    await waitForBlocks(5);
   }, 300_000);
 });

@@ -75,13 +75,13 @@ describe.skipIf(!canRun)('real Keycloak (QUORUM_NIGHTLY=1)', { timeout: 300_000 
 
   test('an immediately active new key fails no call under load, and tokens of the old key stay valid', async () => {
     const before = await tokenOf('payments');
-    const answers = await rotateUnderLoad(
+    const counts = await rotateUnderLoad(
       rig,
       () => tokenOf('payments'),
       () => addKey('second', 200, 'RS256'),
       1_000,
     );
-    expect(Object.keys(answers)).toEqual(['RS256 ok']);
+    expect(Object.keys(counts)).toEqual(['RS256 ok']);
     expect(await rig.call(before)).toBe('ok');
   });
 
@@ -90,8 +90,8 @@ describe.skipIf(!canRun)('real Keycloak (QUORUM_NIGHTLY=1)', { timeout: 300_000 
       await addKey('third', 300, 'PS256');
       await keycloak.admin('/ledger', { method: 'PUT', body: { defaultSignatureAlgorithm: 'PS256' } });
     };
-    const answers = await rotateUnderLoad(rig, () => tokenOf('payments'), rotate, 1_000);
-    expect(Object.keys(answers)).toEqual(['RS256 ok', 'PS256 ok']);
+    const counts = await rotateUnderLoad(rig, () => tokenOf('payments'), rotate, 1_000);
+    expect(Object.keys(counts)).toEqual(['RS256 ok', 'PS256 ok']);
   });
 
   test('refuses a deleted key after the next periodic fetch, without a restart', async () => {

@@ -92,8 +92,8 @@ test('a node waits until the administrator allows the host, and then accepts tok
 }, 120_000);
 
 test('a rotation under load fails no call and restarts nothing', async () => {
-  const answers = await rotateUnderLoad(rig, newToken, async () => configure(second, first), 50);
-  expect(Object.keys(answers)).toEqual(['RS256 ok', 'ES384 ok']);
+  const counts = await rotateUnderLoad(rig, newToken, async () => configure(second, first), 50);
+  expect(Object.keys(counts)).toEqual(['RS256 ok', 'ES384 ok']);
   expect(await rig.neverRestarted()).toBe(true);
 }, 120_000);
 

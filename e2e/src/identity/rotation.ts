@@ -53,7 +53,7 @@ export async function rotateUnderLoad(
   rotate: () => Promise<unknown>,
   calls: number,
 ): Promise<Record<string, number>> {
-  const answers: Record<string, number> = {};
+  const counts: Record<string, number> = {};
   const byKey = new Map<string | undefined, number>();
   let running = true;
   const client = async () => {
@@ -61,8 +61,8 @@ export async function rotateUnderLoad(
       const token = await newToken();
       const { alg, kid } = decodeProtectedHeader(token);
       for (let call = 0; call < CALLS_PER_TOKEN; call += 1) {
-        const answer = `${alg} ${await rig.call(token)}`;
-        answers[answer] = (answers[answer] ?? 0) + 1;
+        const outcome = `${alg} ${await rig.call(token)}`;
+        counts[outcome] = (counts[outcome] ?? 0) + 1;
         byKey.set(kid, (byKey.get(kid) ?? 0) + 1);
       }
     }
@@ -74,5 +74,5 @@ export async function rotateUnderLoad(
     await eventually(async () => keysUsed() >= 2, 'calls with the second key', 120_000);
   };
   await Promise.all([...Array.from({ length: CLIENTS }, client), drive().finally(() => (running = false))]);
-  return answers;
+  return counts;
 }

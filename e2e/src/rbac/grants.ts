@@ -93,7 +93,7 @@ export function unusedOf(grants: readonly Grant[], uses: readonly Use[], organiz
 
 /** Formats a grant as a key of the exceptions list. */
 export function grantName({ where, verb, resource, group, names }: Grant): string {
-  const place = typeof where === 'string' ? where : where.namespace;
+  const scope = typeof where === 'string' ? where : where.namespace;
   const objects = names ? ` ${names.join(',')}` : '';
-  return `${place}: ${verb} ${resource}${group ? `.${group}` : ''}${objects}`;
+  return `${scope}: ${verb} ${resource}${group ? `.${group}` : ''}${objects}`;
 }

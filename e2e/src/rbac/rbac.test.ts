@@ -91,10 +91,10 @@ describe('a denied request', () => {
   });
 
   test('is explained in a new namespace until the first RoleBinding', () => {
-    const made = entry({ verb: 'patch', resource: 'namespaces', name: 'org', code: 201 });
-    expect(unexplained(made)).toEqual([]);
-    expect(unexplained(made, bound)).toEqual([refused]);
-    expect(unexplained(made, { ...bound, time: '2026-01-01T00:00:45Z' })).toEqual([]);
+    const created = entry({ verb: 'patch', resource: 'namespaces', name: 'org', code: 201 });
+    expect(unexplained(created)).toEqual([]);
+    expect(unexplained(created, bound)).toEqual([refused]);
+    expect(unexplained(created, { ...bound, time: '2026-01-01T00:00:45Z' })).toEqual([]);
   });
 
   test('is ignored if another user made it', () => {
@@ -103,8 +103,8 @@ describe('a denied request', () => {
 });
 
 test('a denied checklist probe is ignored, but a denied exec on a real pod is not', () => {
-  const asked = { verb: 'get', resource: 'pods/exec', namespace: 'org', code: 403 };
-  const probe = entry({ ...asked, name: 'checklist-probe.quorum-operator.io' });
-  const other = entry({ ...asked, name: 'alpha-validator-0' });
+  const request = { verb: 'get', resource: 'pods/exec', namespace: 'org', code: 403 };
+  const probe = entry({ ...request, name: 'checklist-probe.quorum-operator.io' });
+  const other = entry({ ...request, name: 'alpha-validator-0' });
   expect(unexplainedRefusals([probe, other], 'operator', 'binding')).toEqual([other]);
 });

@@ -21,18 +21,14 @@ interface CertificateRef {
 }
 
 /** Replaces a Secret's certificate with a backdated copy from the same CA, due for renewal in `dueInMs`. */
-export async function ageCertificate(
-  cluster: Cluster,
-  place: CertificateRef,
-  dueInMs: number,
-): Promise<AgedCertificate> {
-  const pem = await issueEarlier(cluster, place, (facts) => Date.now() + dueInMs - renewalTime(facts).getTime());
+export async function ageCertificate(cluster: Cluster, ref: CertificateRef, dueInMs: number): Promise<AgedCertificate> {
+  const pem = await issueEarlier(cluster, ref, (facts) => Date.now() + dueInMs - renewalTime(facts).getTime());
   return { pem, due: renewalTime(inspect(pem)).getTime() };
 }
 
 /** Backdates the certificate to expire in `inMs`, and returns the expiry. A running operator renews it at once. */
-export async function expireCertificate(cluster: Cluster, place: CertificateRef, inMs: number): Promise<Date> {
-  return inspect(await issueEarlier(cluster, place, ({ notAfter }) => Date.now() + inMs - notAfter.getTime())).notAfter;
+export async function expireCertificate(cluster: Cluster, ref: CertificateRef, inMs: number): Promise<Date> {
+  return inspect(await issueEarlier(cluster, ref, ({ notAfter }) => Date.now() + inMs - notAfter.getTime())).notAfter;
 }
 
 /** `shiftOf` returns the milliseconds by which to move the validity period. */

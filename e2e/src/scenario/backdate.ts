@@ -29,7 +29,7 @@ export async function backdateSecret(cluster: Cluster, namespace: string, name: 
   secret.metadata.creationTimestamp = `${new Date(Date.now() - days * 86_400_000).toISOString().slice(0, 19)}Z`;
   const encode = (text: string) => Buffer.from(text).toString('base64');
   const body = { key: encode(`/registry/secrets/${namespace}/${name}`), value: encode(JSON.stringify(secret)) };
-  const place = ['--target', `${status.state.anchor.pid}`, '--net', '--', process.execPath];
+  const target = ['--target', `${status.state.anchor.pid}`, '--net', '--', process.execPath];
   const program = ['--input-type=module', '-e', PROGRAM, `${NETWORK.etcdPort}`];
-  await run('nsenter', [...place, ...program], { input: JSON.stringify(body) });
+  await run('nsenter', [...target, ...program], { input: JSON.stringify(body) });
 }

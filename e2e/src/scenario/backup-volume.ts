@@ -47,10 +47,10 @@ export class BackupVolume {
   static async open(cluster: Cluster, organization: string): Promise<BackupVolume> {
     const folder = await mkdtemp(join(tmpdir(), 'quorum-custody-'));
     const key = await generateX25519Identity();
-    const place = new BackupVolume(cluster, organization, folder, await identityToRecipient(key));
-    await writeFile(place.identity, `${key}\n`, { mode: 0o600 });
+    const backupVolume = new BackupVolume(cluster, organization, folder, await identityToRecipient(key));
+    await writeFile(backupVolume.identity, `${key}\n`, { mode: 0o600 });
     await applyManifests(cluster, [claim(organizationNamespace(organization))]);
-    return place;
+    return backupVolume;
   }
 
   /** Creates a QuorumBackup, which starts its first backup at once, and waits for the restore test to pass. */
@@ -72,13 +72,13 @@ export class BackupVolume {
       },
     ]);
     let last: Backup['status'];
-    const proved = async () => {
+    const isSettled = async () => {
       const { stdout } = await this.#cluster.kubectl(['get', 'quorumbackup', name, '-n', namespace, '-o', 'json']);
       last = (JSON.parse(stdout) as Backup).status;
       const ready = last?.conditions?.find(({ type }) => type === 'Ready');
       return last?.lastFailure !== undefined || /passed the restore test/.test(ready?.message ?? '');
     };
-    await until(proved, { timeoutMs: timeoutSeconds * 1000, everyMs: 1_000, what: `a verified backup of ${name}` });
+    await until(isSettled, { timeoutMs: timeoutSeconds * 1000, everyMs: 1_000, what: `a verified backup of ${name}` });
     if (last?.lastFailure) throw new Error(`backup ${name} failed: ${last.lastFailure.message}`);
     return last!.lastBackup!;
   }
@@ -102,9 +102,9 @@ export class BackupVolume {
   }
 
   async restoreIn(cluster: Cluster, from: string, ...args: string[]): Promise<string> {
-    const asked = ['restore', 'last', '--from', from, '--identity', this.identity, ...args];
-    const { code, stdout, stderr } = await quorum(cluster, ...asked);
-    if (code !== 0) throw new Error(`kubectl quorum ${asked.join(' ')}: ${stdout}${stderr}`);
+    const command = ['restore', 'last', '--from', from, '--identity', this.identity, ...args];
+    const { code, stdout, stderr } = await quorum(cluster, ...command);
+    if (code !== 0) throw new Error(`kubectl quorum ${command.join(' ')}: ${stdout}${stderr}`);
     return stdout;
   }
 

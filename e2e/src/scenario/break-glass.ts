@@ -4,14 +4,14 @@ const USER = 'e2e-emergency';
 
 export const BREAK_GLASS = [`--as=${USER}`, '--as-group=system:masters', '--as-group=quorum-operator:break-glass'];
 
-const KEYS = ['until', 'reason', 'by'].map((word) => `quorum-operator.io/break-glass-${word}`);
+const KEYS = ['until', 'reason', 'by'].map((part) => `quorum-operator.io/break-glass-${part}`);
 
 /** Lasts two hours and covers all organization namespaces. Returns their names. */
 export async function declareEmergency(cluster: Cluster, reason: string): Promise<string[]> {
   const { stdout } = await cluster.kubectl(['get', 'ns', '-l', 'quorum-operator.io/organization', '-o', 'name']);
   const namespaces = stdout.trim().split('\n').filter(Boolean);
   const until = new Date(Date.now() + 7_200_000).toISOString().replace(/\.\d+Z/, 'Z');
-  const annotations = [until, reason, USER].map((word, index) => `${KEYS[index]}=${word}`);
+  const annotations = [until, reason, USER].map((part, index) => `${KEYS[index]}=${part}`);
   await cluster.kubectl(['annotate', '--overwrite', ...namespaces, ...annotations, ...BREAK_GLASS]);
   // Admission reads the API server's namespace cache, which lags briefly.
   await new Promise((resolve) => setTimeout(resolve, 500));

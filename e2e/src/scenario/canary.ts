@@ -36,13 +36,13 @@ export async function searchPods(cluster: Cluster, namespace: string, secrets: r
       ...(status.initContainerStatuses ?? []),
       ...(status.containerStatuses ?? []),
     ]) {
-      const place = `${metadata.name}/${name}`;
+      const location = `${metadata.name}/${name}`;
       const args = ['logs', metadata.name, '-c', name, '-n', namespace];
       const log = (await cluster.kubectl(args, { allowFailure: true })).stdout;
       counts.logs += log.length > 0 ? 1 : 0;
-      found.push(...searchBytes(`log of ${place}`, Buffer.from(log), secrets));
+      found.push(...searchBytes(`log of ${location}`, Buffer.from(log), secrets));
       const pids = containerID === undefined ? [] : processesOf(containerID.split('//')[1]!);
-      for (const pid of pids) found.push(...searchProcess(place, pid, secrets));
+      for (const pid of pids) found.push(...searchProcess(location, pid, secrets));
       counts.processes += pids.length;
       if (pids[0] === undefined) continue;
       for (const file of filesOf(pids[0])) {
@@ -50,17 +50,17 @@ export async function searchPods(cluster: Cluster, namespace: string, secrets: r
         if (content === undefined) continue;
         counts.files += 1;
         if (/\/(base|pg_wal)\//.test(file)) counts.databaseFiles += 1;
-        found.push(...searchBytes(`${place} ${file.replace(/^\/proc\/\d+\/root/, '')}`, content, secrets));
+        found.push(...searchBytes(`${location} ${file.replace(/^\/proc\/\d+\/root/, '')}`, content, secrets));
       }
     }
   }
   return { found, ...counts };
 }
 
-function searchProcess(place: string, pid: string, secrets: readonly string[]): Found[] {
+function searchProcess(location: string, pid: string, secrets: readonly string[]): Found[] {
   return ['environ', 'cmdline'].flatMap((name) => {
     const content = contentOf(`/proc/${pid}/${name}`);
-    return content === undefined ? [] : searchBytes(`${name} of ${place}`, content, secrets);
+    return content === undefined ? [] : searchBytes(`${name} of ${location}`, content, secrets);
   });
 }
 

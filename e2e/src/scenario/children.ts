@@ -36,8 +36,8 @@ function withoutIdentity(text: string, consortium: string): string {
 
 /** The objects that the operator created for a consortium, normalized so that two networks can be compared. */
 export async function childrenOf(cluster: Cluster, consortium: string): Promise<string[]> {
-  const list = async (...what: string[]) => {
-    const { stdout } = await cluster.kubectl(['get', ...what, '--all-namespaces', '-o', 'json']);
+  const list = async (...args: string[]) => {
+    const { stdout } = await cluster.kubectl(['get', ...args, '--all-namespaces', '-o', 'json']);
     return (JSON.parse(stdout) as { items: Child[] }).items;
   };
   const selector = `quorum-operator.io/consortium=${consortium},app.kubernetes.io/managed-by=quorum-operator`;

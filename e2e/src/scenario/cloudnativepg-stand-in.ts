@@ -68,6 +68,6 @@ export async function removeClusterStandIn(cluster: Cluster, organization: strin
     `networkpolicy/${NAME}`,
     ...[NAME, `${NAME}-ca`, `${NAME}-app`].map((name) => `secret/${name}`),
   ];
-  const place = ['-n', organizationNamespace(organization), '--ignore-not-found', '--timeout=120s'];
-  await cluster.kubectl(['delete', ...objects, ...place]);
+  const flags = ['-n', organizationNamespace(organization), '--ignore-not-found', '--timeout=120s'];
+  await cluster.kubectl(['delete', ...objects, ...flags]);
 }

@@ -79,10 +79,10 @@ export class ExternalServices {
     await applyManifests(cluster, [
       { apiVersion: 'v1', kind: 'Secret', metadata: { name: PINS, namespace: NAMESPACE }, stringData: parts.#hsm.pins },
     ]);
-    const wanted = example.filter(({ metadata }) => NODES.includes(metadata.name));
+    const selected = example.filter(({ metadata }) => NODES.includes(metadata.name));
     await applyManifests(
       cluster,
-      wanted.map((manifest) => parts.#withExternalServices(manifest, hsm.name, driver.image)),
+      selected.map((manifest) => parts.#withExternalServices(manifest, hsm.name, driver.image)),
     );
     return { parts, issuer };
   }

@@ -25,8 +25,8 @@ export interface Call {
 /** Returns the results in the order of the calls. */
 export async function callGethInNetwork<T>(pid: number | string, port: number, calls: readonly Call[]): Promise<T[]> {
   if (calls.length === 0) return [];
-  const asked = JSON.stringify(calls.map(({ method, params = [] }) => ({ method, params })));
-  const program = [process.execPath, '--input-type=module', '-e', PROGRAM, String(port), asked];
+  const batch = JSON.stringify(calls.map(({ method, params = [] }) => ({ method, params })));
+  const program = [process.execPath, '--input-type=module', '-e', PROGRAM, String(port), batch];
   const options = { maxBuffer: 64 * 1024 * 1024 };
   const { stdout } = await run('nsenter', ['--net', '--target', String(pid), ...program], options);
   return JSON.parse(stdout) as T[];

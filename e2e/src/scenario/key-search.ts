@@ -105,7 +105,7 @@ function inVolumes(cluster: Cluster, forms: readonly string[]): string[] {
   if (!existsSync(folder) || readdirSync(folder).length === 0) throw new Error(`nothing to search in: ${folder}`);
   const patterns = forms.flatMap((form) => ['-e', form]);
   const { status, stdout, stderr } = spawnSync('grep', ['-rlaF', ...patterns, folder], { encoding: 'utf8' });
-  const trouble = stderr.split('\n').filter((line) => line !== '' && !line.endsWith('No such file or directory')); // Files may be deleted during the search.
-  if (status === null || status > 2 || trouble.length > 0) throw new Error(`${folder} cannot be searched: ${trouble}`);
+  const errors = stderr.split('\n').filter((line) => line !== '' && !line.endsWith('No such file or directory')); // Files may be deleted during the search.
+  if (status === null || status > 2 || errors.length > 0) throw new Error(`${folder} cannot be searched: ${errors}`);
   return stdout.split('\n').filter(Boolean);
 }

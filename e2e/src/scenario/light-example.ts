@@ -16,12 +16,12 @@ interface Manifest {
 /** A new example network with one member, signer and Tessera, because a busy host delays blocks. */
 export async function lightExample(cluster: Cluster): Promise<Map<string, Issuer>> {
   await removeNetworks(cluster);
-  const issuers = await applyExample(cluster, lighter(await readFile(EXAMPLE, 'utf8')));
+  const issuers = await applyExample(cluster, lightManifests(await readFile(EXAMPLE, 'utf8')));
   await waitReady(cluster, consoleOutput(), 420);
   return issuers;
 }
 
-export function lighter(example: string): Manifest[] {
+export function lightManifests(example: string): Manifest[] {
   return parseAllDocuments(example)
     .map((document) => document.toJS() as Manifest | null)
     .filter((manifest) => manifest !== null)

@@ -27,11 +27,11 @@ export function failingRows(rows: readonly FailingRow[]): Record<string, string[
   );
 }
 
-export function failingOf(report: ChecklistReport | undefined, wanted?: { readonly relaxed: boolean }): FailingRow[] {
+export function failingOf(report: ChecklistReport | undefined, expected?: { readonly relaxed: boolean }): FailingRow[] {
   return (report?.controls ?? []).flatMap(({ id, scopes }) =>
     scopes
       .filter(({ verdict }) => verdict === 'Fail')
-      .filter(({ relaxed = false }) => wanted === undefined || relaxed === wanted.relaxed)
+      .filter(({ relaxed = false }) => expected === undefined || relaxed === expected.relaxed)
       .map(({ name, reason }) => ({ id, name, reason })),
   );
 }
@@ -43,8 +43,12 @@ const PROMISED_SECONDS = 60;
  * Uses the operator's timestamps, so the time to read the report does not count. `since` is the Unix time of the fault
  * in ms.
  */
-export function lateRows(report: ChecklistReport | undefined, wanted: readonly ExpectedRow[], since: number): string[] {
-  return wanted.flatMap(({ id, name, verdict, reason }) =>
+export function lateRows(
+  report: ChecklistReport | undefined,
+  expected: readonly ExpectedRow[],
+  since: number,
+): string[] {
+  return expected.flatMap(({ id, name, verdict, reason }) =>
     (report?.controls.find((control) => control.id === id)?.scopes ?? [])
       .filter((scope) => name === undefined || scope.name === name)
       .filter((scope) => scope.verdict === verdict && (reason?.test(scope.reason) ?? true))
@@ -54,9 +58,9 @@ export function lateRows(report: ChecklistReport | undefined, wanted: readonly E
   );
 }
 
-export function unmetRows(report: ChecklistReport | undefined, wanted: readonly ExpectedRow[]): string[] {
+export function unmetRows(report: ChecklistReport | undefined, expected: readonly ExpectedRow[]): string[] {
   if (report === undefined) return ['there is no report'];
-  return wanted.flatMap(({ id, name, verdict, reason }) => {
+  return expected.flatMap(({ id, name, verdict, reason }) => {
     const scopes = report.controls.find((control) => control.id === id)?.scopes ?? [];
     const rows = scopes.filter((scope) => name === undefined || scope.name === name);
     const fits = (scope: ScopeVerdict) => scope.verdict === verdict && (reason?.test(scope.reason) ?? true);

@@ -46,12 +46,12 @@ interface Restored {
 export async function applyRestored(
   cluster: Cluster,
   restored: string,
-  wanted: (kind: string, name: string) => boolean,
+  isSelected: (kind: string, name: string) => boolean,
   more: Readonly<Record<string, object>> = {},
 ): Promise<void> {
   const list = JSON.parse(await readFile(join(restored, 'resources.json'), 'utf8')) as { items: Restored[] };
   const items = list.items
-    .filter(({ kind, metadata }) => wanted(kind, metadata.name))
+    .filter(({ kind, metadata }) => isSelected(kind, metadata.name))
     .map((item) => ({ ...item, spec: { ...item.spec, ...more[item.metadata.name] } }));
   await cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify({ ...list, items }) });
 }

@@ -22,11 +22,11 @@ const print = (line: object) => process.stdout.write(`${JSON.stringify(line)}\n`
 
 function reach({ id, from, host, port, timeoutMs }: ProbeRequest): void {
   const socket = connect({ host, port, localAddress: from });
-  const end = (answer: object) => {
+  const end = (result: object) => {
     clearTimeout(timer);
     socket.removeAllListeners('error').on('error', () => undefined);
     socket.destroy();
-    print({ id, ...answer });
+    print({ id, ...result });
   };
   const timer = setTimeout(() => end({ connected: false, error: 'timeout' }), timeoutMs);
   socket.once('connect', () => end({ connected: true }));

@@ -85,11 +85,11 @@ async function connectNetworks(cluster: number, host: number): Promise<void> {
 }
 
 function outside(child: ChildProcess, lines: ReturnType<typeof createInterface>): Outside {
-  const waiting = new Map<number, (answer: unknown) => void>();
+  const waiting = new Map<number, (result: unknown) => void>();
   let last = 0;
   lines.on('line', (line) => {
-    const { id, ...answer } = JSON.parse(line) as { id: number };
-    waiting.get(id)?.(answer);
+    const { id, ...result } = JSON.parse(line) as { id: number };
+    waiting.get(id)?.(result);
     waiting.delete(id);
   });
   const send = (request: object) =>

@@ -100,12 +100,12 @@ async function byDigest(cluster: string, files: Record<keyof Images, ImageFile>)
 
 /** One server stands in for those of all organizations, and has no database yet. Returns its CA in PEM. */
 async function ensureDatabaseServer(cluster: Cluster, image: string): Promise<string> {
-  const place = ['-n', DATABASE_NAMESPACE, '--ignore-not-found'];
-  if ((await cluster.kubectl(['get', 'deployments', ...place, '-o', 'name'])).stdout === '') {
+  const flags = ['-n', DATABASE_NAMESPACE, '--ignore-not-found'];
+  if ((await cluster.kubectl(['get', 'deployments', ...flags, '-o', 'name'])).stdout === '') {
     await startPayloadDatabase(cluster, { image, beside: DATABASE_NAMESPACE });
   }
   const ca = ['configmap', databaseSpec.caConfigMapRef.name, '-o', 'jsonpath={.data.ca\\.crt}'];
-  return (await cluster.kubectl(['get', ...ca, ...place])).stdout;
+  return (await cluster.kubectl(['get', ...ca, ...flags])).stdout;
 }
 
 /** Tokens are created once per cluster, because new tokens would hold other accounts. */

@@ -28,8 +28,8 @@ describe.skipIf((await findProgram('envsubst')) === undefined)('examples/product
     return documents.map((document) => document.toJS());
   };
   const expectAccepted = async (manifest: Manifest) => {
-    const place = manifest.metadata.namespace === undefined ? { name: `${namespace}-new` } : { namespace };
-    const placed = { ...manifest, metadata: { ...manifest.metadata, ...place } };
+    const location = manifest.metadata.namespace === undefined ? { name: `${namespace}-new` } : { namespace };
+    const placed = { ...manifest, metadata: { ...manifest.metadata, ...location } };
     const reply = await api.create(placed, { query: { dryRun: 'All', fieldValidation: 'Strict' } });
     expect(reply.status, reply.text).toBe(201);
   };

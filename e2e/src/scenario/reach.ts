@@ -28,7 +28,7 @@ export async function probeAll(
   probers: readonly Prober[],
   targets: Targets,
 ): Promise<ProbeResults> {
-  const answers = await probe(
+  const outcomes = await probe(
     cluster,
     image,
     probers.map((prober) => ({ prober, targets })),
@@ -36,20 +36,20 @@ export async function probeAll(
   );
   for (let round = 2; round <= ROUNDS; round++) {
     const missed = probers
-      .map((prober) => ({ prober, targets: pick(targets, (name) => isMissed(answers, prober, name)) }))
+      .map((prober) => ({ prober, targets: pick(targets, (name) => isMissed(outcomes, prober, name)) }))
       .filter((request) => Object.keys(request.targets).length > 0);
     if (missed.length === 0) break;
     const again = await probe(cluster, image, missed, 15_000);
-    for (const [prober, reached] of Object.entries(again)) Object.assign(answers[prober]!, reached);
+    for (const [prober, reached] of Object.entries(again)) Object.assign(outcomes[prober]!, reached);
   }
-  return answers;
+  return outcomes;
 }
 
-const isMissed = (answers: ProbeResults, { name, allowed }: Prober, target: string) =>
-  allowed.includes(target) && answers[name]?.[target] !== 'connected';
+const isMissed = (outcomes: ProbeResults, { name, allowed }: Prober, target: string) =>
+  allowed.includes(target) && outcomes[name]?.[target] !== 'connected';
 
-const pick = (targets: Targets, wanted: (name: string) => boolean): Targets =>
-  Object.fromEntries(Object.entries(targets).filter(([name]) => wanted(name)));
+const pick = (targets: Targets, isSelected: (name: string) => boolean): Targets =>
+  Object.fromEntries(Object.entries(targets).filter(([name]) => isSelected(name)));
 
 interface ProbeRequest {
   readonly prober: Prober;
@@ -81,12 +81,15 @@ async function probe(
     results.map(({ log }, index) => {
       const { prober, targets } = requests[index]!;
       const lines = new Map(jsonLines(log).map((line) => [line.target, line]));
-      const answer = (target: string) => {
+      const outcomeOf = (target: string) => {
         const line = lines.get(target);
         if (line === undefined) return `no answer: ${log.slice(0, 500)}`;
         return line.connected === true ? 'connected' : String(line.error);
       };
-      return [prober.name, Object.fromEntries(Object.entries(targets).map(([name, target]) => [name, answer(target)]))];
+      return [
+        prober.name,
+        Object.fromEntries(Object.entries(targets).map(([name, target]) => [name, outcomeOf(target)])),
+      ];
     }),
   );
 }

@@ -124,8 +124,8 @@ async function serving(cluster: Cluster, host: string, port: number): Promise<Ex
 async function waitForField(cluster: Cluster, kind: string, name: string, path: string, end: string): Promise<string> {
   let text = '';
   const arrived = async () => {
-    const answer = await cluster.kubectl(['get', kind, name, '-n', NAMESPACE, '-o', `jsonpath=${path}`]);
-    text = answer.stdout;
+    const result = await cluster.kubectl(['get', kind, name, '-n', NAMESPACE, '-o', `jsonpath=${path}`]);
+    text = result.stdout;
     return text.endsWith(end);
   };
   await until(arrived, { timeoutMs: 240_000, everyMs: 1_000, what: `${kind} ${name} to have ${end} in ${path}` });
@@ -184,8 +184,8 @@ async function tesseraUrl(cluster: Cluster): Promise<string> {
 }
 
 export async function leave(cluster: Cluster): Promise<void> {
-  const remove = (...what: string[]) =>
-    cluster.kubectl(['delete', ...what, '-n', NAMESPACE, '--ignore-not-found', '--wait=true', '--timeout=120s'], {
+  const remove = (...objects: string[]) =>
+    cluster.kubectl(['delete', ...objects, '-n', NAMESPACE, '--ignore-not-found', '--wait=true', '--timeout=120s'], {
       timeoutMs: 150_000,
     });
   await apply(cluster, consortium([]));

@@ -70,13 +70,13 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
     sidecars = (await Promise.all(['alpha-member', 'alpha-validator'].map(start))) as [Sidecar, Sidecar];
     const [first, second] = sidecars;
     const pin = readFileSync(token.pinFile, 'utf8').trim();
-    const begun = await TestUsers.bootstrap(first.port, pki, issuer.token, pin);
+    const testUsers = await TestUsers.bootstrap(first.port, pki, issuer.token, pin);
     const started = performance.now();
     users = [];
     // Enrol half of the users at each gateway, because a gateway derives passwords in a single thread.
     const enrolHalf = async (at: Sidecar, from: number) => {
       for (let index = from; index < USERS; index += 2) {
-        users.push(await begun.enrol(`user-${index}`, 'rpc://eth_*', at.port));
+        users.push(await testUsers.enrol(`user-${index}`, 'rpc://eth_*', at.port));
       }
     };
     await Promise.all([enrolHalf(first, 0), enrolHalf(second, 1)]);

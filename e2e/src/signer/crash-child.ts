@@ -34,7 +34,7 @@ export interface CrashRequest {
   transaction: object;
 }
 
-export type CrashAnswer = { ready: true } | { key: string; hash: string } | { key: string; error: string };
+export type CrashResponse = { ready: true } | { key: string; hash: string } | { key: string; error: string };
 
 const config = JSON.parse(process.argv[2]!) as CrashConfig;
 let left = config.steps ?? Number.POSITIVE_INFINITY;
@@ -122,12 +122,12 @@ const signer = new Signer({
 signer.start();
 
 const identity: Identity = { kind: 'token', issuer: 'i', subject: 's', scopes: new Scopes([]), expiresAt: 1e15 };
-const answer = (message: CrashAnswer) => process.send?.(message);
+const respond = (message: CrashResponse) => process.send?.(message);
 
 process.on('message', ({ key, transaction }: CrashRequest) => {
   signer.handle('eth_sendTransaction', [transaction], { identity, rules: [], idempotencyKey: key }).then(
-    (hash) => answer({ key, hash: hash as string }),
-    (error: Error) => answer({ key, error: error.message }),
+    (hash) => respond({ key, hash: hash as string }),
+    (error: Error) => respond({ key, error: error.message }),
   );
 });
 process.on('disconnect', () => process.exit(0));
@@ -135,5 +135,5 @@ process.on('disconnect', () => process.exit(0));
 const waiting = setInterval(() => {
   if (!signer.status().databaseReady) return;
   clearInterval(waiting);
-  answer({ ready: true });
+  respond({ ready: true });
 }, 20);

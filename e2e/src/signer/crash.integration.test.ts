@@ -15,7 +15,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { CHAIN_ID, callRpc, TestNetwork, type TestNode } from '../../fixtures/quorum/test-network.ts';
 import { LocalTessera } from '../goquorum/local-tessera.ts';
-import type { CrashAnswer, CrashConfig, CrashRequest } from './crash-child.ts';
+import type { CrashConfig, CrashRequest, CrashResponse } from './crash-child.ts';
 
 const child = fileURLToPath(new URL('./crash-child.ts', import.meta.url));
 /** Differs per run. The suite's title shows it, for reproducing a failure. */
@@ -101,7 +101,9 @@ describe.skipIf(postgresBinaries() === undefined)(
       const started = fork(child, [JSON.stringify(config)], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
       started.setMaxListeners(0);
       await Promise.race([
-        new Promise((resolve) => started.on('message', (answer: CrashAnswer) => 'ready' in answer && resolve(true))),
+        new Promise((resolve) =>
+          started.on('message', (response: CrashResponse) => 'ready' in response && resolve(true)),
+        ),
         once(started, 'exit'),
       ]);
       return started;
@@ -111,20 +113,20 @@ describe.skipIf(postgresBinaries() === undefined)(
     async function work(sidecar: ChildProcess, hashesByKey: Map<string, Set<string>>): Promise<void> {
       const open = [...Array(REQUESTS).keys()].map(request).filter(({ key }) => !hashesByKey.has(key));
       const ended = once(sidecar, 'exit').then(() => 'ended' as const);
-      const one = async (asked: CrashRequest) => {
-        const answered = new Promise<'answered'>((resolve) => {
-          const listen = (answer: CrashAnswer) => {
-            if (!('key' in answer) || answer.key !== asked.key) return;
+      const one = async (pending: CrashRequest) => {
+        const responded = new Promise<'answered'>((resolve) => {
+          const listen = (response: CrashResponse) => {
+            if (!('key' in response) || response.key !== pending.key) return;
             sidecar.off('message', listen);
-            if ('hash' in answer)
-              hashesByKey.set(asked.key, (hashesByKey.get(asked.key) ?? new Set()).add(answer.hash));
+            if ('hash' in response)
+              hashesByKey.set(pending.key, (hashesByKey.get(pending.key) ?? new Set()).add(response.hash));
             resolve('answered');
           };
           sidecar.on('message', listen);
         });
         if (sidecar.exitCode !== null || sidecar.signalCode !== null || !sidecar.connected) return;
-        sidecar.send(asked, () => undefined);
-        await Promise.race([answered, ended]);
+        sidecar.send(pending, () => undefined);
+        await Promise.race([responded, ended]);
       };
       const worker = async () => {
         for (let next = open.shift(); next !== undefined; next = open.shift()) await one(next);

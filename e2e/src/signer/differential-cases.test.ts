@@ -12,6 +12,6 @@ test('the differential test calls every method that the gateway offers', () => {
 });
 
 test('every documented difference has a request, except the two that apply to any error', () => {
-  const shown = new Set<string | undefined>(cases.map(({ differs }) => differs?.id));
-  expect(Object.keys(DIFFERENCES).filter((id) => !shown.has(id))).toEqual(['errorData', 'httpStatus']);
+  const covered = new Set<string | undefined>(cases.map(({ differs }) => differs?.id));
+  expect(Object.keys(DIFFERENCES).filter((id) => !covered.has(id))).toEqual(['errorData', 'httpStatus']);
 });

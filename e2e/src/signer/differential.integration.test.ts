@@ -166,7 +166,7 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
     pki?.remove();
   }, 60_000);
 
-  const ways: Record<string, (path: string, one: Case) => Promise<Response>> = {
+  const transports: Record<string, (path: string, one: Case) => Promise<Response>> = {
     async singly(path, one) {
       const { status, text } = await http(path, textOf(one.body));
       return read(status, text, one);
@@ -191,17 +191,17 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
   }
 
   test('filters report the same changes', async () => {
-    const create = (ask: typeof atNode) =>
+    const create = (call: typeof atNode) =>
       Promise.all([
-        ask('eth_newFilter', { fromBlock: '0x0' }),
-        ask('eth_newPendingTransactionFilter'),
-        ask('eth_newBlockFilter'),
+        call('eth_newFilter', { fromBlock: '0x0' }),
+        call('eth_newPendingTransactionFilter'),
+        call('eth_newBlockFilter'),
       ]);
     const [ofNode, ofGateway] = [await create(atNode), await create(atGateway)];
     const data = tokenCreation(wallet.address, 1n);
     const receipts = [await mined({ data }), await mined({ data, privateFor: [] })];
-    const changes = (ask: typeof atNode, ids: string[]) =>
-      Promise.all(ids.map((one) => ask('eth_getFilterChanges', one)));
+    const changes = (call: typeof atNode, ids: string[]) =>
+      Promise.all(ids.map((one) => call('eth_getFilterChanges', one)));
     const [logs, pending, blocks] = await changes(atGateway, ofGateway);
     expect(pending).toEqual(receipts.map(({ transactionHash }) => transactionHash));
     expect(logs).toHaveLength(2);
@@ -221,9 +221,9 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
     const faults: string[] = [];
     for (const one of casesOf(fixture)) {
       for (const path of ['/', GETH_PATH]) {
-        for (const way of one.alone ? ['singly'] : Object.keys(ways)) {
-          const fault = await compare(one, path, way, observed);
-          if (fault !== undefined) faults.push(`${textOf(one.body).slice(0, 260)} at ${path} ${way}: ${fault}`);
+        for (const transport of one.alone ? ['singly'] : Object.keys(transports)) {
+          const fault = await compare(one, path, transport, observed);
+          if (fault !== undefined) faults.push(`${textOf(one.body).slice(0, 260)} at ${path} ${transport}: ${fault}`);
         }
       }
     }
@@ -235,22 +235,23 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
   async function compare(
     one: Case,
     path: string,
-    way: string,
+    transport: string,
     observed: Set<DifferenceId>,
   ): Promise<string | undefined> {
     const expected = await direct(one);
-    const given = await ways[way]!(path, one);
-    const actual = path === '/' ? withoutReleasedShapes(given, observed) : given;
+    const received = await transports[transport]!(path, one);
+    const actual = path === '/' ? withoutReleasedShapes(received, observed) : received;
     const { differs } = one;
     const declared = differs !== undefined && (DIFFERENCES[differs.id].only ?? path) === path;
-    if (isDeepStrictEqual(actual, expected) && !(declared && path === GETH_PATH && way === 'singly')) return undefined;
-    if (path === GETH_PATH && typeof given.body?.error?.data === 'object') return 'error.data is an object';
-    if (declared && differs.gives.test(JSON.stringify(given.body)) && !isDeepStrictEqual(actual, expected)) {
+    if (isDeepStrictEqual(actual, expected) && !(declared && path === GETH_PATH && transport === 'singly'))
+      return undefined;
+    if (path === GETH_PATH && typeof received.body?.error?.data === 'object') return 'error.data is an object';
+    if (declared && differs.gives.test(JSON.stringify(received.body)) && !isDeepStrictEqual(actual, expected)) {
       const sameCode = expected.body?.error?.code === actual.body?.error?.code && expected.status === actual.status;
       if (differs.id !== 'wording' || sameCode) return void observed.add(differs.id);
     }
     // Retry if a block or a transaction arrived between the two requests.
-    if (!declared && !isDeepStrictEqual(await direct(one), expected)) return compare(one, path, way, observed);
-    return `GoQuorum ${JSON.stringify(expected).slice(0, 300)}, gateway ${JSON.stringify(given).slice(0, 400)}`;
+    if (!declared && !isDeepStrictEqual(await direct(one), expected)) return compare(one, path, transport, observed);
+    return `GoQuorum ${JSON.stringify(expected).slice(0, 300)}, gateway ${JSON.stringify(received).slice(0, 400)}`;
   }
 });

@@ -98,8 +98,8 @@ async function expectAccepted(call: Call): Promise<void> {
 /** Runs ecrecover (precompile 1) on each item in one contract creation call, which returns the addresses. */
 async function recover(call: Call, some: readonly Item[]): Promise<string[]> {
   const data = `0x${Buffer.concat([loop(some.length), ...some.map(input)]).toString('hex')}`;
-  const answer = (await call('eth_call', [{ data, gas: '0x1c9c380' }, 'latest'])) as string;
-  const words = answer.slice(2).match(/.{64}/g) ?? [];
+  const response = (await call('eth_call', [{ data, gas: '0x1c9c380' }, 'latest'])) as string;
+  const words = response.slice(2).match(/.{64}/g) ?? [];
   return words.map((word) => `0x${word.slice(24)}`);
 }
 

@@ -102,8 +102,8 @@ const h2: Engine = {
     ];
     writeFileSync(file, sql.join('\n'));
     const login = ['-url', `jdbc:h2:${folder}/tessera;MODE=Oracle`, '-user', 'sa', '-password', PASSWORD];
-    const made = spawnSync('java', ['-cp', h2Jar!, 'org.h2.tools.RunScript', ...login, '-script', file]);
-    expect(made.status, made.stderr?.toString()).toBe(0);
+    const result = spawnSync('java', ['-cp', h2Jar!, 'org.h2.tools.RunScript', ...login, '-script', file]);
+    expect(result.status, result.stderr?.toString()).toBe(0);
     rmSync(file);
   },
 };

@@ -129,7 +129,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       for (const cleanUp of cleanUps.reverse()) await cleanUp();
     });
 
-    async function ask(number: number, gateway: number) {
+    async function sendOnce(number: number, gateway: number) {
       const fields = { from: address(), to: receiver, gas: '0x8000', data: toBeHex(number, 4) };
       const headers = { 'idempotency-key': `order-${number}`, 'quorum-session': user.session };
       const send = { token: user.token, headers, agent };
@@ -143,7 +143,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
     async function send(number: number, first: number): Promise<string> {
       const deadline = performance.now() + TIMEOUT_MS;
       for (let attempt = first; ; attempt += 1) {
-        const { result, error } = (await ask(number, attempt % 2)) ?? {};
+        const { result, error } = (await sendOnce(number, attempt % 2)) ?? {};
         if (result !== undefined) return result;
         const final = error !== undefined && !error.data.retryable && error.data.reason !== 'outcome_unknown';
         if (final || performance.now() > deadline) throw new Error(`request ${number}: ${JSON.stringify(error)}`);
@@ -259,7 +259,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
         const [number, hash] = lost.findLast(([number]) => number % 2 === 1)!;
         const checked = `SELECT 1 FROM gateways WHERE checked_at > pg_postmaster_start_time() AND name = 'alpha-member'`;
         await until(async () => (await replica.sql(checked, 'managed')).length > 0, TIMEOUT_MS);
-        const early = await ask(number, 0).finally(() => gateways[1]!.process.kill('SIGCONT'));
+        const early = await sendOnce(number, 0).finally(() => gateways[1]!.process.kill('SIGCONT'));
         expect(early?.result ?? early?.error?.data.reason).toBeOneOf([hash, 'database_unavailable']);
         await morePass();
       });

@@ -94,8 +94,8 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
       ledgerOutput: { write: async (lines) => void texts.push(...lines) },
     });
     await load(node);
-    for (const question of LEDGER_QUERIES)
-      logged.set(question, logql(texts, example(question), { since, until: until_ }));
+    for (const queryName of LEDGER_QUERIES)
+      logged.set(queryName, logql(texts, example(queryName), { since, until: until_ }));
   }, 900_000);
 
   async function load(node: Network['nodes'][0]): Promise<void> {
@@ -127,7 +127,7 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
     rmSync(folder, { recursive: true, force: true });
   });
 
-  async function cli(question: string, more: string[] = [], tokenFile = 'token'): Promise<LedgerQueryResult> {
+  async function cli(queryName: string, more: string[] = [], tokenFile = 'token'): Promise<LedgerQueryResult> {
     let printed = '';
     const write = vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
       printed += text;
@@ -144,18 +144,18 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
         file(tokenFile),
       ];
       const range = ['--since', since.toISOString(), '--until', until_.toISOString()];
-      await query([question, ...where, ...range, '-o', 'json', ...more]);
+      await query([queryName, ...where, ...range, '-o', 'json', ...more]);
       return JSON.parse(printed);
     } finally {
       write.mockRestore();
     }
   }
 
-  const sql = (question: LedgerQueryName) =>
-    store.query<Record<string, unknown>>(`SELECT * FROM ledger_${question}_between($1, $2)`, [since, until_]);
-  const example = (question: LedgerQueryName) => {
+  const sql = (queryName: LedgerQueryName) =>
+    store.query<Record<string, unknown>>(`SELECT * FROM ledger_${queryName}_between($1, $2)`, [since, until_]);
+  const example = (queryName: LedgerQueryName) => {
     const text = readFileSync(join(import.meta.dirname, '../../../docs/logging.md'), 'utf8');
-    return new RegExp(`^# ${question}\n(.+)$`, 'm').exec(text.slice(text.indexOf('```logql')))![1]!;
+    return new RegExp(`^# ${queryName}\n(.+)$`, 'm').exec(text.slice(text.indexOf('```logql')))![1]!;
   };
   const numbers = (rows: readonly Record<string, unknown>[], key: string, column: string) =>
     Object.fromEntries(rows.map((row) => [row[key] as string, Number(row[column])]));
@@ -249,19 +249,19 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
   });
 
   describe('the documented LogQL examples', () => {
-    const samples = (question: LedgerQueryName, label: string, only: Record<string, string> = {}) =>
+    const samples = (queryName: LedgerQueryName, label: string, only: Record<string, string> = {}) =>
       Object.fromEntries(
         logged
-          .get(question)!
+          .get(queryName)!
           .samples.filter(({ labels }) => Object.entries(only).every(([name, value]) => labels[name] === value))
           .map(({ labels, value }) => [labels[label] ?? '', value]),
       );
 
     test.each(['public', 'private'])('match the accounts and rates queries for %s transactions', async (kind) => {
-      const answer = (await cli('accounts')).rows;
+      const rows = (await cli('accounts')).rows;
       const some = (counts: Record<string, number>) =>
         Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
-      expect(samples('accounts', 'from', { kind })).toEqual(some(numbers(answer, 'account', kind)));
+      expect(samples('accounts', 'from', { kind })).toEqual(some(numbers(rows, 'account', kind)));
       const seconds = (until_.getTime() - since.getTime()) / 1000;
       const rates = Object.entries(samples('rates', 'from', { kind })).map(([from, rate]) => [
         from,

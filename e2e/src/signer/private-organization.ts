@@ -84,12 +84,18 @@ export class PrivateOrganization {
 
   /** Without `binary`, the path of real GoQuorum, the stand-in runs. */
   static async start(binary: string | undefined): Promise<PrivateOrganization> {
-    const made = new PrivateOrganization();
-    made.tesseras = await LocalTessera.pair(['alpha-tessera', 'second-tessera']);
-    made.#network = await (binary === undefined ? standInNetwork(made.tesseras) : realNetwork(binary, made.tesseras));
-    [made.pki, made.issuer] = await Promise.all([TestPki.create(), makeIssuer(), made.store.whenReady()]);
-    for (const name of [...NODES, 'deployment'] as const) made.ports[name] = await freePort();
-    return made;
+    const organization = new PrivateOrganization();
+    organization.tesseras = await LocalTessera.pair(['alpha-tessera', 'second-tessera']);
+    organization.#network = await (binary === undefined
+      ? standInNetwork(organization.tesseras)
+      : realNetwork(binary, organization.tesseras));
+    [organization.pki, organization.issuer] = await Promise.all([
+      TestPki.create(),
+      makeIssuer(),
+      organization.store.whenReady(),
+    ]);
+    for (const name of [...NODES, 'deployment'] as const) organization.ports[name] = await freePort();
+    return organization;
   }
 
   /** JSON-RPC URL of a node, bypassing its gateway. */

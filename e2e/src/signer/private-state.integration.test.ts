@@ -45,7 +45,7 @@ for (const [name, program] of [
 
     const http = (gateway: GatewayName, body: unknown, send: object = {}) =>
       post(organization.ports[gateway], organization.pki, body, { token: alice, ...send });
-    const ask = async (gateway: GatewayName, method: string, ...params: unknown[]) =>
+    const callGateway = async (gateway: GatewayName, method: string, ...params: unknown[]) =>
       (await http(gateway, rpc(method, params))).body;
     const get = (gateway: GatewayName, path: string) => http(gateway, '', { method: 'GET', path });
     const transfer = (gateway: GatewayName, body: object) =>
@@ -59,10 +59,10 @@ for (const [name, program] of [
     }
 
     async function mined(gateway: GatewayName, fields: object) {
-      const { result: hash, error } = await ask(gateway, 'eth_sendTransaction', { from, ...fields });
+      const { result: hash, error } = await callGateway(gateway, 'eth_sendTransaction', { from, ...fields });
       expect(error).toBeUndefined();
-      await until(async () => Boolean((await ask(gateway, 'eth_getTransactionReceipt', hash)).result));
-      return (await ask(gateway, 'eth_getTransactionReceipt', hash)).result;
+      await until(async () => Boolean((await callGateway(gateway, 'eth_getTransactionReceipt', hash)).result));
+      return (await callGateway(gateway, 'eth_getTransactionReceipt', hash)).result;
     }
 
     async function connect(gateway: GatewayName) {
@@ -94,7 +94,9 @@ for (const [name, program] of [
       organization.listNodes(['validator', 'member']);
       for (const gateway of GATEWAYS) await organization.startGateway(gateway);
       for (const gateway of GATEWAYS) {
-        await until(async () => (await ask(gateway, 'eth_signTransaction', { from, to: from, nonce: '0x0' })).result);
+        await until(
+          async () => (await callGateway(gateway, 'eth_signTransaction', { from, to: from, nonce: '0x0' })).result,
+        );
       }
       const data = tokenCreation(from, 1_000n);
       const receipts = await Promise.all([
@@ -130,7 +132,7 @@ for (const [name, program] of [
       const expected = await Promise.all(calls.map((call) => atNode('member', ...call)));
       expect(BigInt(expected[1])).toBe(1_000n);
       expect(expected[7]).toHaveLength(1);
-      const singly = await Promise.all(calls.map((call) => ask(gateway, ...call)));
+      const singly = await Promise.all(calls.map((call) => callGateway(gateway, ...call)));
       expect(singly.map(({ result }) => result)).toEqual(expected);
       const batch = calls.map(([method, ...params], id) => rpc(method, params, id));
       expect((await http(gateway, batch)).body).toEqual(expected.map((result, id) => ({ jsonrpc: '2.0', id, result })));
@@ -191,14 +193,14 @@ for (const [name, program] of [
         gasLimit: 99_000,
         chainId: CHAIN_ID,
       });
-      const answers = [
-        await ask(gateway, 'eth_sendTransaction', fields),
-        await ask(gateway, 'eth_sendTransaction', { from, to: privateToken, gas: '0x186a0' }),
-        await ask(gateway, 'eth_signTransaction', { ...fields, nonce: '0x63' }),
-        await ask(gateway, 'eth_sendRawTransaction', raw),
+      const responses = [
+        await callGateway(gateway, 'eth_sendTransaction', fields),
+        await callGateway(gateway, 'eth_sendTransaction', { from, to: privateToken, gas: '0x186a0' }),
+        await callGateway(gateway, 'eth_signTransaction', { ...fields, nonce: '0x63' }),
+        await callGateway(gateway, 'eth_sendRawTransaction', raw),
         (await http(gateway, [rpc('eth_sendRawTransaction', [raw])])).body[0],
       ];
-      expect(answers.map(({ error }) => error?.data.reason)).toEqual(answers.map(() => 'private_refused'));
+      expect(responses.map(({ error }) => error?.data.reason)).toEqual(responses.map(() => 'private_refused'));
       for (const amountUnits of ['base', 'token']) {
         const { status, body } = await transfer(gateway, { token: privateToken, amountUnits });
         expect({ status, reason: body.reason }).toEqual({ status: 422, reason: 'private_refused' });
@@ -224,15 +226,15 @@ for (const [name, program] of [
     );
 
     test('a log filter delivers private events once, whichever gateway is polled', async () => {
-      const { result: filter } = await ask('validator', 'eth_newFilter', { address: privateToken });
+      const { result: filter } = await callGateway('validator', 'eth_newFilter', { address: privateToken });
       const { transactionHash } = await mined('member', { to: privateToken, data: transferData, privateFor: [] });
       const polls = [];
       for (const gateway of ['validator', 'deployment', 'member'] as const) {
-        polls.push(...(await ask(gateway, 'eth_getFilterChanges', filter)).result);
+        polls.push(...(await callGateway(gateway, 'eth_getFilterChanges', filter)).result);
       }
       expect(polls.filter((log) => log.transactionHash === transactionHash)).toHaveLength(1);
-      privateFilter = (await ask('member', 'eth_newFilter', { address: privateToken })).result;
-      publicFilter = (await ask('member', 'eth_newFilter', { address: publicToken })).result;
+      privateFilter = (await callGateway('member', 'eth_newFilter', { address: privateToken })).result;
+      publicFilter = (await callGateway('member', 'eth_newFilter', { address: publicToken })).result;
       undelivered = (await mined('member', { to: privateToken, data: transferData, privateFor: [] })).transactionHash;
     });
 
@@ -254,15 +256,15 @@ for (const [name, program] of [
       const fresh = Wallet.createRandom().address;
       for (const gateway of GATEWAYS) {
         const refused = await Promise.all([
-          ask(gateway, 'eth_getTransactionReceipt', failed),
-          ask(gateway, 'eth_call', balanceCall(privateToken), 'latest'),
-          ask(gateway, 'eth_call', { To: privateToken }, 'latest'),
-          ask(gateway, 'eth_getCode', privateToken, 'latest'),
-          ask(gateway, 'eth_getLogs', { fromBlock: '0x0' }),
-          ask(gateway, 'eth_newFilter', {}),
-          ask(gateway, 'eth_getFilterChanges', privateFilter),
-          ask(gateway, 'eth_getFilterLogs', privateFilter),
-          ask(gateway, 'eth_sendTransaction', { from, to: fresh, data: transferData }),
+          callGateway(gateway, 'eth_getTransactionReceipt', failed),
+          callGateway(gateway, 'eth_call', balanceCall(privateToken), 'latest'),
+          callGateway(gateway, 'eth_call', { To: privateToken }, 'latest'),
+          callGateway(gateway, 'eth_getCode', privateToken, 'latest'),
+          callGateway(gateway, 'eth_getLogs', { fromBlock: '0x0' }),
+          callGateway(gateway, 'eth_newFilter', {}),
+          callGateway(gateway, 'eth_getFilterChanges', privateFilter),
+          callGateway(gateway, 'eth_getFilterLogs', privateFilter),
+          callGateway(gateway, 'eth_sendTransaction', { from, to: fresh, data: transferData }),
         ]);
         expect(refused.map(({ error }) => error?.data)).toMatchObject(refused.map(() => UNAVAILABLE));
         expect(await get(gateway, `/v1/transactions/${failed}`)).toMatchObject({ status: 503, body: UNAVAILABLE });
@@ -286,7 +288,7 @@ for (const [name, program] of [
         expect(await mined(gateway, { to: fresh })).toMatchObject({ status: '0x1' });
         const { status, body } = await transfer(gateway, { token: publicToken });
         expect(status).toBe(200);
-        const { result: events } = await ask(gateway, 'eth_getFilterChanges', publicFilter);
+        const { result: events } = await callGateway(gateway, 'eth_getFilterChanges', publicFilter);
         expect(events).toMatchObject([{ transactionHash: body.hash }]);
 
         const socket = await connect(gateway);
@@ -317,14 +319,17 @@ for (const [name, program] of [
         organization.listNodes(['validator', 'member', 'second']);
         await organization.startGateway('second');
         for (const gateway of ['validator', 'deployment'] as const) {
-          const reason = async () => (await ask(gateway, 'eth_getCode', privateToken, 'latest')).error?.data.reason;
+          const reason = async () =>
+            (await callGateway(gateway, 'eth_getCode', privateToken, 'latest')).error?.data.reason;
           await until(async () => (await reason()) === 'private_state_ambiguous');
         }
-        await until(async () => (await ask('second', 'eth_signTransaction', { from, to: from, nonce: '0x0' })).result);
+        await until(
+          async () => (await callGateway('second', 'eth_signTransaction', { from, to: from, nonce: '0x0' })).result,
+        );
       }, 120_000);
 
       test("no gateway shows the other Tessera's private state", async () => {
-        expect((await ask('second', 'eth_call', balanceCall(privateToken), 'latest')).result).toBe('0x');
+        expect((await callGateway('second', 'eth_call', balanceCall(privateToken), 'latest')).result).toBe('0x');
         const bob = await organization.issuer.token('bob', 'rpc://*_*');
         const receipt = (gateway: GatewayName) =>
           http(gateway, rpc('eth_getTransactionReceipt', [failed]), { token: bob });
@@ -336,19 +341,23 @@ for (const [name, program] of [
 
       test("a private filter is refused at the other Tessera's gateway, and loses no event there or in an outage", async () => {
         for (const gateway of ['second', 'validator'] as const) {
-          const { error } = await ask(gateway, 'eth_getFilterChanges', privateFilter);
+          const { error } = await callGateway(gateway, 'eth_getFilterChanges', privateFilter);
           expect(error.data.reason).toBe('private_state_ambiguous');
         }
-        expect((await ask('second', 'eth_getFilterChanges', publicFilter)).result).toEqual([]);
-        const { result } = await ask('member', 'eth_getFilterChanges', privateFilter);
+        expect((await callGateway('second', 'eth_getFilterChanges', publicFilter)).result).toEqual([]);
+        const { result } = await callGateway('member', 'eth_getFilterChanges', privateFilter);
         expect(result.at(-1)).toMatchObject({ transactionHash: undelivered });
       });
 
       test.each(['second', 'validator', 'deployment'] as const)(
         'the sender gets the true outcome at the %s gateway',
         async (gateway) => {
-          expect((await ask(gateway, 'eth_getTransactionReceipt', failed)).result.status).toBe('0x0');
-          const { error } = await ask(gateway, 'eth_sendTransaction', { from, to: privateToken, data: transferData });
+          expect((await callGateway(gateway, 'eth_getTransactionReceipt', failed)).result.status).toBe('0x0');
+          const { error } = await callGateway(gateway, 'eth_sendTransaction', {
+            from,
+            to: privateToken,
+            data: transferData,
+          });
           expect(error.data.reason).toBe('private_refused');
         },
       );
@@ -357,7 +366,7 @@ for (const [name, program] of [
         const privateFor = [organization.tesseras[1].publicKey];
         const { contractAddress } = await mined('member', { data: tokenCreation(from, 7n), privateFor });
         const balance = async (token: string) =>
-          (await ask('deployment', 'eth_call', balanceCall(token), 'latest')).result;
+          (await callGateway('deployment', 'eth_call', balanceCall(token), 'latest')).result;
         await expect.poll(async () => Number(await balance(contractAddress)), pollOptions).toBe(7);
         expect(await balance(publicToken)).toBe(
           await atNode('validator', 'eth_call', balanceCall(publicToken), 'latest'),
@@ -366,7 +375,7 @@ for (const [name, program] of [
 
       test("a member whose node is down does not fail over to the other Tessera's node", async () => {
         await organization.stopNode('second');
-        const { error } = await ask('second', 'eth_call', balanceCall(privateToken), 'latest');
+        const { error } = await callGateway('second', 'eth_call', balanceCall(privateToken), 'latest');
         expect(error.data).toMatchObject(UNAVAILABLE);
       });
     });

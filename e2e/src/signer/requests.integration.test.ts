@@ -41,14 +41,14 @@ for (const [name, program] of [
 
     const http = (gateway: GatewayName, body: unknown, send: object = {}) =>
       post(organization.ports[gateway], organization.pki, body, { token: alice, ...send });
-    const ask = async (gateway: GatewayName, method: string, ...params: unknown[]) =>
+    const callGateway = async (gateway: GatewayName, method: string, ...params: unknown[]) =>
       (await http(gateway, rpc(method, params))).body;
-    const send = (fields: object) => ask('member', 'eth_sendTransaction', { from, ...fields });
+    const send = (fields: object) => callGateway('member', 'eth_sendTransaction', { from, ...fields });
 
     async function receiptOf({ result: hash, error }: Reply['body']) {
       expect(error).toBeUndefined();
-      await until(async () => Boolean((await ask('member', 'eth_getTransactionReceipt', hash)).result), 60_000);
-      return (await ask('member', 'eth_getTransactionReceipt', hash)).result;
+      await until(async () => Boolean((await callGateway('member', 'eth_getTransactionReceipt', hash)).result), 60_000);
+      return (await callGateway('member', 'eth_getTransactionReceipt', hash)).result;
     }
 
     async function overWebSocket(gateway: GatewayName, text: string): Promise<string> {
@@ -58,12 +58,16 @@ for (const [name, program] of [
       });
       await once(socket, 'open');
       socket.send(text);
-      const [answer] = await once(socket, 'message');
+      const [response] = await once(socket, 'message');
       socket.close();
-      return String(answer);
+      return String(response);
     }
 
-    async function everyWay(gateway: GatewayName, method: string, ...params: unknown[]): Promise<Reply['body'][]> {
+    async function overEachTransport(
+      gateway: GatewayName,
+      method: string,
+      ...params: unknown[]
+    ): Promise<Reply['body'][]> {
       const call = rpc(method, params);
       return [
         (await http(gateway, call)).body,
@@ -79,19 +83,31 @@ for (const [name, program] of [
       organization.listNodes(['validator', 'member']);
       for (const gateway of GATEWAYS) await organization.startGateway(gateway);
       for (const gateway of GATEWAYS) {
-        await until(async () => (await ask(gateway, 'eth_signTransaction', { from, to, nonce: '0x0' })).result, 60_000);
+        await until(
+          async () => (await callGateway(gateway, 'eth_signTransaction', { from, to, nonce: '0x0' })).result,
+          60_000,
+        );
       }
     }, 240_000);
     afterAll(() => organization?.remove(), 60_000);
 
     test.each(GATEWAYS)('the %s gateway treats `input` without `data` as calldata', async (gateway) => {
-      for (const answer of await everyWay(gateway, 'eth_call', { to: IDENTITY, input: '0x1234' }, 'latest')) {
-        expect(answer.result).toBe('0x1234');
+      for (const response of await overEachTransport(
+        gateway,
+        'eth_call',
+        { to: IDENTITY, input: '0x1234' },
+        'latest',
+      )) {
+        expect(response.result).toBe('0x1234');
       }
-      const { result } = await ask(gateway, 'eth_estimateGas', { from, data: ECHO });
+      const { result } = await callGateway(gateway, 'eth_estimateGas', { from, data: ECHO });
       expect(Number(result)).toBeGreaterThan(55_000);
-      for (const answer of await everyWay(gateway, 'eth_estimateGas', { from, input: ECHO, privacyFlag: 0 })) {
-        expect(answer.result).toBe(result);
+      for (const response of await overEachTransport(gateway, 'eth_estimateGas', {
+        from,
+        input: ECHO,
+        privacyFlag: 0,
+      })) {
+        expect(response.result).toBe(result);
       }
     });
 
@@ -105,14 +121,14 @@ for (const [name, program] of [
         call('eth_call', '[{"data":"0x5f"},"latest"]'),
       ];
       for (const text of [...calls, `[${calls.join()}]`]) {
-        const answers = [
+        const responses = [
           (await http(gateway, text)).text,
           (await http(gateway, text, { path: '/geth' })).text,
           await overWebSocket(gateway, text),
         ];
         const ids = text.match(/"id":[^,}]*/g);
         expect(ids).not.toBeNull();
-        for (const answer of answers) expect(answer.match(/"id":[^,}]*/g)).toEqual(ids);
+        for (const response of responses) expect(response.match(/"id":[^,}]*/g)).toEqual(ids);
       }
     });
 
@@ -134,7 +150,7 @@ for (const [name, program] of [
       for (const { transactionHash, status } of await Promise.all(
         forms.map((form) => send({ to, ...form }).then(receiptOf)),
       )) {
-        const { gas, input, v } = (await ask('member', 'eth_getTransactionByHash', transactionHash)).result;
+        const { gas, input, v } = (await callGateway('member', 'eth_getTransactionByHash', transactionHash)).result;
         expect([status, gas, input, Number(v) > 38]).toEqual(['0x1', '0x7530', '0x', true]);
       }
     });
@@ -142,12 +158,16 @@ for (const [name, program] of [
     test('a private gas estimate is sufficient and sends the payload to no node', async () => {
       const secret = Buffer.from('only for the parties').toString('hex');
       const fields = { from, data: `${ECHO}${secret}`, privateFor: [], isPrivate: true };
-      const ways = (['call', 'batch', 'pass', 'passBatch'] as const).map((way) => vi.spyOn(Upstream.prototype, way));
-      const answers = await Promise.all(GATEWAYS.map((gateway) => everyWay(gateway, 'eth_estimateGas', fields)));
-      const gas = answers[0]![0].result;
-      expect(answers.flat().map(({ result }) => result)).toEqual(Array(9).fill(gas));
+      const variants = (['call', 'batch', 'pass', 'passBatch'] as const).map((variant) =>
+        vi.spyOn(Upstream.prototype, variant),
+      );
+      const responses = await Promise.all(
+        GATEWAYS.map((gateway) => overEachTransport(gateway, 'eth_estimateGas', fields)),
+      );
+      const gas = responses[0]![0].result;
+      expect(responses.flat().map(({ result }) => result)).toEqual(Array(9).fill(gas));
       const { status, contractAddress } = await receiptOf(await send({ ...fields, gas }));
-      const toNodes = JSON.stringify(ways.map(({ mock }) => mock.calls));
+      const toNodes = JSON.stringify(variants.map(({ mock }) => mock.calls));
       vi.restoreAllMocks();
       expect(status).toBe('0x1');
       expect(toNodes).toContain('eth_sendRawPrivateTransaction');
@@ -156,9 +176,9 @@ for (const [name, program] of [
       const rows = [await store.query('SELECT * FROM transactions'), await store.query('SELECT * FROM audit')];
       for (const table of rows) expect(table).not.toEqual([]);
       expect(JSON.stringify(rows)).not.toContain(secret);
-      expect((await ask('validator', 'eth_call', { to: contractAddress, input: '0x77' }, 'latest')).result).toBe(
-        '0x77',
-      );
+      expect(
+        (await callGateway('validator', 'eth_call', { to: contractAddress, input: '0x77' }, 'latest')).result,
+      ).toBe('0x77');
     });
 
     test.each([
@@ -167,14 +187,14 @@ for (const [name, program] of [
       ['TLOAD', '0x60005c'],
       ['BASEFEE', '0x48'],
     ])('the error for %s names the evmVersion of the chain', async (_, data) => {
-      const answers = [
-        ...(await everyWay('deployment', 'eth_call', { data }, 'latest')),
-        await ask('member', 'eth_estimateGas', { data }),
-        await ask('member', 'eth_estimateGas', { data, privateFor: [] }),
+      const responses = [
+        ...(await overEachTransport('deployment', 'eth_call', { data }, 'latest')),
+        await callGateway('member', 'eth_estimateGas', { data }),
+        await callGateway('member', 'eth_estimateGas', { data, privateFor: [] }),
         await send({ data }),
         await send({ data, privateFor: [] }),
       ];
-      for (const { error } of answers) {
+      for (const { error } of responses) {
         expect(error).toMatchObject({
           message: expect.stringContaining('evmVersion "istanbul"'),
           data: { reason: 'node', evmVersion: 'istanbul', action: expect.stringContaining('evmVersion "istanbul"') },
@@ -186,29 +206,29 @@ for (const [name, program] of [
       const gasPrice = '0x3b9aca00';
       const fields = { to, gasLimit: 21_000, gasPrice, chainId: CHAIN_ID, type: 0 };
       const raw = await new Wallet(`0x${'5e'.repeat(32)}`).signTransaction(fields);
-      const answers = [
+      const responses = [
         await send({ to, gasPrice }),
         await send({ data: ECHO, gasPrice, privateFor: [] }),
         await send({ to, maxFeePerGas: gasPrice, maxPriorityFeePerGas: '0x1' }),
-        await ask('member', 'eth_sendRawTransaction', raw),
+        await callGateway('member', 'eth_sendRawTransaction', raw),
         // The stand-in does not charge for simulated calls.
-        ...(program ? await everyWay('deployment', 'eth_estimateGas', { from, to, gasPrice }) : []),
-        ...(program ? await everyWay('member', 'eth_call', { from, to, gasPrice }, 'latest') : []),
+        ...(program ? await overEachTransport('deployment', 'eth_estimateGas', { from, to, gasPrice }) : []),
+        ...(program ? await overEachTransport('member', 'eth_call', { from, to, gasPrice }, 'latest') : []),
       ];
-      for (const { error } of answers) expect(error.data.action).toContain('gasPrice 0');
-      expect(answers[0].error.message).toBe('Gas price not 0');
+      for (const { error } of responses) expect(error.data.action).toContain('gasPrice 0');
+      expect(responses[0].error.message).toBe('Gas price not 0');
       expect((await send({ to, value: '0x1', gas: '0x5208' })).error.data.action).toMatch(/\b0 wei.* 1\b/);
     });
 
     const deploy = async (fields: object): Promise<string> => (await receiptOf(await send(fields))).contractAddress;
-    const statusesOf = async (answers: Reply['body'][]) =>
-      (await Promise.all(answers.map(receiptOf))).map(({ status }) => status);
+    const statusesOf = async (responses: Reply['body'][]) =>
+      (await Promise.all(responses.map(receiptOf))).map(({ status }) => status);
     /** Ways to send several calls within one block period, if the node is fast enough. */
-    const ways: Record<string, (gateway: GatewayName, calls: object[]) => Promise<Reply['body'][]>> = {
+    const variants: Record<string, (gateway: GatewayName, calls: object[]) => Promise<Reply['body'][]>> = {
       'single sends': async (gateway, calls) => {
-        const answers = [];
-        for (const call of calls) answers.push(await ask(gateway, 'eth_sendTransaction', call));
-        return answers;
+        const responses = [];
+        for (const call of calls) responses.push(await callGateway(gateway, 'eth_sendTransaction', call));
+        return responses;
       },
       'a batch': async (gateway, calls) =>
         (
@@ -218,13 +238,13 @@ for (const [name, program] of [
           )
         ).body,
       "a client's own estimates": async (gateway, calls) => {
-        const answers = [];
+        const responses = [];
         for (const call of calls) {
-          const estimate = await ask(gateway, 'eth_estimateGas', call);
+          const estimate = await callGateway(gateway, 'eth_estimateGas', call);
           expect(estimate.error).toBeUndefined();
-          answers.push(await ask(gateway, 'eth_sendTransaction', { ...call, gas: estimate.result }));
+          responses.push(await callGateway(gateway, 'eth_sendTransaction', { ...call, gas: estimate.result }));
         }
-        return answers;
+        return responses;
       },
     };
 
@@ -232,7 +252,7 @@ for (const [name, program] of [
       ['single sends', 'member'],
       ['a batch', 'validator'],
       ["a client's own estimates", 'deployment'],
-    ])('transactions that depend on unmined ones succeed with %s at the %s gateway', async (way, gateway) => {
+    ])('transactions that depend on unmined ones succeed with %s at the %s gateway', async (variant, gateway) => {
       const [store, allowance] = await Promise.all([deploy({ data: STORE }), deploy({ data: ALLOWANCE })]);
       await receiptOf(await send({ to: store, data: toBeHex(1, 32) }));
       const calls = [
@@ -241,8 +261,8 @@ for (const [name, program] of [
         { from, to: allowance, data: APPROVE },
         { from, to: allowance, data: SPEND },
       ];
-      expect(await statusesOf(await ways[way]!(gateway, calls))).toEqual(Array(4).fill('0x1'));
-      expect((await ask(gateway, 'eth_call', { to: store }, 'latest')).result).toBe(toBeHex(5, 32));
+      expect(await statusesOf(await variants[variant]!(gateway, calls))).toEqual(Array(4).fill('0x1'));
+      expect((await callGateway(gateway, 'eth_call', { to: store }, 'latest')).result).toBe(toBeHex(5, 32));
     });
 
     test('refuses a transaction that reverts even after the unmined ones, and sends the rest of its batch', async () => {
@@ -252,18 +272,20 @@ for (const [name, program] of [
         { from, to: allowance, data: SPEND },
         { from, to },
       ];
-      const [first, refused, last] = await ways['a batch']!('member', calls);
+      const [first, refused, last] = await variants['a batch']!('member', calls);
       expect(refused.error.message).toBe('execution reverted');
       expect(await statusesOf([first, last])).toEqual(['0x1', '0x1']);
     });
 
     test('the default gas of a private deployment covers 56,000 bytes of code', async () => {
       const fields = { from, data: '0x61dac06000f3', privateFor: [] };
-      const { result: gas } = await ask('validator', 'eth_estimateGas', fields);
+      const { result: gas } = await callGateway('validator', 'eth_estimateGas', fields);
       const { status, contractAddress, transactionHash } = await receiptOf(await send(fields));
       expect(status).toBe('0x1');
-      expect((await ask('member', 'eth_getCode', contractAddress, 'latest')).result).toHaveLength(2 + 2 * 56_000);
-      expect((await ask('member', 'eth_getTransactionByHash', transactionHash)).result.gas).toBe(gas);
+      expect((await callGateway('member', 'eth_getCode', contractAddress, 'latest')).result).toHaveLength(
+        2 + 2 * 56_000,
+      );
+      expect((await callGateway('member', 'eth_getTransactionByHash', transactionHash)).result.gas).toBe(gas);
     });
 
     test('private payloads of up to 1 MiB are mined, and pay intrinsic gas for their digest', async () => {
@@ -275,12 +297,12 @@ for (const [name, program] of [
         gas,
         privateFor: [],
       });
-      const answers = [
-        await ask('member', 'eth_sendTransaction', call(200_000, toQuantity(2_000_000))),
-        await ask('deployment', 'eth_sendTransaction', call(1024 * 1024)),
+      const responses = [
+        await callGateway('member', 'eth_sendTransaction', call(200_000, toQuantity(2_000_000))),
+        await callGateway('deployment', 'eth_sendTransaction', call(1024 * 1024)),
         await send({ ...call(200_000, '0x5608'), to }),
       ];
-      expect(await statusesOf(answers)).toEqual(['0x1', '0x1', '0x1']);
+      expect(await statusesOf(responses)).toEqual(['0x1', '0x1', '0x1']);
       expect((await send(call(1024 * 1024 + 1))).error.data).toMatchObject({ reason: 'invalid_params', field: 'data' });
       expect((await send(call(1, '0x5218'))).error.data.action).toContain('0x5608');
     });
@@ -289,10 +311,10 @@ for (const [name, program] of [
       const privateFor = [organization.tesseras[1].publicKey];
       const store = await deploy({ data: STORE, overwrite: false, privateFor });
       const view = { from, to: store, overwrite: false };
-      for (const answer of await everyWay('deployment', 'eth_call', { ...view, privateFor }, 'latest')) {
-        expect(answer.result).toBe(toBeHex(0, 32));
+      for (const response of await overEachTransport('deployment', 'eth_call', { ...view, privateFor }, 'latest')) {
+        expect(response.result).toBe(toBeHex(0, 32));
       }
-      const misspelt = await ask('member', 'eth_call', { ...view, privatefor: privateFor }, 'latest');
+      const misspelt = await callGateway('member', 'eth_call', { ...view, privatefor: privateFor }, 'latest');
       expect(misspelt.error.data.reason).toBe('private_refused');
     });
 
@@ -321,7 +343,7 @@ for (const [name, program] of [
 
     test("a reused nonce gets geth's errors, both while its transaction is pending and after it is mined", async () => {
       await organization.stopNode('validator');
-      const next = Number((await ask('member', 'eth_getTransactionCount', from, 'pending')).result);
+      const next = Number((await callGateway('member', 'eth_getTransactionCount', from, 'pending')).result);
       const plain = { to, data: '0x01', nonce: toQuantity(next) };
       const hidden = { data: `${ECHO}01`, privateFor: [], nonce: toQuantity(next + 1) };
       const first = await send({ ...plain, nonce: undefined });

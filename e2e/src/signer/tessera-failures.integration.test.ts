@@ -43,7 +43,7 @@ for (const [name, program] of [
 
     const http = async (body: unknown, gateway: GatewayName = 'member'): Promise<Reply['body']> =>
       (await post(organization.ports[gateway], organization.pki, body, { token })).body;
-    const ask = (method: string, ...params: unknown[]) => http(rpc(method, params));
+    const callGateway = (method: string, ...params: unknown[]) => http(rpc(method, params));
     const marker = (data: string): Promise<string> =>
       Wallet.createRandom().signTransaction({
         type: 0,
@@ -62,10 +62,10 @@ for (const [name, program] of [
     }
 
     async function mined(fields: object): Promise<typeof sent> {
-      const { result: hash, error } = await ask('eth_sendTransaction', { from, gas: '0x30000', ...fields });
+      const { result: hash, error } = await callGateway('eth_sendTransaction', { from, gas: '0x30000', ...fields });
       expect(error).toBeUndefined();
-      await until(async () => Boolean((await ask('eth_getTransactionReceipt', hash)).result));
-      return (await ask('eth_getTransactionByHash', hash)).result;
+      await until(async () => Boolean((await callGateway('eth_getTransactionReceipt', hash)).result));
+      return (await callGateway('eth_getTransactionByHash', hash)).result;
     }
 
     /** Tries each request that makes geth fetch `digest`: singly, in a batch, and through another gateway. */
@@ -83,8 +83,8 @@ for (const [name, program] of [
       ]);
       const batch = await http([...calls, rpc('eth_chainId', [], 5)]);
       expect(Number(batch.pop().result)).toBe(CHAIN_ID);
-      const answers = [...singly, ...batch];
-      expect(answers.map(({ error }) => error?.data?.reason)).toEqual(answers.map(() => reason));
+      const responses = [...singly, ...batch];
+      expect(responses.map(({ error }) => error?.data?.reason)).toEqual(responses.map(() => reason));
       await atNode('member', 'eth_blockNumber');
     }
 
@@ -106,7 +106,7 @@ for (const [name, program] of [
       organization.listNodes(['validator', 'member']);
       await organization.startGateway('member', { tracing: { timeoutSeconds: 20, concurrency: 1 } });
       await organization.startGateway('validator');
-      await until(async () => (await ask('eth_signTransaction', { from, to: from, nonce: '0x0' })).result);
+      await until(async () => (await callGateway('eth_signTransaction', { from, to: from, nonce: '0x0' })).result);
       await organization.stopNode('second');
       sent = await mined({ data: PAYLOAD, privateFor: [organization.tesseras[1].publicKey] });
       const key = await tessera.running!.payloads.send(base64(PAYLOAD), tessera.publicKey, []);
@@ -131,7 +131,7 @@ for (const [name, program] of [
         ),
       ] as [string, string][];
       for (const call of calls) {
-        const { result, error } = await ask(...call);
+        const { result, error } = await callGateway(...call);
         const expected = await atNode('member', ...call).catch(({ code }) => code);
         expect(error?.code ?? result, call.join()).toEqual(expected);
       }
@@ -144,13 +144,13 @@ for (const [name, program] of [
         [],
       );
       const large = `0x${Buffer.from(key, 'base64').toString('hex')}`;
-      const answers: Reply['body'][] = await http(
+      const responses: Reply['body'][] = await http(
         Array.from({ length: 24 }, (_, id) => rpc('eth_getQuorumPayload', [large], id)),
       );
-      const outcomes = answers.map(({ result, error }) => result?.length ?? error.data.reason);
+      const outcomes = responses.map(({ result, error }) => result?.length ?? error.data.reason);
       expect(new Set(outcomes)).toEqual(new Set([2 + 2 ** 21, 'answer_too_large']));
       // 32 MiB hold fewer than 16 results of 2 MiB.
-      expect(answers.filter(({ result }) => result).length).toBeLessThan(16);
+      expect(responses.filter(({ result }) => result).length).toBeLessThan(16);
     });
 
     test("sends from the TesseraNode's current key, whichever Tessera would choose", async () => {
@@ -166,7 +166,7 @@ for (const [name, program] of [
     test('refuses every request for a payload while Tessera is down, and geth keeps running', async () => {
       tessera.stop();
       await expectRefusals('privacy_unavailable');
-      expect((await ask('debug_traceTransaction', carrier)).error.data.reason).toBe('privacy_unavailable');
+      expect((await callGateway('debug_traceTransaction', carrier)).error.data.reason).toBe('privacy_unavailable');
     });
 
     test('refuses every request for a payload whose key is gone, and geth keeps running', async () => {
@@ -175,7 +175,12 @@ for (const [name, program] of [
     });
 
     test('refuses a send as retryable while the current key is not loaded', async () => {
-      const { error } = await ask('eth_sendTransaction', { from, gas: '0x30000', data: PAYLOAD, privateFor: [] });
+      const { error } = await callGateway('eth_sendTransaction', {
+        from,
+        gas: '0x30000',
+        data: PAYLOAD,
+        privateFor: [],
+      });
       expect(error.data).toMatchObject({ reason: 'privacy_unavailable', retryable: true });
     });
 
@@ -191,7 +196,7 @@ for (const [name, program] of [
       expect((await as(tessera)).status).toBe(500);
       await relayed(tessera, [tessera.publicKey]);
       expect((await as(tessera)).status).toBe(404);
-      expect((await ask('eth_getQuorumPayload', digest)).error.data.reason).toBe('payload_unreadable');
+      expect((await callGateway('eth_getQuorumPayload', digest)).error.data.reason).toBe('payload_unreadable');
       await expect(as(organization.tesseras[1])).rejects.toThrow();
       tessera.stop();
       await expect(as(tessera)).rejects.toMatchObject({ code: 'ECONNRESET' });

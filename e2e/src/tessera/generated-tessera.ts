@@ -118,13 +118,13 @@ export class GeneratedTessera {
   introductions(others: readonly GeneratedTessera[]): Introductions {
     const peers = others.map((other) => ({ name: other.#frame.name, url: other.#peerUrl }));
     const cas = others.map((other) => other.#ca.certificatePem);
-    const ask = (url: string) =>
+    const clientFor = (url: string) =>
       peerTessera(
         url,
         () => this.#own,
         () => cas,
       );
-    return new Introductions({ peers, p2p: this.p2p, clientFor: ask, log: pino({ level: 'silent' }) });
+    return new Introductions({ peers, p2p: this.p2p, clientFor, log: pino({ level: 'silent' }) });
   }
 
   /** Client for one of Tessera's ports that presents a node's certificate. */

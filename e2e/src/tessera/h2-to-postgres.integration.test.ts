@@ -92,10 +92,10 @@ describe.skipIf(h2Jar === undefined || postgresBinaries() === undefined)('H2 to 
     const asJson = (value: Row[string]) => (Buffer.isBuffer(value) ? `\\x${value.toString('hex')}` : value);
     for (const [table, rows] of Object.entries(tables)) {
       const found = JSON.parse(psql('-c', `SELECT coalesce(json_agg(t), '[]') FROM ${table} t`));
-      const wanted = rows.map((row) =>
+      const expected = rows.map((row) =>
         Object.fromEntries(Object.entries(row).map(([name, value]) => [name, asJson(value)])),
       );
-      expect(new Set(found), table).toEqual(new Set(wanted));
+      expect(new Set(found), table).toEqual(new Set(expected));
     }
   }
 

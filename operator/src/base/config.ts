@@ -112,8 +112,8 @@ export interface OperatorConfig {
  * @throws Error that names each missing or malformed variable
  */
 export function readConfig(env: Record<string, string | undefined>, resolvConf = ''): OperatorConfig {
-  const given = Object.fromEntries(Object.entries(env).filter(([, value]) => value !== ''));
-  const parsed = environment.safeParse(given);
+  const provided = Object.fromEntries(Object.entries(env).filter(([, value]) => value !== ''));
+  const parsed = environment.safeParse(provided);
   if (!parsed.success) {
     const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
     throw new Error(`The operator cannot start. Fix these environment variables: ${problems.join('; ')}`);

@@ -34,7 +34,7 @@ const get = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
   client.get(type, type.namespaced ? { namespace, name } : { name });
 const valid = async (type: ResourceType<ResourceWithStatus>, name: string) =>
   (await get(type, name))?.status?.conditions?.find((one) => one.type === 'CertificatesValid');
-const becomes = (type: ResourceType<ResourceWithStatus>, name: string, reason: string) =>
+const waitForReason = (type: ResourceType<ResourceWithStatus>, name: string, reason: string) =>
   eventually(async () => {
     const condition = await valid(type, name);
     return condition?.reason === reason ? condition : undefined;
@@ -42,9 +42,9 @@ const becomes = (type: ResourceType<ResourceWithStatus>, name: string, reason: s
 const annotate = (type: ResourceType, name: string, annotations: object) =>
   client.patch(type, { namespace, name }, { metadata: { annotations } });
 /** Reads a certificate's expiry gauge, in seconds since the epoch. */
-async function metric(where: string, name: string): Promise<number | undefined> {
+async function metric(secretNamespace: string, name: string): Promise<number | undefined> {
   const text = await operator.deps.client.metrics.registry.metrics();
-  const line = `quorum_certificate_not_after_seconds{namespace="${where}",name="${name}"} `;
+  const line = `quorum_certificate_not_after_seconds{namespace="${secretNamespace}",name="${name}"} `;
   const found = text.split('\n').find((candidate) => candidate.startsWith(line));
   return found === undefined ? undefined : Number(found.slice(line.length));
 }
@@ -103,14 +103,14 @@ afterAll(async () => {
 
 describe('certificates on a real API server', () => {
   it('each resource reports the expiry of its certificates in status and metrics', async () => {
-    await becomes(QUORUMNODES, 'alpha-validator', 'CertificatesValid');
+    await waitForReason(QUORUMNODES, 'alpha-validator', 'CertificatesValid');
     const node = (await get(QUORUMNODES, 'alpha-validator'))!;
     const certificate = node.status!.certificates![0]!;
     expect(certificate).toMatchObject({ name: 'alpha-validator-tls', renewAt: expect.any(String) });
     expect(await metric(namespace, 'alpha-validator-tls')).toBe(seconds(certificate.notAfter));
     for (const type of [TESSERANODES, HSMSIGNERS]) {
       const name = type === TESSERANODES ? 'box' : 'signer';
-      const condition = await becomes(type, name, 'CertificateExpiring');
+      const condition = await waitForReason(type, name, 'CertificateExpiring');
       expect(condition).toMatchObject({
         status: 'True',
         message: expect.stringContaining(`Secret ${namespace}/own-tls`),
@@ -120,13 +120,13 @@ describe('certificates on a real API server', () => {
       expect(reported).not.toHaveProperty('renewAt');
       expect(await metric(namespace, 'own-tls')).toBe(seconds(reported.notAfter));
     }
-    await becomes(CONSORTIUMS, consortium, 'CertificatesValid');
+    await waitForReason(CONSORTIUMS, consortium, 'CertificatesValid');
     const { organizations, certificates } = (await get(CONSORTIUMS, consortium))!.status!;
     const remote = organizations!.find(({ name }) => name === 'echo')!;
     expect(await metric('', `${consortium}/echo`)).toBe(seconds(remote.caNotAfter!));
     for (const { name, notAfter } of certificates!) {
-      const [where, what] = name.split('/');
-      expect(await metric(where!, what!), name).toBe(seconds(notAfter));
+      const [secretNamespace, secretName] = name.split('/');
+      expect(await metric(secretNamespace!, secretName!), name).toBe(seconds(notAfter));
     }
   });
 
@@ -138,7 +138,7 @@ describe('certificates on a real API server', () => {
       [HSMSIGNERS, 'signer'],
       [TESSERANODES, 'box'],
     ] as const) {
-      const condition = await becomes(type, name, 'CertificateExpired');
+      const condition = await waitForReason(type, name, 'CertificateExpired');
       expect(condition).toMatchObject({
         status: 'False',
         message: expect.stringContaining(`Secret ${namespace}/own-tls`),
@@ -148,8 +148,8 @@ describe('certificates on a real API server', () => {
     await client.patch(SECRETS, { namespace, name: 'own-tls' }, broken);
     await annotate(HSMSIGNERS, 'signer', { look: 'once more' });
     await annotate(TESSERANODES, 'box', { look: 'once more' });
-    await becomes(HSMSIGNERS, 'signer', 'CertificateInvalid');
-    const condition = await becomes(TESSERANODES, 'box', 'CertificateInvalid');
+    await waitForReason(HSMSIGNERS, 'signer', 'CertificateInvalid');
+    const condition = await waitForReason(TESSERANODES, 'box', 'CertificateInvalid');
     expect(condition.message).toMatch(/tls\.crt.*PEM certificate/);
   });
 
@@ -159,15 +159,15 @@ describe('certificates on a real API server', () => {
     const before = secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt');
     await client.patch(SECRETS, key, { data: secretData({ 'tls.key': 'damaged' }) });
     await annotate(QUORUMNODES, 'alpha-validator', { 'quorum-operator.io/renew-certificates': 'now' });
-    const condition = await becomes(QUORUMNODES, 'alpha-validator', 'CertificateNotReady');
+    const condition = await waitForReason(QUORUMNODES, 'alpha-validator', 'CertificateNotReady');
     expect(condition).toMatchObject({ status: 'False' });
     expect(condition.message).toMatch(new RegExp(`Secret ${namespace}/alpha-validator-tls .*tls\\.key`));
     expect(condition.message).not.toContain('damaged');
     expect(secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt')).toBe(before);
-    await becomes(CONSORTIUMS, consortium, 'AuthorityInvalid');
+    await waitForReason(CONSORTIUMS, consortium, 'AuthorityInvalid');
     await client.patch(SECRETS, key, { data: { 'tls.key': good } });
     await annotate(QUORUMNODES, 'alpha-validator', { 'quorum-operator.io/renew-certificates': 'again' });
-    await becomes(QUORUMNODES, 'alpha-validator', 'CertificatesValid');
+    await waitForReason(QUORUMNODES, 'alpha-validator', 'CertificatesValid');
     expect(secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt')).not.toBe(before);
   });
 });

@@ -59,7 +59,7 @@ function signerStatusWith(change: Partial<SignerObservation>): CertificateStatus
 }
 const valid = ({ conditions }: CertificateStatus) => conditions?.find(({ type }) => type === 'CertificatesValid');
 const postgres = { host: 'db.data.svc', name: 'd', user: 'u', certificate: { secretRef: { name: 'own-tls' } } };
-const database = (given: UserCertificate): TesseraObservation['database'] => ({
+const database = (userCertificate: UserCertificate): TesseraObservation['database'] => ({
   kind: 'postgres',
   cloudNativePg: false,
   host: 'db.data.svc',
@@ -67,7 +67,12 @@ const database = (given: UserCertificate): TesseraObservation['database'] => ({
   name: 'd',
   user: 'u',
   secretName: 'own-tls',
-  authentication: { kind: 'certificate', issued: false, credentials: { certificate: 'CERT', key: 'KEY' }, given },
+  authentication: {
+    kind: 'certificate',
+    issued: false,
+    credentials: { certificate: 'CERT', key: 'KEY' },
+    given: userCertificate,
+  },
   caBundle: 'CA',
   caSource: 'ConfigMap organization-ca, key ca.crt',
 });
@@ -147,22 +152,22 @@ describe.each<
   });
 });
 
-describe.each<[string, (given: UserCertificate) => CertificateStatus]>([
+describe.each<[string, (userCertificate: UserCertificate) => CertificateStatus]>([
   [
     'TesseraNode',
-    (given) =>
+    (userCertificate) =>
       tesseraStatusWith({
         certificates: [issued('a-tls')],
-        database: database(given),
+        database: database(userCertificate),
         tessera: tesseras.tesseraNode({ database: { postgres } }),
       }),
   ],
   [
     'HsmSigner',
-    (given) =>
+    (userCertificate) =>
       signerStatusWith({
         certificates: [],
-        givenCertificate: given,
+        userCertificate,
         signer: signers.signer({ database: { postgres } }),
       }),
   ],

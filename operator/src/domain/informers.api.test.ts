@@ -15,7 +15,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { ChangeEvent } from '../runtime/informer.ts';
 import { Informers } from './informers.ts';
 
-const OURS = { 'app.kubernetes.io/managed-by': 'quorum-operator' };
+const MANAGED_LABELS = { 'app.kubernetes.io/managed-by': 'quorum-operator' };
 
 /** Creates informers as a user who may watch Namespaces cluster-wide, and other types only through a RoleBinding. */
 async function setup() {
@@ -71,7 +71,7 @@ async function setup() {
     stop.abort();
     await client.close();
   });
-  const secret = (namespace: string, name: string, labels: Record<string, string> = OURS): Secret => ({
+  const secret = (namespace: string, name: string, labels: Record<string, string> = MANAGED_LABELS): Secret => ({
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { namespace, name, labels },

@@ -283,18 +283,18 @@ export class Informers {
   }
 }
 
-const PLACES = new Set(['topology.kubernetes.io/region', 'topology.kubernetes.io/zone']);
+const TOPOLOGY_LABELS = new Set(['topology.kubernetes.io/region', 'topology.kubernetes.io/zone']);
 
 /** Reduces a cached Node to its region, its zone and its drain state. */
 function slimNode(node: KubeNode): KubeNode {
-  const { name, uid, resourceVersion, deletionTimestamp, labels: held = {} } = node.metadata;
-  const places = Object.fromEntries(Object.entries(held).filter(([label]) => PLACES.has(label)));
+  const { name, uid, resourceVersion, deletionTimestamp, labels: nodeLabels = {} } = node.metadata;
+  const topology = Object.fromEntries(Object.entries(nodeLabels).filter(([label]) => TOPOLOGY_LABELS.has(label)));
   return {
     apiVersion: node.apiVersion,
     kind: node.kind,
     metadata: {
       name,
-      labels: places,
+      labels: topology,
       ...(uid ? { uid } : {}),
       ...(resourceVersion ? { resourceVersion } : {}),
       ...(deletionTimestamp ? { deletionTimestamp } : {}),
@@ -306,9 +306,9 @@ function slimNode(node: KubeNode): KubeNode {
 function notFollowed(namespace: string, waiting: readonly Informer[], timeoutMs: number): Error {
   const late = waiting.find(({ hasSynced, lastError }) => !hasSynced && lastError !== undefined);
   const names = waiting.filter(({ hasSynced }) => !hasSynced).map(({ type }) => typeName(type));
-  const why = late?.lastError instanceof Error ? `: ${late.lastError.message}` : '';
+  const cause = late?.lastError instanceof Error ? `: ${late.lastError.message}` : '';
   return new Error(
-    `The caches of namespace ${namespace} have not synced after ${timeoutMs / 1000} s (${names.join(', ')})${why}. ` +
+    `The caches of namespace ${namespace} have not synced after ${timeoutMs / 1000} s (${names.join(', ')})${cause}. ` +
       'The operator needs its RoleBinding in that namespace.',
   );
 }

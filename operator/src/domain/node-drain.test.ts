@@ -43,6 +43,6 @@ it.each([
   ['being deleted', node({}, { deletionTimestamp: '2026-01-01T00:00:00Z' }), true, true],
   ['in service', node({ unschedulable: false }), false, false],
   ['not in the cache', undefined, false, false],
-])('reports the drain state of a Kubernetes node that is %s', (_, given, draining, removed) => {
-  expect([isDraining(given), isBeingRemoved(given)]).toEqual([draining, removed]);
+])('reports the drain state of a Kubernetes node that is %s', (_, kubeNode, draining, removed) => {
+  expect([isDraining(kubeNode), isBeingRemoved(kubeNode)]).toEqual([draining, removed]);
 });

@@ -31,13 +31,16 @@ function service(managedFields: unknown[], change: object = {}): UntypedObject {
   };
 }
 
-const ours = entry(OWN, spec({ 'f:ports': ports(1), 'f:selector': {} }));
+const ownEntry = entry(OWN, spec({ 'f:ports': ports(1), 'f:selector': {} }));
 
 describe('removalOfAdditions', () => {
   it('removes added list items, fields and set members, guarded by the resource version', () => {
-    const theirs = entry('kubectl-edit', spec({ 'f:ports': ports(2), 'f:externalIPs': {}, 'f:tags': { 'v:"y"': {} } }));
+    const foreignEntry = entry(
+      'kubectl-edit',
+      spec({ 'f:ports': ports(2), 'f:externalIPs': {}, 'f:tags': { 'v:"y"': {} } }),
+    );
     const own = entry(OWN, spec({ 'f:ports': ports(1), 'f:tags': { 'v:"x"': {} } }));
-    const live = service([own, theirs], { externalIPs: ['192.0.2.1'], tags: ['x', 'y'] });
+    const live = service([own, foreignEntry], { externalIPs: ['192.0.2.1'], tags: ['x', 'y'] });
     expect(removalOfAdditions(live, OWN)).toEqual({
       metadata: { resourceVersion: '7' },
       spec: { ports: [{ port: 1, protocol: 'TCP', name: 'a' }], externalIPs: null, tags: ['x'] },
@@ -46,8 +49,8 @@ describe('removalOfAdditions', () => {
 
   it('keeps shared fields and API server defaults', () => {
     const both = entry('kubectl-edit', spec({ 'f:ports': ports(1), 'f:selector': {} }));
-    expect(removalOfAdditions(service([ours, both]), OWN)).toBeUndefined();
-    expect(removalOfAdditions(service([ours]), OWN)).toBeUndefined();
+    expect(removalOfAdditions(service([ownEntry, both]), OWN)).toBeUndefined();
+    expect(removalOfAdditions(service([ownEntry]), OWN)).toBeUndefined();
     expect(removalOfAdditions(service([]), OWN)).toBeUndefined();
   });
 
@@ -80,15 +83,15 @@ describe('removalOfAdditions', () => {
     ["the operator's status manager", entry(`${OWN}-status`, { 'f:status': {} })],
     ['a subresource', entry('autoscaler', spec({ 'f:replicas': {} }), 'scale')],
     ['labels, annotations, status', entry('argocd', { 'f:metadata': { 'f:labels': {} }, 'f:status': {} })],
-  ])('ignores managed fields of: %s', (_, theirs) => {
-    expect(removalOfAdditions(service([ours, theirs], { replicas: 2 }), OWN)).toBeUndefined();
-    expect(keepForeignFields(OWN)(service([ours, theirs])).metadata.managedFields).toBeUndefined();
+  ])('ignores managed fields of: %s', (_, foreignEntry) => {
+    expect(removalOfAdditions(service([ownEntry, foreignEntry], { replicas: 2 }), OWN)).toBeUndefined();
+    expect(keepForeignFields(OWN)(service([ownEntry, foreignEntry])).metadata.managedFields).toBeUndefined();
   });
 
   it('keepForeignFields caches managedFields only for objects with additions', () => {
-    const theirs = entry('kubectl-edit', spec({ 'f:ports': ports(2) }));
-    expect(keepForeignFields(OWN)(service([ours, theirs])).metadata.managedFields).toHaveLength(2);
-    expect(keepForeignFields(OWN)(service([ours])).metadata).toEqual({
+    const foreignEntry = entry('kubectl-edit', spec({ 'f:ports': ports(2) }));
+    expect(keepForeignFields(OWN)(service([ownEntry, foreignEntry])).metadata.managedFields).toHaveLength(2);
+    expect(keepForeignFields(OWN)(service([ownEntry])).metadata).toEqual({
       name: 's',
       namespace: 'n',
       resourceVersion: '7',
@@ -99,26 +102,26 @@ describe('removalOfAdditions', () => {
 describe('RemovalBackoff', () => {
   it('doubles the delay between removals, and resets it after an hour without additions', () => {
     let now = 0;
-    const pace = new RemovalBackoff(() => now);
+    const backoff = new RemovalBackoff(() => now);
     const taken: number[] = [];
-    for (; now < 3_600_000; now += 1_000) if (pace.take('a')) taken.push(now / 1_000);
+    for (; now < 3_600_000; now += 1_000) if (backoff.take('a')) taken.push(now / 1_000);
     expect(taken).toEqual([0, 2, 6, 14, 30, 62, 126, 254, 510, 1022, 2046]);
-    expect(pace.take('b')).toBe(true);
+    expect(backoff.take('b')).toBe(true);
     now += 7_200_000;
-    expect(pace.take('a')).toBe(true);
+    expect(backoff.take('a')).toBe(true);
     now += 2_000;
-    expect(pace.take('a')).toBe(true);
+    expect(backoff.take('a')).toBe(true);
   });
 
   it('stays at one removal per hour while additions continue', () => {
     let now = 0;
-    const pace = new RemovalBackoff(() => now);
-    for (; now < 7_200_000; now += 1_000) pace.take('a');
+    const backoff = new RemovalBackoff(() => now);
+    for (; now < 7_200_000; now += 1_000) backoff.take('a');
     for (let hour = 0; hour < 3; hour += 1) {
       now += 3_601_000;
-      expect(pace.take('a')).toBe(true);
+      expect(backoff.take('a')).toBe(true);
       now += 60_000;
-      expect(pace.take('a')).toBe(false);
+      expect(backoff.take('a')).toBe(false);
     }
   });
 });

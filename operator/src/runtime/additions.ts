@@ -81,27 +81,27 @@ function merged(a: Fields, b: Fields): Fields {
   return Object.fromEntries(paths.map((path) => [path, merged(a[path] ?? {}, b[path] ?? {})]));
 }
 
-function prune(value: unknown, theirs: Fields, ours: Fields): unknown {
-  if (Array.isArray(value)) return pruneList(value, theirs, ours);
-  return isMap(value) ? pruneMap(value, theirs, ours) : value;
+function prune(value: unknown, foreignFields: Fields, ownFields: Fields): unknown {
+  if (Array.isArray(value)) return pruneList(value, foreignFields, ownFields);
+  return isMap(value) ? pruneMap(value, foreignFields, ownFields) : value;
 }
 
 /** Drops fields that only foreign managers own, and recurses into shared fields. */
-function pruneMap(map: Record<string, unknown>, theirs: Fields, ours: Fields): Record<string, unknown> {
+function pruneMap(map: Record<string, unknown>, foreignFields: Fields, ownFields: Fields): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(map).flatMap(([name, value]) => {
-      const [foreign, own] = [theirs[`f:${name}`], ours[`f:${name}`]];
+      const [foreign, own] = [foreignFields[`f:${name}`], ownFields[`f:${name}`]];
       if (foreign === undefined) return [[name, value]];
       return own === undefined ? [] : [[name, prune(value, foreign, own)]];
     }),
   );
 }
 
-function pruneList(list: readonly unknown[], theirs: Fields, ours: Fields): unknown[] {
+function pruneList(list: readonly unknown[], foreignFields: Fields, ownFields: Fields): unknown[] {
   return list.flatMap((item) => {
-    const path = Object.keys(theirs).find((candidate) => identifies(candidate, item));
+    const path = Object.keys(foreignFields).find((candidate) => identifies(candidate, item));
     if (path === undefined) return [item];
-    return ours[path] === undefined ? [] : [prune(item, theirs[path]!, ours[path])];
+    return ownFields[path] === undefined ? [] : [prune(item, foreignFields[path]!, ownFields[path])];
   });
 }
 
@@ -153,8 +153,8 @@ export class RemovalBackoff {
     const now = this.#now();
     const last = this.#last.get(key);
     if (last && now < last.at + last.waitMs) return false;
-    const calm = last === undefined || now > last.at + last.waitMs + LONGEST_WAIT_MS;
-    this.#last.set(key, { at: now, waitMs: calm ? FIRST_WAIT_MS : Math.min(last.waitMs * 2, LONGEST_WAIT_MS) });
+    const shouldReset = last === undefined || now > last.at + last.waitMs + LONGEST_WAIT_MS;
+    this.#last.set(key, { at: now, waitMs: shouldReset ? FIRST_WAIT_MS : Math.min(last.waitMs * 2, LONGEST_WAIT_MS) });
     return true;
   }
 }
@@ -162,7 +162,7 @@ export class RemovalBackoff {
 export class Additions {
   readonly #client: Pick<KubeClient, 'patch'>;
   readonly #fieldManager: string;
-  readonly #pace = new RemovalBackoff();
+  readonly #backoff = new RemovalBackoff();
 
   constructor(client: Pick<KubeClient, 'patch'>, fieldManager: string) {
     this.#client = client;
@@ -175,7 +175,7 @@ export class Additions {
    */
   async remove(type: ResourceType, object: KubeObject, key: string): Promise<KubeObject | undefined> {
     if (object.metadata.managedFields === undefined) return undefined;
-    if (removalOfAdditions(object, this.#fieldManager) === undefined || !this.#pace.take(key)) return undefined;
+    if (removalOfAdditions(object, this.#fieldManager) === undefined || !this.#backoff.take(key)) return undefined;
     let live: KubeObject | undefined = object;
     for (let attempt = 1; live !== undefined; attempt += 1) {
       const change = removalOfAdditions(live, this.#fieldManager);

@@ -352,7 +352,7 @@ describe('Applier', () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.StatefulSet!(await testNamespace(client));
     await freshApplier(client).apply(type, desired);
-    const theirs = {
+    const foreign = {
       ...desired,
       metadata: { ...keyOf(desired), name: 'sample', labels: { mesh: 'on' } },
       spec: {
@@ -364,7 +364,7 @@ describe('Applier', () => {
         },
       },
     };
-    const live = await client.apply(type, theirs, { fieldManager: 'mesh' });
+    const live = await client.apply(type, foreign, { fieldManager: 'mesh' });
     expect(live.spec.template.spec.containers).toHaveLength(2);
 
     const before = await countRequests(client);
@@ -384,9 +384,9 @@ describe('Applier', () => {
   it('takes ownership of the fields it created in the first apply, and needs one write afterwards', async () => {
     const client = testClient(apiServer().kubeconfig);
     const [type, desired] = samples.ConfigMap!(await testNamespace(client));
-    const made = (await freshApplier(client).apply(type, { ...desired, data: { a: '1', b: '2' } })).object;
-    const theirs = { ...desired, metadata: keyOf(desired), data: { c: '3' } } as UntypedObject;
-    const live = await client.apply(type, theirs, { fieldManager: 'another' });
+    const created = (await freshApplier(client).apply(type, { ...desired, data: { a: '1', b: '2' } })).object;
+    const foreign = { ...desired, metadata: keyOf(desired), data: { c: '3' } } as UntypedObject;
+    const live = await client.apply(type, foreign, { fieldManager: 'another' });
     const first = await freshApplier(client).apply(type, { ...desired, data: { a: '1' } }, live);
     expect(first.object.data).toEqual({ a: '1', c: '3' });
     const managers = (first.object.metadata.managedFields as { manager: string; operation: string }[])
@@ -397,7 +397,7 @@ describe('Applier', () => {
     const second = await freshApplier(client).apply(type, { ...desired, data: { b: '4' } }, first.object);
     expect(second.object.data).toEqual({ b: '4', c: '3' });
     expect(await countWrites(client)).toBe(before + 1);
-    expect(made.data).toEqual({ a: '1', b: '2' });
+    expect(created.data).toEqual({ a: '1', b: '2' });
   });
 
   it('removes fields even if the hash annotation is gone or the object is not cached', async () => {

@@ -56,30 +56,34 @@ export class Applier {
     live?: KubeObject | null,
   ): Promise<{ object: T; changed: boolean }> {
     const existing = live === undefined ? await this.#client.get(type, keyOf(desired)) : (live ?? undefined);
-    const wanted = hashOf(desired);
+    const desiredHash = hashOf(desired);
     const key = `${typeName(type)}/${keyString(keyOf(desired))}`;
     const version = existing?.metadata.resourceVersion;
     const last = this.#writes.since(key, version);
     if (existing === undefined) {
-      const made = await this.#create(type, desired, { key, hash: wanted, isOurs: last?.value === wanted });
-      if (made !== undefined) {
-        return made as { object: T; changed: boolean };
+      const stored = await this.#create(type, desired, { key, hash: desiredHash, isOurs: last?.value === desiredHash });
+      if (stored !== undefined) {
+        return stored as { object: T; changed: boolean };
       }
     } else {
       // Ignore a cached object that is older than the last write.
       const current = last === undefined || last.version === version;
-      const same = this.#appliedHash(existing) === wanted && matchesDesired(desired, existing);
-      if (last?.value === wanted || (current && same)) {
-        return this.#withoutAdditions<T>(type, existing as T, key, wanted, false);
+      const same = this.#appliedHash(existing) === desiredHash && matchesDesired(desired, existing);
+      if (last?.value === desiredHash || (current && same)) {
+        return this.#withoutAdditions<T>(type, existing as T, key, desiredHash, false);
       }
     }
     const owned = (existing !== undefined && this.#isApplied(existing)) || (await this.#takeOver(type, desired));
-    const object = await this.#client.apply<T>(type, this.#withHash(desired, owned ? wanted : wanted + CREATED), {
-      fieldManager: this.#fieldManager,
-    });
+    const object = await this.#client.apply<T>(
+      type,
+      this.#withHash(desired, owned ? desiredHash : desiredHash + CREATED),
+      {
+        fieldManager: this.#fieldManager,
+      },
+    );
     const written = object.metadata.resourceVersion;
-    this.#writes.remember(key, written, wanted);
-    return this.#withoutAdditions(type, object, key, wanted, written !== version && written !== last?.version);
+    this.#writes.remember(key, written, desiredHash);
+    return this.#withoutAdditions(type, object, key, desiredHash, written !== version && written !== last?.version);
   }
 
   async #withoutAdditions<T extends KubeObject>(
@@ -118,11 +122,11 @@ export class Applier {
         throw error;
       }
       // The cache was stale, or another process created the object first. Use the existing one.
-      const made = await this.#client.get<T>(type, keyOf(desired));
-      if (made === undefined) {
+      const stored = await this.#client.get<T>(type, keyOf(desired));
+      if (stored === undefined) {
         throw error;
       }
-      return { object: made, created: false };
+      return { object: stored, created: false };
     }
   }
 

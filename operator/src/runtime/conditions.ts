@@ -98,8 +98,12 @@ export function readyFrom(
       : removeCondition(conditions, STALLED);
   const reconciling = (verdict.kind === 'progressing' || verdict.kind === 'failing') && observed < generation;
   if (reconciling) {
-    const word = verdict.kind === 'failing' ? 'ProgressingWithRetry' : 'Progressing';
-    conditions = setCondition(conditions, { type: RECONCILING, status: 'True', ...common, reason: word }, now);
+    const progressReason = verdict.kind === 'failing' ? 'ProgressingWithRetry' : 'Progressing';
+    conditions = setCondition(
+      conditions,
+      { type: RECONCILING, status: 'True', ...common, reason: progressReason },
+      now,
+    );
   } else {
     conditions = removeCondition(conditions, RECONCILING);
   }

@@ -90,10 +90,10 @@ function setup(options: Partial<ControllerOptions> & Pick<ControllerOptions, 're
 
 describe('Controller', () => {
   it('coalesces changes per key, and logs the key and a reconcile ID', async () => {
-    const seen: string[] = [];
+    const reconciled: string[] = [];
     const { primary, controller, stop, lines } = setup({
       reconcile: async (key, { log, now }) => {
-        seen.push(keyString(key));
+        reconciled.push(keyString(key));
         log.info({ at: now() }, 'looked');
         return { kind: 'done' };
       },
@@ -103,8 +103,8 @@ describe('Controller', () => {
     primary.put(thing('a'));
     primary.put(thing('a'));
     primary.put(thing('b'));
-    await eventually(() => seen.length >= 2, 'reconciles');
-    expect(seen).toEqual(['n/a', 'n/b']);
+    await eventually(() => reconciled.length >= 2, 'reconciles');
+    expect(reconciled).toEqual(['n/a', 'n/b']);
     expect(lines.find(({ msg }) => msg === 'looked')).toMatchObject({
       controller: 'thing',
       namespace: 'n',
@@ -119,10 +119,10 @@ describe('Controller', () => {
 
   it('waits for all caches to sync, and reconciles changed objects before the initial list', async () => {
     const late = new ScriptedInformer(false);
-    const seen: string[] = [];
+    const reconciled: string[] = [];
     const { primary, controller, stop } = setup({
       reconcile: async ({ name }) => {
-        seen.push(name);
+        reconciled.push(name);
         return { kind: 'done' };
       },
       watches: [{ informer: late, keys: () => [] }],
@@ -131,18 +131,18 @@ describe('Controller', () => {
     primary.put(thing('old'), true);
     primary.put(thing('new'));
     await new Promise((resolve) => setTimeout(resolve, 50));
-    expect(seen).toEqual([]);
+    expect(reconciled).toEqual([]);
     late.sync();
-    await eventually(() => seen.length === 2, 'reconciles');
-    expect(seen).toEqual(['new', 'old']);
+    await eventually(() => reconciled.length === 2, 'reconciles');
+    expect(reconciled).toEqual(['new', 'old']);
   });
 
   it('enqueues both the old and the new owner of a watched object', async () => {
     const children = new ScriptedInformer();
-    const seen: string[] = [];
+    const reconciled: string[] = [];
     const { controller, stop } = setup({
       reconcile: async (key) => {
-        seen.push(keyString(key));
+        reconciled.push(keyString(key));
         return { kind: 'done' };
       },
       watches: [{ informer: children, keys: ownerKeys('Thing', 'example.io') }],
@@ -157,10 +157,10 @@ describe('Controller', () => {
       });
     void controller.run(stop.signal);
     children.put(owned('a'));
-    await eventually(() => seen.length === 1, 'the owner');
+    await eventually(() => reconciled.length === 1, 'the owner');
     children.put(owned('b'));
-    await eventually(() => seen.length === 3, 'both owners');
-    expect(seen.sort()).toEqual(['n/a', 'n/a', 'n/b']);
+    await eventually(() => reconciled.length === 3, 'both owners');
+    expect(reconciled.sort()).toEqual(['n/a', 'n/a', 'n/b']);
   });
 
   it('retries a failed reconcile with exponential backoff', async () => {
@@ -227,7 +227,7 @@ describe('Controller', () => {
   });
 
   it('reconciles a change before pending requeues', async () => {
-    const seen: string[] = [];
+    const reconciled: string[] = [];
     const names = ['idle-0', 'idle-1', 'idle-2', 'idle-3'];
     let release!: () => void;
     const gate = new Promise<void>((resolve) => {
@@ -235,21 +235,21 @@ describe('Controller', () => {
     });
     const { primary, controller, stop } = setup({
       reconcile: async ({ name }) => {
-        seen.push(name);
-        if (seen.length <= names.length) return { kind: 'requeue', afterSeconds: 0.05 };
+        reconciled.push(name);
+        if (reconciled.length <= names.length) return { kind: 'requeue', afterSeconds: 0.05 };
         await gate;
         return { kind: 'done' };
       },
     });
     void controller.run(stop.signal);
     for (const name of names) primary.put(thing(name));
-    await eventually(() => seen.length > names.length, 'the first requeue');
+    await eventually(() => reconciled.length > names.length, 'the first requeue');
     // Wait until the other requeues are due.
     await new Promise((resolve) => setTimeout(resolve, 100));
     primary.put(thing('changed'));
     release();
-    await eventually(() => seen.length > 2 * names.length, 'all reconciles');
-    expect(seen.slice(names.length)).toEqual(['idle-0', 'changed', 'idle-1', 'idle-2', 'idle-3']);
+    await eventually(() => reconciled.length > 2 * names.length, 'all reconciles');
+    expect(reconciled.slice(names.length)).toEqual(['idle-0', 'changed', 'idle-1', 'idle-2', 'idle-3']);
   });
 
   it('yields to the event loop between reconciles that do no I/O', async () => {
@@ -287,10 +287,10 @@ describe('Controller', () => {
   });
 
   it('resyncs existing resources periodically, but not deleted ones', async () => {
-    const seen: string[] = [];
+    const reconciled: string[] = [];
     const { primary, controller, stop } = setup({
       reconcile: async ({ name }) => {
-        seen.push(name);
+        reconciled.push(name);
         return { kind: 'done' };
       },
       resyncSeconds: 0.05,
@@ -298,8 +298,8 @@ describe('Controller', () => {
     void controller.run(stop.signal);
     primary.put(thing('a'));
     controller.enqueue({ namespace: 'n', name: 'gone' });
-    await eventually(() => seen.filter((name) => name === 'a').length >= 3, 'resyncs');
-    expect(seen.filter((name) => name === 'gone')).toHaveLength(1);
+    await eventually(() => reconciled.filter((name) => name === 'a').length >= 3, 'resyncs');
+    expect(reconciled.filter((name) => name === 'gone')).toHaveLength(1);
   });
 
   it('reconciles different keys concurrently, never one key twice at once, and reports metrics', async () => {
@@ -357,11 +357,11 @@ describe('Controller', () => {
   });
 
   it('finishes running reconciles on shutdown and starts no new ones', async () => {
-    const seen: string[] = [];
+    const reconciled: string[] = [];
     let ended = false;
     const { primary, controller, stop } = setup({
       reconcile: async ({ name }, { signal }) => {
-        seen.push(name);
+        reconciled.push(name);
         await new Promise((resolve) => signal.addEventListener('abort', resolve));
         await new Promise((resolve) => setTimeout(resolve, 50));
         ended = true;
@@ -371,11 +371,11 @@ describe('Controller', () => {
     const running = controller.run(stop.signal);
     primary.put(thing('a'));
     primary.put(thing('b'));
-    await eventually(() => seen.length === 1, 'the first reconcile');
+    await eventually(() => reconciled.length === 1, 'the first reconcile');
     stop.abort();
     await running;
     expect(ended).toBe(true);
-    expect(seen).toEqual(['a']);
+    expect(reconciled).toEqual(['a']);
   });
 
   it('initializes all metric series to zero', async () => {

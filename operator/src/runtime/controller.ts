@@ -6,7 +6,7 @@ import type { KubeMetrics } from '@quorum-operator/common/kube/metrics.ts';
 import { type Key, type KubeObject, keyOf, keyString, parseKey } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import type { ChangeEvent, InformerView } from './informer.ts';
-import { LOW_PRIORITY, REVISIT_PRIORITY, type Taken, WorkQueue } from './queue.ts';
+import { LOW_PRIORITY, REQUEUE_PRIORITY, type Taken, WorkQueue } from './queue.ts';
 
 /**
  * Result of a reconcile. `done` waits for the next change. `requeue` reconciles again after a delay. `stalled` is not
@@ -76,7 +76,7 @@ export class Controller {
   /** Start time of each running reconcile, in ms. */
   readonly #running = new Map<string, number>();
   /** Start time of each key's last reconcile, in ms. Recorded only if `debounceMs` is set. */
-  readonly #began = new Map<string, number>();
+  readonly #lastStartedAt = new Map<string, number>();
 
   constructor(options: ControllerOptions) {
     this.name = options.name;
@@ -133,7 +133,9 @@ export class Controller {
     }
     for (const [text, key] of found) {
       const rest =
-        debounceMs === 0 ? 0 : (this.#began.get(text) ?? Number.NEGATIVE_INFINITY) + debounceMs - performance.now();
+        debounceMs === 0
+          ? 0
+          : (this.#lastStartedAt.get(text) ?? Number.NEGATIVE_INFINITY) + debounceMs - performance.now();
       this.#add(key, priority, Math.max(0, rest) / 1000);
     }
   }
@@ -154,7 +156,7 @@ export class Controller {
       const started = performance.now();
       this.#running.set(taken.key, started);
       if (this.#options.debounceMs !== undefined) {
-        this.#began.set(taken.key, started);
+        this.#lastStartedAt.set(taken.key, started);
       }
       try {
         await this.#reconcile(taken, signal);
@@ -199,7 +201,7 @@ export class Controller {
         return;
       case 'requeue':
         this.#metrics.reconcileTotal.inc({ ...labels, result: 'requeue_after' });
-        this.#queue.add(taken.key, { afterMs: outcome.afterSeconds * 1000, priority: REVISIT_PRIORITY });
+        this.#queue.add(taken.key, { afterMs: outcome.afterSeconds * 1000, priority: REQUEUE_PRIORITY });
         return;
       case 'stalled':
         this.#metrics.reconcileTotal.inc({ ...labels, result: 'error' });
@@ -218,7 +220,7 @@ export class Controller {
     this.#metrics.reconcileTotal.inc({ ...labels, result: 'error' });
     this.#metrics.reconcileErrors.inc(labels);
     this.#metrics.queueRetries.inc(this.#queueLabels());
-    const panic = PROGRAMMING_ERRORS.some((mistake) => error instanceof mistake);
+    const panic = PROGRAMMING_ERRORS.some((errorType) => error instanceof errorType);
     if (panic) {
       this.#metrics.reconcilePanics.inc(labels);
     }
@@ -230,7 +232,7 @@ export class Controller {
   /** Schedules the periodic resync, which catches changes that no watch reports. Skips deleted resources. */
   #resync(key: string): void {
     if (this.#options.primary.get(parseKey(key)) === undefined) {
-      this.#began.delete(key);
+      this.#lastStartedAt.delete(key);
     } else {
       const seconds = (this.#options.resyncSeconds ?? 36_000) * (0.9 + 0.2 * Math.random());
       this.#queue.add(key, { afterMs: seconds * 1000, priority: LOW_PRIORITY });
@@ -267,7 +269,7 @@ export class Controller {
     );
     this.#metrics.longestRunning.set(labels, Math.max(0, ...seconds));
     const depths = this.#queue.depths();
-    for (const priority of new Set([0, REVISIT_PRIORITY, LOW_PRIORITY, ...depths.keys()])) {
+    for (const priority of new Set([0, REQUEUE_PRIORITY, LOW_PRIORITY, ...depths.keys()])) {
       this.#metrics.queueDepth.set({ ...labels, priority: String(priority) }, depths.get(priority) ?? 0);
     }
   }

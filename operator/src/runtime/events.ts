@@ -92,7 +92,7 @@ export class EventRecorder {
       type: note.type,
       reason: note.reason,
       action: note.action ?? 'Reconcile',
-      note: cut(recorded.message),
+      note: truncateNote(recorded.message),
       reportingController: this.#options.controller,
       reportingInstance: this.#options.instance.slice(0, 128),
       regarding: {
@@ -108,7 +108,7 @@ export class EventRecorder {
   }
 }
 
-function cut(message: string): string {
+function truncateNote(message: string): string {
   const bytes = Buffer.from(message, 'utf8');
   // Leave room for the ellipsis and for U+FFFD, which replaces a split character. Each takes three bytes.
   return bytes.length <= MAX_NOTE ? message : `${bytes.subarray(0, MAX_NOTE - 6).toString('utf8')}…`;

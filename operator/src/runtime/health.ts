@@ -32,7 +32,7 @@ type HealthResponse = { status: number; type: string; body: string };
 
 /** Serves /healthz and /readyz with one line per check, like the API server, and /metrics on a separate port. */
 export async function serveHealth(options: HealthOptions): Promise<HealthServer> {
-  const verdict = (checks: readonly HealthCheck[] = []) => answerChecks(checks);
+  const verdict = (checks: readonly HealthCheck[] = []) => runChecks(checks);
   const health = createRouter({
     '/healthz': async () => verdict(options.alive),
     '/readyz': async () => verdict(options.ready),
@@ -57,7 +57,7 @@ export async function serveHealth(options: HealthOptions): Promise<HealthServer>
   };
 }
 
-function answerChecks(checks: readonly HealthCheck[]): HealthResponse {
+function runChecks(checks: readonly HealthCheck[]): HealthResponse {
   const results = checks.map(({ name, check }) => {
     try {
       return { name, problem: check() };
@@ -80,8 +80,8 @@ function createRouter(routes: Record<string, () => Promise<HealthResponse>>): Se
   return createServer((request, response) => {
     const path = (request.url ?? '').replace(/\?.*$/, '');
     const route = request.method === 'GET' || request.method === 'HEAD' ? routes[path] : undefined;
-    const answer = route?.() ?? Promise.resolve({ status: 404, type: 'text/plain', body: 'not found\n' });
-    answer
+    const result = route?.() ?? Promise.resolve({ status: 404, type: 'text/plain', body: 'not found\n' });
+    result
       .catch((error: unknown) => ({ status: 500, type: 'text/plain', body: `${String(error)}\n` }))
       .then(({ status, type, body }) => response.writeHead(status, { 'content-type': type }).end(body));
   });

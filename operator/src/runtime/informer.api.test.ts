@@ -178,15 +178,15 @@ describe('Informer', () => {
     const { proxy, events, put, remove, value, start } = await setup();
     await put('a', 'old');
     await start();
-    let away = true;
-    proxy.fault = ({ isWatch }) => (isWatch && away ? { kind: 'answer', status: 410, reason: 'Expired' } : undefined);
+    let isDown = true;
+    proxy.fault = ({ isWatch }) => (isWatch && isDown ? { kind: 'answer', status: 410, reason: 'Expired' } : undefined);
     // Fail both list and watch, so that only the UID reveals the recreation.
     const first = proxy.fault;
-    proxy.fault = (request) => (away ? { kind: 'answer', status: 500 } : first(request));
+    proxy.fault = (request) => (isDown ? { kind: 'answer', status: 500 } : first(request));
     proxy.cutWatches();
     await remove('a');
     await put('a', 'new');
-    away = false;
+    isDown = false;
     let expired = true;
     proxy.fault = ({ isWatch }) => {
       const fail = isWatch && expired;

@@ -148,7 +148,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
       if (deleted) {
         this.#drop(object);
       } else {
-        this.#put(withSharedTexts(this.#transform(object)));
+        this.#put(withInternedStrings(this.#transform(object)));
       }
     } catch (error) {
       this.#handlerFailed(error, object);
@@ -232,7 +232,7 @@ export function withoutManagedFields<T extends KubeObject>(object: T): T {
 
 const sharedStrings = new SharedStrings();
 
-function withSharedTexts<T extends KubeObject>(object: T): T {
+function withInternedStrings<T extends KubeObject>(object: T): T {
   const data = 'data' in object ? object.data : undefined;
   const shared = typeof data === 'object' && data !== null ? sharedStrings.shareValues(data) : data;
   return shared === data ? object : { ...object, data: shared };

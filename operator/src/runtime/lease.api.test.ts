@@ -8,7 +8,7 @@ import { LeaderElector, type LeaseOptions } from './lease.ts';
 
 const QUICK = { leaseMs: 3_000, renewDeadlineMs: 2_000, retryMs: 300 };
 /** Long enough to survive pauses on a busy host. */
-const PATIENT = { leaseMs: 8_000, renewDeadlineMs: 7_000, retryMs: 300 };
+const LONG_TIMES = { leaseMs: 8_000, renewDeadlineMs: 7_000, retryMs: 300 };
 /** Cannot expire during a test. */
 const ENDLESS = { leaseMs: 3_600_000, renewDeadlineMs: 1_800_000, retryMs: 300 };
 
@@ -18,7 +18,7 @@ async function setup() {
   const elector = (identity: string, client: KubeClient = direct, times: Partial<LeaseOptions> = QUICK) => {
     const lost: string[] = [];
     const abort = new AbortController();
-    const made = new LeaderElector(client, {
+    const instance = new LeaderElector(client, {
       namespace,
       name: 'operator',
       identity,
@@ -27,15 +27,15 @@ async function setup() {
     });
     onTestFinished(async () => {
       abort.abort();
-      await made.release();
+      await instance.release();
     });
-    return { elector: made, lost, acquire: () => made.acquire(abort.signal), abort };
+    return { elector: instance, lost, acquire: () => instance.acquire(abort.signal), abort };
   };
   const lease = () => direct.get(LEASES, { namespace, name: 'operator' });
   return { direct, namespace, elector, lease };
 }
 
-async function breakable() {
+async function clientBehindFaultProxy() {
   const proxy = await FaultProxy.start(apiServer().kubeconfig);
   const client = new KubeClient({ current: async () => ({ server: proxy.url, headers: {}, tls: {} }) });
   onTestFinished(async () => {
@@ -63,13 +63,13 @@ it('elects one leader, and hands over on release without waiting for the lease t
 
 it('keeps the lease by renewing it, and writes times with microseconds', async () => {
   const { elector, lease } = await setup();
-  const a = elector('a', undefined, PATIENT);
-  const b = elector('b', undefined, PATIENT);
+  const a = elector('a', undefined, LONG_TIMES);
+  const b = elector('b', undefined, LONG_TIMES);
   await a.acquire();
   const first = (await lease())!.spec!;
   expect(first.renewTime).toMatch(/\.\d{6}Z$/);
   void b.acquire();
-  await new Promise((resolve) => setTimeout(resolve, PATIENT.leaseMs + 1_500));
+  await new Promise((resolve) => setTimeout(resolve, LONG_TIMES.leaseMs + 1_500));
   const later = (await lease())!.spec!;
   expect(later.holderIdentity).toBe('a');
   expect(later.acquireTime).toBe(first.acquireTime);
@@ -80,7 +80,7 @@ it('keeps the lease by renewing it, and writes times with microseconds', async (
 
 it('takes over after the lease expires, by which time the disconnected leader has stepped down', async () => {
   const { elector, lease } = await setup();
-  const { proxy, client } = await breakable();
+  const { proxy, client } = await clientBehindFaultProxy();
   const a = elector('a', client);
   // This elector's own lease duration is an hour, so a takeover must use the duration that the holder wrote.
   const b = elector('b', undefined, ENDLESS);
@@ -125,7 +125,7 @@ it('steps down immediately when another process takes the lease', async () => {
 
 it('recreates a deleted lease and stays leader', async () => {
   const { direct, namespace, elector, lease } = await setup();
-  const a = elector('a', undefined, PATIENT);
+  const a = elector('a', undefined, LONG_TIMES);
   await a.acquire();
   await direct.delete(LEASES, { namespace, name: 'operator' });
   await eventually(async () => (await lease())?.spec?.holderIdentity === 'a', 'the lease is recreated');

@@ -44,7 +44,7 @@ export class LeaderElector {
    * Aborts a renewal at the renew deadline. A renewal is several requests, each retried after Retry-After, so on an
    * overloaded API server it could outlast the lease and leave two leaders.
    */
-  #until: AbortSignal | undefined;
+  #renewDeadline: AbortSignal | undefined;
   #leading = false;
   #stopped = new AbortController();
   #renewing: Promise<void> = Promise.resolve();
@@ -145,7 +145,7 @@ export class LeaderElector {
 
   async #attempt(): Promise<boolean> {
     const started = performance.now();
-    this.#until = this.#leading
+    this.#renewDeadline = this.#leading
       ? AbortSignal.timeout(Math.max(1, Math.ceil(this.#renewedAt + this.#options.renewDeadlineMs - started)))
       : undefined;
     try {
@@ -167,7 +167,7 @@ export class LeaderElector {
       this.#options.log?.[race ? 'debug' : 'warn']({ err: error }, 'Failed to acquire or renew the leader lease');
       return false;
     } finally {
-      this.#until = undefined;
+      this.#renewDeadline = undefined;
     }
   }
 
@@ -188,19 +188,19 @@ export class LeaderElector {
     const { namespace, name, leaseMs } = this.#options;
     const lease = await this.#client.get(LEASES, { namespace, name }, this.#limits());
     const now = this.#time();
-    const mine = { holderIdentity: this.identity, leaseDurationSeconds: Math.ceil(leaseMs / 1000), renewTime: now };
+    const ownSpec = { holderIdentity: this.identity, leaseDurationSeconds: Math.ceil(leaseMs / 1000), renewTime: now };
     if (lease === undefined) {
-      const made = await this.#client.create(
+      const created = await this.#client.create(
         LEASES,
         {
           apiVersion: 'coordination.k8s.io/v1',
           kind: 'Lease',
           metadata: { namespace, name },
-          spec: { ...mine, acquireTime: now, leaseTransitions: 0 },
+          spec: { ...ownSpec, acquireTime: now, leaseTransitions: 0 },
         },
         this.#limits(),
       );
-      this.#observe(made);
+      this.#observe(created);
       return true;
     }
     this.#observe(lease);
@@ -211,7 +211,7 @@ export class LeaderElector {
     }
     const transition =
       holder === this.identity ? {} : { acquireTime: now, leaseTransitions: (spec.leaseTransitions ?? 0) + 1 };
-    await this.#write(lease, { ...spec, ...mine, ...transition });
+    await this.#write(lease, { ...spec, ...ownSpec, ...transition });
     return true;
   }
 
@@ -243,7 +243,7 @@ export class LeaderElector {
 
   #limits(): RequestOptions {
     const timeoutMs = Math.max(1_000, this.#options.renewDeadlineMs / 2);
-    return this.#until === undefined ? { timeoutMs } : { timeoutMs, signal: this.#until };
+    return this.#renewDeadline === undefined ? { timeoutMs } : { timeoutMs, signal: this.#renewDeadline };
   }
 
   #jittered(): number {

@@ -155,8 +155,8 @@ function listWithin(desired: unknown[], live: unknown[], field: string, rules: R
     );
   }
   return desired.every((item) => {
-    const twin = live.find((candidate) => keys.every((key) => keyValue(item, key) === keyValue(candidate, key)));
-    return twin !== undefined && within(item, twin, elementOf(field), rules);
+    const liveItem = live.find((candidate) => keys.every((key) => keyValue(item, key) === keyValue(candidate, key)));
+    return liveItem !== undefined && within(item, liveItem, elementOf(field), rules);
   });
 }
 

@@ -174,22 +174,22 @@ describe('WorkQueue under any sequence of calls', () => {
       fc.asyncProperty(fc.array(command, { maxLength: 80 }), async (commands) => {
         const clock = new ManualClock();
         const queue = new WorkQueue({ clock });
-        const wanted: Model = new Map();
+        const expected: Model = new Map();
         const processing = new Set<string>();
 
-        const isDue = (key: string) => !processing.has(key) && wanted.get(key)!.at <= clock.time;
+        const isDue = (key: string) => !processing.has(key) && expected.get(key)!.at <= clock.time;
         const depth = () => [...queue.depths().values()].reduce((sum, size) => sum + size, 0);
         const takeOne = async () => {
-          const due = [...wanted.keys()].filter(isDue);
+          const due = [...expected.keys()].filter(isDue);
           expect(depth()).toBe(due.length);
           if (due.length === 0) {
             return;
           }
           const next = (await queue.take())!;
           expect(due).toContain(next.key);
-          expect(next.priority).toBe(Math.max(...due.map((key) => wanted.get(key)!.priority)));
-          expect(next.priority).toBe(wanted.get(next.key)!.priority);
-          wanted.delete(next.key);
+          expect(next.priority).toBe(Math.max(...due.map((key) => expected.get(key)!.priority)));
+          expect(next.priority).toBe(expected.get(next.key)!.priority);
+          expected.delete(next.key);
           processing.add(next.key);
         };
         const finish = (key: string) => {
@@ -201,8 +201,8 @@ describe('WorkQueue under any sequence of calls', () => {
           switch (step.do) {
             case 'add': {
               queue.add(step.key, { afterMs: step.afterMs, priority: step.priority });
-              const before = wanted.get(step.key);
-              wanted.set(step.key, {
+              const before = expected.get(step.key);
+              expected.set(step.key, {
                 at: Math.min(clock.time + step.afterMs, before?.at ?? Number.POSITIVE_INFINITY),
                 priority: Math.max(step.priority, before?.priority ?? step.priority),
               });
@@ -217,19 +217,19 @@ describe('WorkQueue under any sequence of calls', () => {
             case 'advance':
               clock.advance(step.ms);
           }
-          expect(queue.size).toBe(wanted.size);
-          expect(depth()).toBe([...wanted.keys()].filter(isDue).length);
+          expect(queue.size).toBe(expected.size);
+          expect(depth()).toBe([...expected.keys()].filter(isDue).length);
         }
 
         // No key is lost: after enough time, free workers receive every key.
         clock.advance(1_000);
-        for (let rounds = 0; wanted.size > 0 && rounds < 100; rounds += 1) {
+        for (let rounds = 0; expected.size > 0 && rounds < 100; rounds += 1) {
           for (const key of [...processing]) {
             finish(key);
           }
           await takeOne();
         }
-        expect([...wanted.keys()]).toEqual([]);
+        expect([...expected.keys()]).toEqual([]);
         for (const key of [...processing]) {
           finish(key);
         }

@@ -20,7 +20,7 @@ export const systemClock: Clock = {
 export const LOW_PRIORITY = -100;
 
 /** Timed requeues rank below changes, but above the initial list, because a user may await the next step. */
-export const REVISIT_PRIORITY = -10;
+export const REQUEUE_PRIORITY = -10;
 
 export interface AddOptions {
   /** Higher priorities are served first, and equal ones in FIFO order. Defaults to 0. */
@@ -49,7 +49,7 @@ interface Level {
 }
 
 /** Taken entries are trimmed in batches of this size, to keep the cost of `take` independent of the queue length. */
-const CUT = 1024;
+const TRIM_BATCH_SIZE = 1024;
 
 /**
  * Queue of keys to process, with the invariants of controller-runtime's priority queue:
@@ -208,7 +208,7 @@ export class WorkQueue {
       while (level.head < level.entries.length) {
         const entry = level.entries[level.head]!;
         level.head += 1;
-        if (level.head >= CUT || level.head === level.entries.length) {
+        if (level.head >= TRIM_BATCH_SIZE || level.head === level.entries.length) {
           level.entries = level.entries.slice(level.head);
           level.head = 0;
         }

@@ -12,7 +12,7 @@ export interface WorkloadCaches {
 }
 
 /** A workload with fewer pods than desired. */
-export interface ShortWorkload {
+export interface WorkloadMissingPod {
   readonly type: ResourceType;
   readonly object: Workload;
 }
@@ -20,15 +20,18 @@ export interface ShortWorkload {
 /** FailedCreate also reports timeouts and pods that already exist. */
 const REJECTED = /forbidden|denied|is invalid|failed calling webhook/i;
 
-export function shortWorkloads(caches: WorkloadCaches, owner: KubeObject): ShortWorkload[] {
+export function workloadsMissingPods(caches: WorkloadCaches, owner: KubeObject): WorkloadMissingPod[] {
   const { namespace, uid } = owner.metadata;
   if (namespace === undefined) return [];
   const pods = caches.of(PODS);
-  const short = <T extends Workload>(type: ResourceType<T>, lacksPod: (workload: T) => boolean): ShortWorkload[] =>
+  const short = <T extends Workload>(
+    type: ResourceType<T>,
+    isMissingPod: (workload: T) => boolean,
+  ): WorkloadMissingPod[] =>
     caches
       .of(type)
       .list(namespace)
-      .filter((object) => isOwnedBy(object, uid) && !object.metadata.deletionTimestamp && lacksPod(object))
+      .filter((object) => isOwnedBy(object, uid) && !object.metadata.deletionTimestamp && isMissingPod(object))
       .map((object) => ({ type, object }));
   return [
     ...short(STATEFULSETS, ({ metadata, spec }) =>
@@ -42,7 +45,10 @@ export function shortWorkloads(caches: WorkloadCaches, owner: KubeObject): Short
 }
 
 /** A Deployment reports a rejected pod in a condition. A StatefulSet or Job reports it only in events. */
-export async function rejectedPod(client: KubeClient, { type, object }: ShortWorkload): Promise<Rejection | undefined> {
+export async function rejectedPod(
+  client: KubeClient,
+  { type, object }: WorkloadMissingPod,
+): Promise<Rejection | undefined> {
   const failure = type === DEPLOYMENTS ? trueCondition(object, 'ReplicaFailure') : await lastCreation(client, object);
   const { reason, message = '' } = failure ?? {};
   if (reason !== 'FailedCreate' || !REJECTED.test(message)) return undefined;
@@ -71,6 +77,6 @@ function isOwnedBy({ metadata }: KubeObject, owner: string | undefined): boolean
   return metadata.ownerReferences?.some(({ uid }) => uid === owner) === true;
 }
 
-function trueCondition({ status }: Workload, wanted: string): { reason?: string; message?: string } | undefined {
-  return status?.conditions?.find(({ type, status }) => type === wanted && status === 'True');
+function trueCondition({ status }: Workload, conditionType: string): { reason?: string; message?: string } | undefined {
+  return status?.conditions?.find(({ type, status }) => type === conditionType && status === 'True');
 }

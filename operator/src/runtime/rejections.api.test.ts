@@ -73,11 +73,16 @@ const condition = (object: UntypedObject, type: string) => getCondition(object.s
 const touch = (type: ResourceType, name: string) =>
   client.patch(type, keyOf(type, name), { metadata: { annotations: { touched: String(performance.now()) } } });
 
-function until(type: ResourceType, name: string, wanted: string, holds: (found?: Condition) => boolean | undefined) {
+function until(
+  type: ResourceType,
+  name: string,
+  conditionType: string,
+  holds: (found?: Condition) => boolean | undefined,
+) {
   return eventually(async () => {
     const object = (await client.get(type, keyOf(type, name)))!;
-    return holds(condition(object, wanted)) ? object : undefined;
-  }, `${type.kind} ${name}: condition ${wanted} with ${holds}`);
+    return holds(condition(object, conditionType)) ? object : undefined;
+  }, `${type.kind} ${name}: condition ${conditionType} with ${holds}`);
 }
 
 async function expectRejected(type: ResourceType, name: string, reason: string, text: RegExp): Promise<UntypedObject> {

@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { getCondition, removeCondition, type Verdict } from './conditions.ts';
 import type { Outcome } from './controller.ts';
 import type { EventRecorder } from './events.ts';
-import { rejectedPod, shortWorkloads, type WorkloadCaches } from './rejected-pods.ts';
+import { rejectedPod, type WorkloadCaches, workloadsMissingPods } from './rejected-pods.ts';
 import { APPLIED, notReady, outranksRejection, withRejection } from './rejected-status.ts';
 import { type Rejection, rejectionOf } from './rejection.ts';
 import type { StatusWriter } from './status.ts';
@@ -35,7 +35,7 @@ export class Rejections {
   readonly #object: ResourceWithStatus;
   readonly #found: (Rejection & { readonly leavesReady?: boolean })[] = [];
   #interrupted = false;
-  #lacksPod = false;
+  #isMissingPod = false;
   #reported = false;
 
   constructor(deps: RejectionDeps, type: ResourceType, object: ResourceWithStatus) {
@@ -58,7 +58,7 @@ export class Rejections {
   async during(reconcile: () => Promise<Outcome>, fallback?: Verdict): Promise<Outcome> {
     const outcome = await this.attempt(reconcile);
     if (outcome === undefined && !this.#reported) await this.report(this.#object.status ?? {}, fallback);
-    if (outcome !== undefined && this.#found.length === 0 && !this.#lacksPod) return outcome;
+    if (outcome !== undefined && this.#found.length === 0 && !this.#isMissingPod) return outcome;
     const planned = outcome?.kind === 'requeue' ? outcome.afterSeconds : RETRY_SECONDS;
     return { kind: 'requeue', afterSeconds: Math.min(planned, RETRY_SECONDS) };
   }
@@ -112,8 +112,8 @@ export class Rejections {
 
   async #findRejectedPods(): Promise<void> {
     const { client, informers, log, now } = this.#deps;
-    for (const workload of shortWorkloads(informers, this.#object)) {
-      this.#lacksPod = true;
+    for (const workload of workloadsMissingPods(informers, this.#object)) {
+      this.#isMissingPod = true;
       const age = now().getTime() - Date.parse(workload.object.metadata.creationTimestamp ?? '');
       if (Math.abs(age) < FIRST_POD_MS) continue;
       try {

@@ -205,17 +205,17 @@ export function injectFault(observations: object, { path, value }: Pick<Fault, '
   const [steps = '', series] = path.split(' ');
   const parts = steps.split('.');
   const last = series === undefined ? parts.pop()! : '';
-  for (const place of parts.reduce<Tree[]>(
-    (places, part) => places.flatMap((one) => children(one, part)),
+  for (const parent of parts.reduce<Tree[]>(
+    (parents, part) => parents.flatMap((one) => children(one, part)),
     [observations as Tree],
   )) {
-    if (series !== undefined) setSeries(place as unknown as Map<string, number>, series, value);
-    else setField(place, last, value);
+    if (series !== undefined) setSeries(parent as unknown as Map<string, number>, series, value);
+    else setField(parent, last, value);
   }
 }
 
-function children(place: Tree, part: string): Tree[] {
-  const found = part === '*' ? Object.values(place) : [place[part]];
+function children(parent: Tree, part: string): Tree[] {
+  const found = part === '*' ? Object.values(parent) : [parent[part]];
   if (found.length === 0) throw new Error(`${part} matches nothing`);
   return found.map(unwrapped) as Tree[];
 }
@@ -228,12 +228,12 @@ function isReading(value: unknown): value is { value: unknown } {
   return typeof value === 'object' && value !== null && (value as { at?: unknown }).at instanceof Date;
 }
 
-function setField(place: Tree, field: string, value: string): void {
-  if (value === 'absent') return void delete place[field];
-  if (value.startsWith('+ ')) return void (unwrapped(place[field]) as unknown[]).push(JSON.parse(value.slice(2)));
-  const held = place[field];
-  if (isReading(held)) held.value = JSON.parse(value);
-  else place[field] = JSON.parse(value);
+function setField(parent: Tree, field: string, value: string): void {
+  if (value === 'absent') return void delete parent[field];
+  if (value.startsWith('+ ')) return void (unwrapped(parent[field]) as unknown[]).push(JSON.parse(value.slice(2)));
+  const current = parent[field];
+  if (isReading(current)) current.value = JSON.parse(value);
+  else parent[field] = JSON.parse(value);
 }
 
 function setSeries(metrics: Map<string, number>, series: string, value: string): void {

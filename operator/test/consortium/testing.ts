@@ -55,7 +55,7 @@ export function quorumNode(ready: boolean, role: 'Validator' | 'Member' = 'Valid
 
 export function observe(of: Consortium = consortium(), change: Partial<Observation> = {}): Observation {
   const all = decideClaims(of, [], new Map()).map((claim) => ({ ...claim, state: 'ours' as const }));
-  const [segments, claims] = [
+  const [tesseraClaims, claims] = [
     all.filter(({ isTesseraNamespace }) => isTesseraNamespace),
     all.filter(({ isTesseraNamespace }) => !isTesseraNamespace),
   ];
@@ -79,12 +79,12 @@ export function observe(of: Consortium = consortium(), change: Partial<Observati
       },
     },
     claims,
-    tesseraClaims: segments,
+    tesseraClaims,
     organizations: hosted.map(
       (organization): ObservedOrganization => ({
         name: organization.name,
         namespace: organizationNamespace(of, organization),
-        tesseraNamespace: segments.find((claim) => claim.organization === organization)?.namespace,
+        tesseraNamespace: tesseraClaims.find((claim) => claim.organization === organization)?.namespace,
         ca: { kind: 'present', value: fakePem(organization.name) },
         tesseraNodes: [],
       }),

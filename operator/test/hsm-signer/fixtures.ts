@@ -86,7 +86,7 @@ const sealing = {
 
 export const pins: Extract<PinReading, { kind: 'present' }> = { kind: 'present', missing: [], version: '7' };
 
-export const made: Extract<TokenReading, { kind: 'made' }> = {
+export const createdToken: Extract<TokenReading, { kind: 'made' }> = {
   kind: 'made',
   file: {
     version: 1,

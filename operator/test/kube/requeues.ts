@@ -1,5 +1,5 @@
 import { beforeAll, vi } from 'vitest';
-import { REVISIT_PRIORITY, WorkQueue } from '../../src/runtime/queue.ts';
+import { REQUEUE_PRIORITY, WorkQueue } from '../../src/runtime/queue.ts';
 
 /** Makes controllers requeue five times sooner, for tests that wait for changes that no watch reports. */
 export function shortenRequeues(): void {
@@ -7,7 +7,7 @@ export function shortenRequeues(): void {
   beforeAll(() => {
     const spy = vi.spyOn(WorkQueue.prototype, 'add').mockImplementation(function (this: WorkQueue, key, options = {}) {
       const { priority, afterMs = 0 } = options;
-      add.call(this, key, priority === REVISIT_PRIORITY ? { priority, afterMs: afterMs / 5 } : options);
+      add.call(this, key, priority === REQUEUE_PRIORITY ? { priority, afterMs: afterMs / 5 } : options);
     });
     return () => spy.mockRestore();
   });

@@ -164,14 +164,14 @@ function service(clusterIP: string): Service {
 
 export function externalService(
   type: 'LoadBalancer' | 'NodePort',
-  given: { nodePort?: number; ingress?: { ip?: string; hostname?: string }[] } = {},
+  assigned: { nodePort?: number; ingress?: { ip?: string; hostname?: string }[] } = {},
 ): Service {
   return partial<Service>({
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name: 'alpha-validator-p2p-external' },
-    spec: { type, ports: [{ port: 30303, nodePort: given.nodePort }] },
-    status: { loadBalancer: { ingress: given.ingress } },
+    spec: { type, ports: [{ port: 30303, nodePort: assigned.nodePort }] },
+    status: { loadBalancer: { ingress: assigned.ingress } },
   });
 }
 

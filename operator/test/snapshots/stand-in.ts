@@ -70,7 +70,7 @@ const isServed = (client: KubeClient) =>
 /** Returns a function that removes the CRD again. */
 export async function installSnapshots(
   client: KubeClient,
-  until: (condition: () => Promise<unknown>, what: string) => Promise<unknown>,
+  until: (condition: () => Promise<unknown>, description: string) => Promise<unknown>,
 ): Promise<() => Promise<void>> {
   await client.create(CUSTOMRESOURCEDEFINITIONS, crd);
   await until(() => isServed(client), 'VolumeSnapshots are served');

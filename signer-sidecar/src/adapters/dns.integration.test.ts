@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { checkDns, DnsWatch, dnsProblem } from './dns.ts';
 
 /** A stand-in DNS server on loopback. It answers NXDOMAIN, or drops queries as a NetworkPolicy does. */
-async function standIn(answers: boolean) {
+async function standIn(responds: boolean) {
   const socket = createSocket('udp4');
-  const state = { answers, queries: [] as string[] };
+  const state = { answers: responds, queries: [] as string[] };
   socket.on('message', (query, from) => {
     state.queries.push(query.toString('latin1'));
     const reply = Buffer.from(query);

@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { type DnsStatus, dnsFailure } from '@quorum-operator/common/contracts/dns.ts';
 
 const INTERVAL_MS = 15_000;
-const NO_ANSWER = new Set(['ETIMEOUT', 'ECONNREFUSED']);
+const UNREACHABLE_CODES = new Set(['ETIMEOUT', 'ECONNREFUSED']);
 
 export interface DnsOptions {
   /** Contents of resolv.conf. Default: those of /etc/resolv.conf. */
@@ -28,7 +28,7 @@ export async function checkDns(options: DnsOptions = {}): Promise<DnsStatus | un
     resolver.setServers(servers);
     await resolver.resolve4(`kubernetes.default.${domain}`);
   } catch (error) {
-    if (NO_ANSWER.has((error as NodeJS.ErrnoException).code ?? '')) return { reachable: false, servers };
+    if (UNREACHABLE_CODES.has((error as NodeJS.ErrnoException).code ?? '')) return { reachable: false, servers };
   }
   return { reachable: true, servers };
 }

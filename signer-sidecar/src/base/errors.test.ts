@@ -130,7 +130,7 @@ const rows: Row[] = [
   ],
   [
     'insufficientFunds',
-    errors.insufficientFunds({ balance: 1n, onTheWay: 0n, wanted: 2n, token: '' }),
+    errors.insufficientFunds({ balance: 1n, pending: 0n, needed: 2n, token: '' }),
     -32000,
     422,
     422,

@@ -51,8 +51,8 @@ function charactersRead(text: string): number {
       read += 1;
       return text.charCodeAt(at);
     },
-    indexOf(wanted: string, from = 0) {
-      const found = text.indexOf(wanted, from);
+    indexOf(search: string, from = 0) {
+      const found = text.indexOf(search, from);
       read += (found === -1 ? text.length : found + 1) - from;
       return found;
     },

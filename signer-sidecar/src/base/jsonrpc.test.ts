@@ -59,7 +59,7 @@ test.each(['9007199254740992', '9007199254740993', '18446744073709551615', '-900
       `[{"jsonrpc":"2.0","params":[{"a":1}],"id" : ${id},"method":"m"},{"jsonrpc":"2.0","id":"${id}","method":"m"},{"id":${id}}]`,
       3,
     );
-    const answer = exactIds(parsed, JSON.stringify(parsed.calls.map((call) => ({ id: call.id }))));
-    expect(answer).toBe(`[{"id":${id}},{"id":"${id}"},{"id":${id}}]`);
+    const response = exactIds(parsed, JSON.stringify(parsed.calls.map((call) => ({ id: call.id }))));
+    expect(response).toBe(`[{"id":${id}},{"id":"${id}"},{"id":${id}}]`);
   },
 );

@@ -25,7 +25,7 @@ export class RateLimiter {
    */
   take(key: string, cost = 1): number {
     const now = this.#now();
-    const wanted = Math.min(cost, this.#burst);
+    const needed = Math.min(cost, this.#burst);
     const bucket = this.#buckets.get(key) ?? { tokens: this.#burst, at: now };
     bucket.tokens = Math.min(this.#burst, bucket.tokens + ((now - bucket.at) / 1000) * this.#perSecond);
     bucket.at = now;
@@ -33,8 +33,8 @@ export class RateLimiter {
     if (this.#buckets.size > this.#maxKeys / 2) this.#buckets.delete(key);
     this.#buckets.set(key, bucket);
     this.#forget();
-    if (bucket.tokens < wanted) return Math.max(1, Math.ceil((wanted - bucket.tokens) / this.#perSecond));
-    bucket.tokens -= wanted;
+    if (bucket.tokens < needed) return Math.max(1, Math.ceil((needed - bucket.tokens) / this.#perSecond));
+    bucket.tokens -= needed;
     return 0;
   }
 

@@ -153,8 +153,8 @@ export class Metrics {
     });
   }
 
-  auditFailure(what: 'entry' | 'checkpoint'): void {
-    this.#auditFailures.inc({ what });
+  auditFailure(kind: 'entry' | 'checkpoint'): void {
+    this.#auditFailures.inc({ what: kind });
   }
 
   foreign(account: string, count: number): void {

@@ -71,7 +71,7 @@ export interface PrivateArgs {
 }
 
 type Fields = typeof clientPrivateFields;
-type Given = { [Name in keyof Fields]?: z.output<Fields[Name]> | undefined };
+type ParsedFields = { [Name in keyof Fields]?: z.output<Fields[Name]> | undefined };
 
 /**
  * @returns undefined if the fields describe a public transaction
@@ -83,7 +83,7 @@ export function privateArgs({
   privacyFlag: flag,
   mandatoryFor,
   isPrivate,
-}: Given): PrivateArgs | undefined {
+}: ParsedFields): PrivateArgs | undefined {
   if (typeof isPrivate === 'boolean' && isPrivate !== Boolean(privateFor)) {
     throw invalidParams(`isPrivate is ${isPrivate}, but privateFor is ${privateFor ? 'given' : 'missing'}`, {
       field: 'privateFor',

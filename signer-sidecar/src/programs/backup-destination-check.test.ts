@@ -77,10 +77,10 @@ it('reports missing and truncated archives as damaged, and falls back to an olde
 it('writes its findings or its error to the termination message', async () => {
   await backup(1);
   const terminationLog = join(folder, 'words');
-  const place = { kind: 'volume', directory: join(folder, 'place'), claim: 'backups' };
-  await runDestinationCheck(JSON.stringify(place), terminationLog);
+  const destinationConfig = { kind: 'volume', directory: join(folder, 'place'), claim: 'backups' };
+  await runDestinationCheck(JSON.stringify(destinationConfig), terminationLog);
   expect(JSON.parse(readFileSync(terminationLog, 'utf8'))).toEqual({ newest: found(1), damaged: [] });
-  const none = { ...place, directory: join(folder, 'archive', 'none') };
+  const none = { ...destinationConfig, directory: join(folder, 'archive', 'none') };
   await expect(runDestinationCheck(JSON.stringify(none), terminationLog)).rejects.toThrow();
   expect(JSON.parse(readFileSync(terminationLog, 'utf8'))).toEqual({ error: expect.stringContaining('claim backups') });
 });

@@ -9,7 +9,7 @@ import { runBackup } from './backup.ts';
 
 let folder: string;
 let config: BackupConfig;
-const place = () => readdirSync(join(folder, 'place')).sort();
+const storedBackups = () => readdirSync(join(folder, 'place')).sort();
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'quorum-backup-run-'));
@@ -78,14 +78,14 @@ describe('failed backups', () => {
     expect(await backup(1)).toMatchObject({ ok: true, backup: { verified: true } });
     for (const day of [2, 3])
       expect(await backup(day, { expected: UNKNOWN })).toMatchObject({ reason: 'RestoreFailed' });
-    expect(place()).toEqual(['nightly-20260101030000']);
+    expect(storedBackups()).toEqual(['nightly-20260101030000']);
   });
 
   it('failed backups keep only the newest archive, until a backup is verified', async () => {
     for (const day of [1, 2, 3]) await backup(day, { expected: UNKNOWN });
-    expect(place()).toEqual(['nightly-20260103030000']);
+    expect(storedBackups()).toEqual(['nightly-20260103030000']);
     await backup(4);
-    expect(place()).toEqual(['nightly-20260104030000']);
+    expect(storedBackups()).toEqual(['nightly-20260104030000']);
   });
 
   it('the next backup cleans up after a killed one, without touching other files', async () => {
@@ -97,7 +97,7 @@ describe('failed backups', () => {
     writeFileSync(join(folder, 'place', 'nightly-other', 'backup.tar.gz.age'), 'mine');
     // Cleanup precedes the restore test, which may otherwise lack space.
     await backup(4, {}, ['write']);
-    expect(place()).toEqual([
+    expect(storedBackups()).toEqual([
       'nightly-20260101030000',
       'nightly-20260104030000',
       'nightly-other',
@@ -124,7 +124,7 @@ describe('a snapshot that the restore test could not open', () => {
       expect(message).toHaveProperty('kept.0', { name: `nightly-2026010${day}030000`, verified: false });
     }
     // Two by retention, plus the last verified backup.
-    expect(place()).toEqual(['nightly-20260101030000', 'nightly-20260103030000', 'nightly-20260104030000']);
+    expect(storedBackups()).toEqual(['nightly-20260101030000', 'nightly-20260103030000', 'nightly-20260104030000']);
   });
 });
 
@@ -141,12 +141,12 @@ describe('retention', () => {
   it('keeps the backups of another network that used the same names', async () => {
     await backup(1, { network: 'of before' });
     for (const day of [2, 3, 4]) await backup(day, { network: 'begun anew' });
-    expect(place()).toEqual(['nightly-20260101030000', 'nightly-20260103030000', 'nightly-20260104030000']);
+    expect(storedBackups()).toEqual(['nightly-20260101030000', 'nightly-20260103030000', 'nightly-20260104030000']);
   });
 
   it('keeps the configured count without restore tests, plus earlier verified backups', async () => {
     await backup(1);
     for (const day of [2, 3, 4, 5]) await backup(day, { restoreTest: false });
-    expect(place()).toEqual(['nightly-20260101030000', 'nightly-20260104030000', 'nightly-20260105030000']);
+    expect(storedBackups()).toEqual(['nightly-20260101030000', 'nightly-20260104030000', 'nightly-20260105030000']);
   });
 });

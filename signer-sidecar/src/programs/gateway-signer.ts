@@ -152,7 +152,7 @@ function createSigner(
     onAudit: {
       entries: (entries) => metrics.auditEntries(entries.map(({ purpose }) => purpose.kind)),
       checkpoint: (seconds) => metrics.auditCheckpoint(seconds),
-      failure: (what) => metrics.auditFailure(what),
+      failure: (kind) => metrics.auditFailure(kind),
     },
     policies,
     authorizers:

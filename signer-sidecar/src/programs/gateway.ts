@@ -69,12 +69,12 @@ export async function startGateway(
   const { state, own, close: closeForwarding } = forwarding;
   const responds = nodeResponds(own);
   const listens = config.upstream === null ? responds : nodeListens(config.upstream.http);
-  let serving: { door: Gateway; warm(): boolean } | undefined;
+  let serving: { gateway: Gateway; warm(): boolean } | undefined;
   const probes = new ProbeServer({
     ready: async () => serving?.warm() === true && (await responds()),
     geth: listens,
     preStop: async () => {
-      await serving?.door.handOver(overrides.preStopMs ?? ENDPOINT_REMOVAL_MS);
+      await serving?.gateway.handOver(overrides.preStopMs ?? ENDPOINT_REMOVAL_MS);
       return true;
     },
   });
@@ -102,7 +102,7 @@ export async function startGateway(
   }, overrides.pollMs ?? 5_000).unref();
   metrics.gauge('quorum_door_node_up', '1 if geth responded to a recent status check.', () => (nodeUp ? 1 : 0));
   listening = { users: await gateway.listen(), ops: await ops.listen() };
-  serving = { door: gateway, warm: warmUp(() => signing?.status().ready ?? true, overrides.warmUpMs ?? 0) };
+  serving = { gateway, warm: warmUp(() => signing?.status().ready ?? true, overrides.warmUpMs ?? 0) };
   const ports = { door: listening.users, ops: listening.ops, probes: probesPort };
   const ledgerOutput = overrides.ledgerOutput ?? noOutput;
   const ledger =

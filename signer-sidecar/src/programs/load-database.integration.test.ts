@@ -71,8 +71,8 @@ describe('load-database', () => {
   it.each([{}, { certFile: '/tls.crt' }, { certFile: '/tls.crt', passwordFile: '/password' }])(
     'refuses incomplete Postgres credentials: %j',
     async (login) => {
-      const place = { kind: 'postgres', host: 'db.example', database: 'signer', user: 'signer', caFile: '/ca.crt' };
-      await expect(runLoadDatabase(config({ ...place, ...login }))).rejects.toThrow('certFile and keyFile');
+      const server = { kind: 'postgres', host: 'db.example', database: 'signer', user: 'signer', caFile: '/ca.crt' };
+      await expect(runLoadDatabase(config({ ...server, ...login }))).rejects.toThrow('certFile and keyFile');
     },
   );
 

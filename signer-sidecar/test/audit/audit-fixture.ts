@@ -107,10 +107,11 @@ export async function restore(store: Queries, lines: readonly string[]): Promise
         signature,
       ]);
     } else {
-      const [format, place, text] = typeof entry === 'string' ? [1, former, entry] : [2, entry, canonicalJson(entry)];
+      const [format, position, text] =
+        typeof entry === 'string' ? [1, former, entry] : [2, entry, canonicalJson(entry)];
       await store.query(
         'INSERT INTO audit (format, writer, sequence, previous, hash, entry) VALUES ($1, $2, $3, $4, $5, $6)',
-        [format, place.writer, place.sequence, place.previous, hash, text],
+        [format, position.writer, position.sequence, position.previous, hash, text],
       );
     }
   }

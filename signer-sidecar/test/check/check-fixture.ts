@@ -40,19 +40,19 @@ export interface Device {
 
 export async function deviceOf(
   { record, options, directory: parent }: TestToken,
-  given: DeviceOptions = {},
+  overrides: DeviceOptions = {},
 ): Promise<Device> {
   const directory = mkdtempSync(join(parent, 'device-'));
   await unpackSoftHsm(options.softhsm!.archiveFile, directory);
   const log = join(directory, 'logins');
   const token = (role: keyof typeof PINS, { label, keys }: typeof record.service): CheckConfig['account'] => {
-    const [file, pin] = [join(directory, `${role}-pin`), given.pins?.[role] ?? PINS[role]];
+    const [file, pin] = [join(directory, `${role}-pin`), overrides.pins?.[role] ?? PINS[role]];
     writeFileSync(file, `\uFEFF${pin}\r\n`);
     return {
       label,
-      keys: given.newSigner ? [] : keys.map(({ name, id, address }) => ({ name, id, address })),
+      keys: overrides.newSigner ? [] : keys.map(({ name, id, address }) => ({ name, id, address })),
       pin:
-        role === 'service' && given.accountOnly
+        role === 'service' && overrides.accountOnly
           ? { kind: 'withheld', finding: { step: 'login', token: role, result: 'skip', message: 'Withheld.' } }
           : { kind: 'granted', file, fingerprint: checkFingerprint('salt', label, pin) },
     };
@@ -69,7 +69,7 @@ export async function deviceOf(
       environment: {
         SOFTHSM2_CONF: softHsmConfigFile(directory),
         WRAPPED_MODULE: SOFTHSM_MODULE,
-        FAULT: given.fault ?? '',
+        FAULT: overrides.fault ?? '',
         LOGIN_LOG: log,
       },
       daemon: false,
@@ -78,7 +78,7 @@ export async function deviceOf(
       signTimeoutMs: 60_000,
       salt: 'salt',
       account: token('account', record),
-      service: token('service', given.oneToken ? { ...record, keys: [] } : record.service),
+      service: token('service', overrides.oneToken ? { ...record, keys: [] } : record.service),
     },
   };
 }

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 export interface Found {
-  place: string;
+  location: string;
   /** The encoding in which it was found. */
   form: string;
 }
@@ -31,11 +31,11 @@ function forms(secret: string): [string, Buffer][] {
   ];
 }
 
-export function searchBytes(place: string, content: Buffer, secrets: readonly string[]): Found[] {
+export function searchBytes(location: string, content: Buffer, secrets: readonly string[]): Found[] {
   return secrets.flatMap((secret) =>
     forms(secret)
       .filter(([, bytes]) => content.includes(bytes))
-      .map(([form]) => ({ place, form })),
+      .map(([form]) => ({ location, form })),
   );
 }
 

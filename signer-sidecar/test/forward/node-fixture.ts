@@ -29,7 +29,7 @@ export class TestNode {
 
   /** Starts the server, on the same port after a restart. */
   async start(): Promise<void> {
-    const server = createServer((request, response) => void this.#answer(request, response));
+    const server = createServer((request, response) => void this.#handle(request, response));
     const sockets = new WebSocketServer({ server });
     sockets.on('connection', (client) => {
       const upstream = new WebSocket(this.#target.replace('http', 'ws'));
@@ -60,7 +60,7 @@ export class TestNode {
     this.#server = undefined;
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const chunks: Buffer[] = [];
     try {
       for await (const chunk of request) chunks.push(chunk as Buffer);
@@ -71,14 +71,16 @@ export class TestNode {
     const calls: { id: unknown; method: string; params: unknown[] }[] = Array.isArray(body) ? body : [body];
     this.methods.push(...calls.map(({ method }) => method));
     if (this.mode === 'hangs') return;
-    const answers = await Promise.all(calls.map((call) => this.#one(call)));
+    const results = await Promise.all(calls.map((call) => this.#one(call)));
     if (this.mode === 'dies' && calls.some(({ method }) => method === 'eth_sendRawTransaction')) {
-      await Promise.all(answers.map((answer) => this.#mined((answer as { result: string }).result)));
+      await Promise.all(
+        results.map((upstreamResponse) => this.#mined((upstreamResponse as { result: string }).result)),
+      );
       this.kill();
       return;
     }
     response.writeHead(200, { 'content-type': 'application/json' });
-    response.end(JSON.stringify(Array.isArray(body) ? answers : answers[0]));
+    response.end(JSON.stringify(Array.isArray(body) ? results : results[0]));
   }
 
   async #mined(hash: string): Promise<void> {
@@ -90,12 +92,12 @@ export class TestNode {
     if (this.mode === 'swallows' && call.method === 'eth_sendRawTransaction') {
       return { jsonrpc: '2.0', id: call.id, result: `0x${'00'.repeat(32)}` };
     }
-    const answer = await fetch(this.#target, {
+    const upstreamResponse = await fetch(this.#target, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ ...call, jsonrpc: '2.0' }),
     });
-    const reply = (await answer.json()) as { result?: { number?: string } };
+    const reply = (await upstreamResponse.json()) as { result?: { number?: string } };
     if (this.blocksBehind > 0 && call.method === 'eth_getBlockByNumber' && reply.result?.number) {
       reply.result.number = `0x${Math.max(Number(reply.result.number) - this.blocksBehind, 0).toString(16)}`;
     }

@@ -247,13 +247,13 @@ export function post(port: number, pki: TestPki, body: unknown, send: Send = {})
       try {
         const chunks: Buffer[] = [];
         for await (const chunk of response) chunks.push(chunk as Buffer);
-        const answer = Buffer.concat(chunks).toString();
+        const responseText = Buffer.concat(chunks).toString();
         const isJson = /^application\/(problem\+)?json$/.test(response.headers['content-type'] ?? '');
         resolve({
           status: response.statusCode!,
           headers: response.headers,
-          text: answer,
-          body: isJson && answer !== '' ? JSON.parse(answer) : undefined,
+          text: responseText,
+          body: isJson && responseText !== '' ? JSON.parse(responseText) : undefined,
         });
       } catch (error) {
         reject(error);

@@ -26,13 +26,13 @@ export class SizedNode {
   constructor() {
     this.#server = createServer(async (request, response) => {
       const body = (await json(request).catch(() => [])) as Call | Call[];
-      const answers = await Promise.all([body].flat().map((call) => this.#answer(call)));
-      response.end(JSON.stringify(Array.isArray(body) ? answers : answers[0]));
+      const results = await Promise.all([body].flat().map((call) => this.#respond(call)));
+      response.end(JSON.stringify(Array.isArray(body) ? results : results[0]));
     });
     new WebSocketServer({ server: this.#server }).on('connection', (socket) => {
       socket.on('error', () => undefined);
       socket.on('message', async (text) =>
-        socket.send(JSON.stringify(await this.#answer(JSON.parse(`${text}`), socket))),
+        socket.send(JSON.stringify(await this.#respond(JSON.parse(`${text}`), socket))),
       );
     });
   }
@@ -53,7 +53,7 @@ export class SizedNode {
     this.#server.close();
   }
 
-  async #answer({ id, method, params }: Call, socket?: WebSocket): Promise<object> {
+  async #respond({ id, method, params }: Call, socket?: WebSocket): Promise<object> {
     const { bytes, text, held } = (params[0] ?? {}) as { bytes?: number; text?: string; held?: true };
     if (held) {
       this.held += 1;

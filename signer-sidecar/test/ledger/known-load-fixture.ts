@@ -11,7 +11,7 @@ export interface Network {
   readonly nodes: readonly { key: { address: string; publicKey: string }; httpPort: number; wsPort: number }[];
   call<T>(node: Network['nodes'][0], method: string, params?: readonly unknown[]): Promise<T>;
   blockNumber(node: Network['nodes'][0]): Promise<number>;
-  until(what: string, seconds: number, holds: () => Promise<boolean>): Promise<void>;
+  until(description: string, seconds: number, holds: () => Promise<boolean>): Promise<void>;
   stop(node: Network['nodes'][0], signal: NodeJS.Signals): Promise<unknown>;
   run(node: Network['nodes'][0]): Promise<void>;
   remove(): Promise<void>;

@@ -85,13 +85,13 @@ export function sealBlock(of: Sealable): SealedBlock {
 export function readTransaction(raw: string): SealedTransaction {
   const { to, nonce, data, signature, hash, from } = Transaction.from(raw);
   const v = signature!.networkV ?? BigInt(signature!.v);
-  const shown = { hash: hash!, to: to?.toLowerCase() ?? null, nonce: quantity(nonce), input: data, v: quantity(v) };
-  if (v !== 37n && v !== 38n) return { ...shown, from: from!.toLowerCase() };
+  const fields = { hash: hash!, to: to?.toLowerCase() ?? null, nonce: quantity(nonce), input: data, v: quantity(v) };
+  if (v !== 37n && v !== 38n) return { ...fields, from: from!.toLowerCase() };
   const { gasPrice, gasLimit, value } = Transaction.from(raw);
   const unsigned = [integer(nonce), integer(gasPrice!), integer(gasLimit), to ?? '0x', integer(value), data];
   const { r, s } = signature!;
   const key = SigningKey.recoverPublicKey(keccak256(encodeRlp(unsigned)), { r, s, v: Number(v - 37n) + 27 });
-  return { ...shown, from: `0x${keccak256(`0x${key.slice(4)}`).slice(-40)}` };
+  return { ...fields, from: `0x${keccak256(`0x${key.slice(4)}`).slice(-40)}` };
 }
 
 /** A transaction without `to` creates a contract, unless its code is `REVERT`. */

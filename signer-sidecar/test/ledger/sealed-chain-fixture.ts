@@ -84,8 +84,8 @@ export class SealedChain {
       let text = '';
       for await (const part of request) text += part;
       const calls = JSON.parse(text) as Call | Call[];
-      const answers = Array.isArray(calls) ? calls.map((call) => this.#reply(node, call)) : this.#reply(node, calls);
-      response.end(JSON.stringify(answers));
+      const results = Array.isArray(calls) ? calls.map((call) => this.#reply(node, call)) : this.#reply(node, calls);
+      response.end(JSON.stringify(results));
     });
     new WebSocketServer({ server }).on('connection', (socket) => {
       this.#listeners.add(socket);
@@ -113,18 +113,18 @@ export class SealedChain {
 
   async call<T>(node: SealedNode, method: string, params: readonly unknown[] = []): Promise<T> {
     if (node.server === undefined) throw new Error('the node is down');
-    return this.#answer(node, method, [...params]) as T;
+    return this.#resultOf(node, method, [...params]) as T;
   }
 
   async blockNumber(node: SealedNode): Promise<number> {
     return Number(await this.call<string>(node, 'eth_blockNumber'));
   }
 
-  async until(what: string, seconds: number, holds: () => Promise<boolean>): Promise<void> {
+  async until(description: string, seconds: number, holds: () => Promise<boolean>): Promise<void> {
     for (const deadline = performance.now() + seconds * 1000; performance.now() < deadline; await sleep(100)) {
       if (await holds().catch(() => false)) return;
     }
-    throw new Error(`not within ${seconds} s: ${what}; ${await this.describeNodes()}`);
+    throw new Error(`not within ${seconds} s: ${description}; ${await this.describeNodes()}`);
   }
 
   async describeNodes(): Promise<string> {
@@ -204,13 +204,13 @@ export class SealedChain {
 
   #reply(node: SealedNode, { id, method, params }: Call): object {
     try {
-      return { jsonrpc: '2.0', id, result: this.#answer(node, method, params) };
+      return { jsonrpc: '2.0', id, result: this.#resultOf(node, method, params) };
     } catch (error) {
       return { jsonrpc: '2.0', id, error: { code: -32000, message: (error as Error).message } };
     }
   }
 
-  #answer(node: SealedNode, method: string, params: unknown[]): unknown {
+  #resultOf(node: SealedNode, method: string, params: unknown[]): unknown {
     const head = this.#blocks.length - 1;
     switch (method) {
       case 'eth_blockNumber':

@@ -1,6 +1,6 @@
 /** Child process of network-fixture.ts. Reads a request from stdin and writes the keys to stdout. */
 import { text } from 'node:stream/consumers';
-import type { WantedKey } from '@quorum-operator/common/contracts/token-file.ts';
+import type { RequestedKey } from '@quorum-operator/common/contracts/token-file.ts';
 import { findSlot, login, openModule } from '../../src/adapters/hsm/module.ts';
 import { ensureKeys } from '../../src/domain/token/ensure-keys.ts';
 
@@ -8,7 +8,7 @@ interface Request {
   modulePath: string;
   token: { label: string; serial: string };
   pin: string;
-  keys: WantedKey[];
+  keys: RequestedKey[];
 }
 
 const { modulePath, token, pin, keys } = JSON.parse(await text(process.stdin)) as Request;

@@ -21,8 +21,8 @@ describe('a figure', () => {
     [figure(0, { comparison: '==', value: 0 }), 'figure part.thing_ratio 0 goal == 0'],
     [figure(1234.5, { comparison: '<', value: 1000 }), 'figure part.thing_ratio 1235 goal < 1000'],
     [figure(12.345), 'figure part.thing_ratio 12.3'],
-  ])('is printed as one line', (given, line) => {
-    expect(figureLine(given)).toBe(line);
+  ])('is printed as one line', (input, line) => {
+    expect(figureLine(input)).toBe(line);
   });
 
   it('that narrowly misses its goal is not rounded to look met', () => {

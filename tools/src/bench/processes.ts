@@ -71,13 +71,13 @@ export function residentMib(pid: number): number {
 
 /** Counts a process's established TCP connections to a port. */
 export function connectionsTo(pid: number, port: number): number {
-  const wanted = port.toString(16).toUpperCase().padStart(4, '0');
+  const portHex = port.toString(16).toUpperCase().padStart(4, '0');
   const inodes = new Set<string>();
   for (const table of ['tcp', 'tcp6']) {
     const [, ...rows] = readFileSync(`/proc/${pid}/net/${table}`, 'utf8').trim().split('\n');
     for (const row of rows) {
       const [, , remote, state, , , , , , inode] = row.trim().split(/\s+/);
-      if (state === '01' && remote!.endsWith(`:${wanted}`)) inodes.add(inode!);
+      if (state === '01' && remote!.endsWith(`:${portHex}`)) inodes.add(inode!);
     }
   }
   const descriptors = readdirSync(`/proc/${pid}/fd`).map((name) => {

@@ -18,8 +18,8 @@ export async function existingCluster(options: OpenOptions): Promise<Cluster> {
   const target = { kubeconfig, ...(options.context !== undefined && { context: options.context }) };
   const commands = clusterCommands(target, options.log);
   const label = options.context ? `of context ${options.context}` : `of ${kubeconfig}`;
-  const answer = await commands.kubectl(['get', '--raw', '/readyz'], { timeoutMs: 20_000, allowFailure: true });
-  if (answer.code !== 0) throw new Error(`the cluster ${label} is not responding: ${answer.stderr.trim()}`);
+  const readyz = await commands.kubectl(['get', '--raw', '/readyz'], { timeoutMs: 20_000, allowFailure: true });
+  if (readyz.code !== 0) throw new Error(`the cluster ${label} is not responding: ${readyz.stderr.trim()}`);
   return {
     ...target,
     ...commands,

@@ -13,12 +13,12 @@ import { ensurePrograms, findTool, type Log } from '@quorum-operator/common/test
 /** Returns the reason why kind cannot be used on this host, or undefined. */
 export async function kindObstacle(): Promise<string | undefined> {
   if (!(await findProgram('docker'))) return 'kind needs Docker, which is not installed';
-  const answer = await run('docker', ['version', '--format', '{{.Server.Version}}'], {
+  const result = await run('docker', ['version', '--format', '{{.Server.Version}}'], {
     timeoutMs: 10_000,
     allowFailure: true,
   }).catch((error: Error) => ({ code: 1, stdout: '', stderr: error.message }));
-  if (answer.code === 0) return undefined;
-  const reason = answer.stderr.trim().split('\n').at(-1)?.slice(0, 160);
+  if (result.code === 0) return undefined;
+  const reason = result.stderr.trim().split('\n').at(-1)?.slice(0, 160);
   return `kind needs Docker, which is not responding (${reason})`;
 }
 

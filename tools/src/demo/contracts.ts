@@ -18,14 +18,14 @@ interface Receipt {
   readonly blockNumber: string;
 }
 
-async function eventually<T>(what: string, attempt: () => Promise<T | undefined>): Promise<T> {
+async function eventually<T>(description: string, attempt: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + TIMEOUT_MS;
   while (performance.now() < deadline) {
     const result = await attempt();
     if (result !== undefined) return result;
     await sleep(500);
   }
-  throw new Error(`timed out after ${TIMEOUT_MS / 1000} s waiting for ${what}`);
+  throw new Error(`timed out after ${TIMEOUT_MS / 1000} s waiting for ${description}`);
 }
 
 async function post<T>(url: string, body: object, headers: Record<string, string> = {}): Promise<T> {
@@ -75,8 +75,8 @@ export async function deployToken(url: string, from: string, privateFor?: readon
 /** Returns a balance in token units, or undefined if the node sees no such contract. */
 async function balanceOf(url: string, token: string, holder: string): Promise<string | undefined> {
   const data = erc20.encodeFunctionData('balanceOf', [holder]);
-  const answer = await call<string>(url, 'eth_call', { to: token, data }, 'latest');
-  return answer === '0x' ? undefined : formatUnits(answer, DECIMALS);
+  const result = await call<string>(url, 'eth_call', { to: token, data }, 'latest');
+  return result === '0x' ? undefined : formatUnits(result, DECIMALS);
 }
 
 /** Returns the token's address. */

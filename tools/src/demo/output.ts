@@ -27,15 +27,15 @@ const ERASE_LINE = '\r\x1b[K';
 
 /** A terminal redraws the progress line. A file or pipe gets each new count appended, without control characters. */
 export function consoleOutput(screen: Screen = process.stdout, env: NodeJS.ProcessEnv = process.env): Output {
-  const begun = performance.now();
-  const elapsedSeconds = () => (performance.now() - begun) / 1000;
+  const startedAt = performance.now();
+  const elapsedSeconds = () => (performance.now() - startedAt) / 1000;
   const stamp = () => `[${elapsedSeconds().toFixed(1).padStart(6)}s]`;
   /** The count at the end of the unfinished progress line. */
-  let shown: string | undefined;
+  let lastCount: string | undefined;
 
   function endProgress(): void {
-    if (shown !== undefined) screen.write('\n');
-    shown = undefined;
+    if (lastCount !== undefined) screen.write('\n');
+    lastCount = undefined;
   }
 
   function print(text: string): void {
@@ -49,8 +49,9 @@ export function consoleOutput(screen: Screen = process.stdout, env: NodeJS.Proce
       const text = `${stamp()}    Ready: ${count}${detail ? `, waiting for ${detail.replaceAll(/\s+/g, ' ')}` : ''}`;
       // A line that wraps cannot be erased.
       screen.write(ERASE_LINE + text.slice(0, (screen.columns || 80) - 1));
-    } else if (shown !== count) screen.write(shown === undefined ? `${stamp()}    Ready: ${count}` : ` ${count}`);
-    shown = count;
+    } else if (lastCount !== count)
+      screen.write(lastCount === undefined ? `${stamp()}    Ready: ${count}` : ` ${count}`);
+    lastCount = count;
   }
 
   return {

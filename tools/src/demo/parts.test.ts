@@ -21,16 +21,16 @@ function engine({ architecture = 'amd64', published = {}, local = {}, refusal = 
     if (command === 'image') return stored[image] ? ok(`${stored[image]}\n`) : fail('No such image');
     if (command === 'run') return emulates ? ok() : fail('exec format error');
     pulls.push(image);
-    const wanted = /linux\/(\w+)/.exec(args.join(' '))![1]!;
+    const requested = /linux\/(\w+)/.exec(args.join(' '))![1]!;
     if (!registry[image]) return fail(refusal);
-    if (!registry[image].includes(wanted)) return fail(`no matching manifest for linux/${wanted}`);
-    stored[image] = wanted;
+    if (!registry[image].includes(requested)) return fail(`no matching manifest for linux/${requested}`);
+    stored[image] = requested;
     return ok();
   }
   return { architecture, run, pulls };
 }
 
-const find = (given: EngineCommands, env = {}) => findParts(() => undefined, env, given);
+const find = (commands: EngineCommands, env = {}) => findParts(() => undefined, env, commands);
 const published = {
   [OFFICIAL.quorum]: ['amd64', 'arm64'],
   [OFFICIAL.tessera]: ['amd64'],

@@ -46,9 +46,9 @@ async function hostEngine(log: Log): Promise<EngineCommands> {
 export async function findParts(
   log: Log,
   env: NodeJS.ProcessEnv = process.env,
-  given?: EngineCommands,
+  providedEngine?: EngineCommands,
 ): Promise<Parts> {
-  const engine = given ?? (await hostEngine(log));
+  const engine = providedEngine ?? (await hostEngine(log));
   const fromImage = async (name: PartName): Promise<Part> =>
     partOf(OFFICIAL[name], await obtainImage(OFFICIAL[name], engine, log));
   const file = namedGoQuorum(env) ?? (await fittingGoQuorum(env, engine.architecture, log));
@@ -119,8 +119,8 @@ function noticeOf(name: PartName, part: Part): string[] {
 /** `found` holds the parts before `keepInstalled`. */
 export function partsNotice(parts: Parts, found: Parts = parts): string[] {
   return PART_NAMES.flatMap((name) => {
-    const wanted = found[name];
-    return [...noticeOf(name, parts[name]), ...(wanted.kind === 'stand-in' ? [`  ${wanted.cause}`] : [])];
+    const foundPart = found[name];
+    return [...noticeOf(name, parts[name]), ...(foundPart.kind === 'stand-in' ? [`  ${foundPart.cause}`] : [])];
   });
 }
 

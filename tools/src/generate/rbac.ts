@@ -44,8 +44,8 @@ export function rbacPage(rbacRules: readonly RbacRule[]): string {
     const rows = rbacRules
       .filter((rule) => rule.role === role)
       .map(({ groups, resources, names, verbs, why }) => {
-        const what = names === '' ? resources : `${resources}, named ${names}`;
-        return `| ${groups} | ${what} | ${verbs} | ${why.replaceAll('|', '\\|')} |`;
+        const resourceCell = names === '' ? resources : `${resources}, named ${names}`;
+        return `| ${groups} | ${resourceCell} | ${verbs} | ${why.replaceAll('|', '\\|')} |`;
       });
     return `## ${role}\n\n| group | resources | verbs | why |\n|---|---|---|---|\n${rows.join('\n')}\n`;
   });

@@ -77,11 +77,11 @@ class RemedyRunner {
     this.#started = new Map(network.validators.map((node) => [node, new Date(haltedAt - 60_000)]));
   }
 
-  async run(how: Remedy, survivors: readonly LocalNode[]): Promise<void> {
+  async run(remedy: Remedy, survivors: readonly LocalNode[]): Promise<void> {
     const returned = this.#network.validators.filter((node) => !survivors.includes(node));
     for (const node of returned) this.#started.set(node, new Date());
-    if (how === 'all at once') await Promise.all(survivors.map((node) => this.#restart(node)));
-    while (how === 'operator' && !this.ended) {
+    if (remedy === 'all at once') await Promise.all(survivors.map((node) => this.#restart(node)));
+    while (remedy === 'operator' && !this.ended) {
       await this.#step();
       await sleep(2_000); // the operator reconciles every five seconds
     }

@@ -214,15 +214,15 @@ export class LocalNetwork {
   }
 
   /** Errors count as false, because a node may still be starting. */
-  async until(what: string, seconds: number, holds: () => Promise<boolean>): Promise<void> {
+  async until(description: string, seconds: number, condition: () => Promise<boolean>): Promise<void> {
     const deadline = performance.now() + seconds * 1000;
     while (performance.now() < deadline) {
-      if (await holds().catch(() => false)) return;
+      if (await condition().catch(() => false)) return;
       await sleep(250);
     }
     const log = readFileSync(join(this.nodes[0]!.folder, 'geth.log'), 'utf8').split('\n').slice(-15);
     throw new Error(
-      `timed out after ${seconds} s waiting for: ${what}\n${await this.describeNodes()}\n${log.join('\n')}`,
+      `timed out after ${seconds} s waiting for: ${description}\n${await this.describeNodes()}\n${log.join('\n')}`,
     );
   }
 
@@ -230,8 +230,8 @@ export class LocalNetwork {
     const lines = this.nodes.map(async (node, index) => {
       try {
         const calls = ['eth_blockNumber', 'net_peerCount', 'istanbul_candidates', 'istanbul_getValidators'];
-        const answers = await Promise.all(calls.map((method) => this.call(node, method)));
-        return `${index} ${node.key.address}: ${answers.map((answer) => JSON.stringify(answer)).join(' ')}`;
+        const results = await Promise.all(calls.map((method) => this.call(node, method)));
+        return `${index} ${node.key.address}: ${results.map((result) => JSON.stringify(result)).join(' ')}`;
       } catch {
         return `${index} ${node.key.address}: not responding`;
       }

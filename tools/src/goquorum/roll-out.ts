@@ -66,7 +66,7 @@ export async function rollOut(
   });
   while (outdated.length > 0) {
     const node = outdated[0]!;
-    const began = Date.now();
+    const startedAt = Date.now();
     await waitForTurn(network, node, outdated, started);
     const stopped = Date.now();
     const exitCode = await network.stop(node, 'SIGTERM');
@@ -77,7 +77,7 @@ export async function rollOut(
     outdated.shift();
     const step = {
       node: nameOf(node),
-      waited: (stopped - began) / 1000,
+      waited: (stopped - startedAt) / 1000,
       exitCode,
       seconds: (Date.now() - stopped) / 1000,
     };
@@ -103,7 +103,7 @@ async function waitForTurn(
       network.nodes.filter((other) => other !== node).map((other) => asOther(network, other, outdated)),
     );
     const age = Date.now() / 1000 - seals.headTime;
-    const lately = peers.find((other) => started.has(other) && !ranForWholeWindow(seals, started.get(other)!));
+    const recentlyStarted = peers.find((other) => started.has(other) && !ranForWholeWindow(seals, started.get(other)!));
     const lastStart = Math.max(0, ...[...started.values()].map((time) => time.getTime()));
     const own = node.key.address.toLowerCase();
     const decision = rollout({
@@ -122,7 +122,7 @@ async function waitForTurn(
         silenceCounts: silent.length === 0 || (await silenceCounts(gateways, targetOf(node), seals)),
         window: seals.head - seals.from + 1,
         ownSilent: seals.head - seals.from + 1 >= sealWindow(seals.validators.length) && silent.includes(own),
-        startedRecently: lately?.folder,
+        startedRecently: recentlyStarted?.folder,
       },
       others,
       allowHalt: false,

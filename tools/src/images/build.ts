@@ -80,8 +80,8 @@ export async function buildImages(options: BuildImagesOptions = {}): Promise<Bui
   const unknown = targets.find((target) => !(target in TARGETS));
   if (unknown) throw new Error(`images: unknown target ${unknown}. Valid targets: ${Object.keys(TARGETS).join(', ')}`);
   for (const target of targets.filter(wrapsBinary)) {
-    const { option, what } = BINARY_IMAGES[target];
-    if (!options[option]) throw new Error(`images: ${target} needs ${option}, the path of ${what}`);
+    const { option, what: description } = BINARY_IMAGES[target];
+    if (!options[option]) throw new Error(`images: ${target} needs ${option}, the path of ${description}`);
   }
   const engine = await findEngine();
   const bases = engine.name === 'docker' ? 'official' : 'local';
@@ -187,7 +187,7 @@ async function buildArchive(
   { name: target, image, file }: BuiltImage,
   log: (line: string) => void,
 ): Promise<void> {
-  const began = performance.now();
+  const startedAt = performance.now();
   try {
     if (!(await engine.exists(image))) await builder.build(target, { image });
     await rm(`${file}.part`, { force: true });
@@ -197,7 +197,7 @@ async function buildArchive(
     throw new Error(`images: ${target}: ${(error as Error).message}`);
   }
   const { size } = await stat(file);
-  const seconds = ((performance.now() - began) / 1000).toFixed(1);
+  const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   log(`images: ${image} ${Math.round(size / 1e6)} MB in ${seconds} s`);
 }
 
@@ -216,9 +216,9 @@ async function addFiles(
   }
 }
 
-async function linkOrCopy(from: string, to: string, what: string, architecture: string): Promise<void> {
+async function linkOrCopy(from: string, to: string, description: string, architecture: string): Promise<void> {
   const reason = await nativeIncompatibility(from, architecture);
-  if (reason) throw new Error(`images: ${from} cannot be used as ${what}: ${reason}`);
+  if (reason) throw new Error(`images: ${from} cannot be used as ${description}: ${reason}`);
   await link(from, to).catch(() => cp(from, to, { dereference: true }));
 }
 

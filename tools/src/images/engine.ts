@@ -78,9 +78,9 @@ export async function succeeds(command: string, args: string[]): Promise<boolean
  * @throws if neither is available, with what to install
  */
 export async function findEngine({ rootless = false } = {}): Promise<Engine> {
-  const wanted = process.env.QUORUM_OPERATOR_IMAGE_ENGINE;
-  if (wanted !== 'podman' && (await succeeds('docker', ['info']))) return createEngine('docker');
-  if (wanted === 'docker') throw new Error('images: the Docker engine is not responding (`docker info` fails)');
+  const requested = process.env.QUORUM_OPERATOR_IMAGE_ENGINE;
+  if (requested !== 'podman' && (await succeeds('docker', ['info']))) return createEngine('docker');
+  if (requested === 'docker') throw new Error('images: the Docker engine is not responding (`docker info` fails)');
   if (process.getuid?.() === 0 && (await succeeds('podman', ['--version']))) {
     // chroot isolation needs no runtime or namespaces, so it also works inside a container.
     return createEngine('podman', ['--isolation', 'chroot', '--network', 'host', '--layers']);

@@ -50,13 +50,13 @@ const vector: Record<string, readonly string[]> = {
 describe.skipIf(findHelm() === undefined)('collector configuration in the chart, with helm', () => {
   test('is off by default, and names a missing required value', async () => {
     expect((await render()).filter(({ metadata }) => metadata.name === 'quorum-collector')).toEqual([]);
-    for (const [sink, what] of [
+    for (const [sink, setting] of [
       ['loki', 'endpoint'],
       ['elasticsearch', 'endpoint'],
       ['s3', 'bucket'],
     ] as const) {
       const result = await helm(['template', 'quorum-operator', CHART, ...set(REQUIRED), ...collector('Vector', sink)]);
-      expect(result.stderr).toMatch(new RegExp(`execution error.*logging.collector.${what}\\b`));
+      expect(result.stderr).toMatch(new RegExp(`execution error.*logging.collector.${setting}\\b`));
     }
   });
 
@@ -99,8 +99,8 @@ describe.skipIf(findHelm() === undefined)('collector configuration in the chart,
       ['OpenTelemetry', (config: Manifest) => config.exporters.awss3.s3uploader],
     ] as const) {
       const own = ['--set', `logging.collector.endpoint=${endpoint}`];
-      const given = configOf(await render({ args: collector(kind, 's3', [...endpoints.s3!, ...own]) }));
-      expect(find(given.config)).toMatchObject({ endpoint, region: 'eu-1' });
+      const withEndpoint = configOf(await render({ args: collector(kind, 's3', [...endpoints.s3!, ...own]) }));
+      expect(find(withEndpoint.config)).toMatchObject({ endpoint, region: 'eu-1' });
       expect(find(configOf(await render({ args: collector(kind, 's3', endpoints.s3) })).config)).not.toHaveProperty(
         'endpoint',
       );
@@ -175,7 +175,7 @@ print(r.consortium or ""); print(r.organization or ""); print(r.member or ""); p
         .split('\n');
     };
     try {
-      const ours = {
+      const podLabels = {
         'app.kubernetes.io/managed-by': 'quorum-operator',
         'quorum-operator.io/consortium': 'demo',
         'quorum-operator.io/organization': 'alpha',
@@ -184,16 +184,16 @@ print(r.consortium or ""); print(r.organization or ""); print(r.member or ""); p
       const ledger =
         '{"level":30,"time":"2026-01-01T00:00:00.000Z","program":"ledger","event":"block","chain":{"writer":"a/b","sequence":1,"previous":"00"}}';
       const owner = ['demo', 'alpha', 'alpha-member'];
-      expect(run(ledger, ours, 'door')).toEqual(['1', '1767225600.000', ...owner, 'ledger', 'info', ledger]);
+      expect(run(ledger, podLabels, 'door')).toEqual(['1', '1767225600.000', ...owner, 'ledger', 'info', ledger]);
       for (const time of ['2024-02-29T23:59:59.123Z', '2100-03-01T00:00:00.000Z', '1999-12-31T12:30:00.500Z']) {
-        const [, at] = run(ledger.replace('2026-01-01T00:00:00.000Z', time), ours, 'door');
+        const [, at] = run(ledger.replace('2026-01-01T00:00:00.000Z', time), podLabels, 'door');
         expect(Number(at)).toBe(Date.parse(time) / 1000);
       }
       const geth = '{"lvl":"warn","msg":"Round change","t":"2026-01-01T00:00:00Z"}';
-      expect(run(geth, ours, 'geth')).toEqual(['1', '1767225600.000', ...owner, 'geth', 'warn', geth]);
-      expect(run('{"lvl":"eror"}', ours, 'geth').slice(-2)).toEqual(['error', '{"lvl":"eror"}']);
+      expect(run(geth, podLabels, 'geth')).toEqual(['1', '1767225600.000', ...owner, 'geth', 'warn', geth]);
+      expect(run('{"lvl":"eror"}', podLabels, 'geth').slice(-2)).toEqual(['error', '{"lvl":"eror"}']);
       const tessera = '2026-01-01 00:00:00.000 [main] INFO  c.q.t.Launcher - started';
-      expect(run(tessera, ours, 'tessera')).toEqual(['2', ...owner, 'tessera', 'info', tessera]);
+      expect(run(tessera, podLabels, 'tessera')).toEqual(['2', ...owner, 'tessera', 'info', tessera]);
       const helm = { 'app.kubernetes.io/managed-by': 'Helm', 'app.kubernetes.io/instance': 'release' };
       const operator = { ...helm, 'app.kubernetes.io/name': 'quorum-operator' };
       const own = '{"level":40,"time":"2026-01-01T00:00:00.000Z","program":"quorum-operator"}';

@@ -93,8 +93,8 @@ function faults(expression: string): string[] {
       pattern === undefined ? metric : [...known.keys()].find((one) => new RegExp(`^(?:${pattern})$`).test(one));
     const has = known.get(name ?? '');
     if (has === undefined) return [`there is no metric ${metric}`];
-    const may = new Set([...has, ...scrapeLabels, ...(pattern === undefined ? [] : patternLabels)]);
-    return labels.filter((label) => !may.has(label)).map((label) => `${metric} has no label ${label}`);
+    const allowed = new Set([...has, ...scrapeLabels, ...(pattern === undefined ? [] : patternLabels)]);
+    return labels.filter((label) => !allowed.has(label)).map((label) => `${metric} has no label ${label}`);
   });
 }
 
@@ -106,8 +106,8 @@ test('every dashboard query uses only existing metrics and labels', () => {
         expect(faults(expr), `${title} / ${panel.title}: ${expr}`).toEqual([]);
         const uses = usesOf(expr);
         for (const [, label] of legendFormat.matchAll(/\{\{(\w+)\}\}/g)) {
-          const may = uses.flatMap(({ metric }) => [...(known.get(metric) ?? patternLabels), ...scrapeLabels]);
-          expect(may, `${title} / ${panel.title}: legend ${label}`).toContain(label);
+          const allowed = uses.flatMap(({ metric }) => [...(known.get(metric) ?? patternLabels), ...scrapeLabels]);
+          expect(allowed, `${title} / ${panel.title}: legend ${label}`).toContain(label);
           checked.legends += 1;
         }
       }
@@ -120,7 +120,7 @@ test('every dashboard query uses only existing metrics and labels', () => {
       checked.variables += 1;
     }
   }
-  for (const [what, count] of Object.entries(checked)) expect(count, what).toBeGreaterThan(0);
+  for (const [kind, count] of Object.entries(checked)) expect(count, kind).toBeGreaterThan(0);
 });
 
 test('every alert uses only existing metrics and labels', () => {
@@ -128,8 +128,8 @@ test('every alert uses only existing metrics and labels', () => {
   expect(alerts.flatMap(({ summary }) => labelsIn(summary))).not.toEqual([]);
   for (const { name, expr, summary } of alerts) {
     expect(faults(expr), `${name}: ${expr}`).toEqual([]);
-    const may = usesOf(expr).flatMap(({ metric }) => [...known.get(metric)!, ...scrapeLabels]);
-    for (const label of labelsIn(summary)) expect(may, `${name}: ${label}`).toContain(label);
+    const allowed = usesOf(expr).flatMap(({ metric }) => [...known.get(metric)!, ...scrapeLabels]);
+    for (const label of labelsIn(summary)) expect(allowed, `${name}: ${label}`).toContain(label);
   }
 });
 

@@ -38,25 +38,25 @@ async function configuration(sink: string, ...more: string[]): Promise<string> {
 }
 
 /** Adapts the configuration to a test folder, and drops the processor that reads pod labels from the API server. */
-async function runnable(place: string, sink: string, ...more: string[]): Promise<string> {
+async function runnable(testFolder: string, sink: string, ...more: string[]): Promise<string> {
   const config = parse(readFileSync(await configuration(sink, ...more), 'utf8'));
-  config.extensions.file_storage.directory = join(place, 'buffer');
+  config.extensions.file_storage.directory = join(testFolder, 'buffer');
   const { file_log: source } = config.receivers;
-  source.include = source.include.map((path: string) => path.replace('/var/log', place));
+  source.include = source.include.map((path: string) => path.replace('/var/log', testFolder));
   config.service.pipelines.logs.processors.shift();
   if (sink === 'loki') Object.assign(config.exporters.otlp_http, { encoding: 'json', compression: 'none' });
   if (sink === 's3') config.exporters.awss3.sending_queue.batch.flush_timeout = '1s';
-  const file = `${place}.yaml`;
+  const file = `${testFolder}.yaml`;
   writeFileSync(file, stringify(config));
   return file;
 }
 
 /** Writes a container's log file in the container runtime's format. */
-function writeContainerLog(place: string, container: string, name: string, lines: readonly string[]): void {
+function writeContainerLog(testFolder: string, container: string, name: string, lines: readonly string[]): void {
   const pod = 'demo-alpha_alpha-member-0_0b46ad8f-7a3c-4c0e-9a54-0a7a7e0c2d11';
-  mkdirSync(join(place, 'pods', pod, container), { recursive: true });
+  mkdirSync(join(testFolder, 'pods', pod, container), { recursive: true });
   const text = lines.map((line) => `2026-02-01T00:00:00.5Z stdout ${line}\n`).join('');
-  writeFileSync(join(place, 'pods', pod, container, name), text);
+  writeFileSync(join(testFolder, 'pods', pod, container, name), text);
 }
 
 async function withCollector(config: string, check: () => Promise<unknown>): Promise<void> {
@@ -128,14 +128,14 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
       }).listen(0, '127.0.0.1');
       await once(server, 'listening');
       const { port } = server.address() as AddressInfo;
-      const place = join(folder, 'unsent');
-      const file = await runnable(place, 'loki', `endpoint=http://127.0.0.1:${port}`);
-      writeContainerLog(place, 'door', '0.log', ['F {"level":30,"msg":"one"}']);
+      const testFolder = join(folder, 'unsent');
+      const file = await runnable(testFolder, 'loki', `endpoint=http://127.0.0.1:${port}`);
+      writeContainerLog(testFolder, 'door', '0.log', ['F {"level":30,"msg":"one"}']);
       const one = '\\"msg\\":\\"one\\"';
       try {
         // A line is buffered on disk before its first send attempt.
         await withCollector(file, () => expect.poll(() => refused.join(), { timeout: 30_000 }).toContain(one));
-        rmSync(join(place, 'pods'), { recursive: true });
+        rmSync(join(testFolder, 'pods'), { recursive: true });
         ready = true;
         await withCollector(file, () => expect.poll(() => received.join(), { timeout: 30_000 }).toContain(one));
       } finally {
@@ -146,14 +146,14 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
     test("writes to a real S3-compatible server (versitygw) with the chart's configuration", async ({ skip }) => {
       const versitygw = await programForTests('versitygw');
       if (versitygw === undefined) return skip('no versitygw');
-      const place = join(folder, 'bucket');
-      const stored = join(place, 'stored');
+      const testFolder = join(folder, 'bucket');
+      const stored = join(testFolder, 'stored');
       mkdirSync(join(stored, 'logs'), { recursive: true });
-      mkdirSync(join(place, 'meta'));
+      mkdirSync(join(testFolder, 'meta'));
       const port = await freePort();
       const server = spawn(
         versitygw,
-        ['--port', `127.0.0.1:${port}`, '--quiet', 'posix', '--sidecar', join(place, 'meta'), stored],
+        ['--port', `127.0.0.1:${port}`, '--quiet', 'posix', '--sidecar', join(testFolder, 'meta'), stored],
         { env: { ROOT_ACCESS_KEY: KEYS[0], ROOT_SECRET_KEY: KEYS[1] }, stdio: 'ignore' },
       );
       const ended = once(server, 'exit');
@@ -164,8 +164,8 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
       };
       try {
         const values = [`endpoint=http://127.0.0.1:${port}`, 'bucket=logs', 'region=us-east-1'];
-        const file = await runnable(place, 's3', ...values);
-        writeContainerLog(place, 'door', '0.log', ['F {"level":40,"msg":"one"}', 'F {"level":30,"msg":"two"}']);
+        const file = await runnable(testFolder, 's3', ...values);
+        writeContainerLog(testFolder, 'door', '0.log', ['F {"level":40,"msg":"one"}', 'F {"level":30,"msg":"two"}']);
         await withCollector(file, () => expect.poll(() => written().length, { timeout: 60_000 }).toBe(2));
         expect(
           written()
@@ -179,42 +179,42 @@ describe.skipIf(findHelm() === undefined || !(await hasCollector()))(
     }, 300_000);
 
     test("preserves the order of interleaved programs' lines, which the hash chain needs", async () => {
-      const place = join(folder, 'turns');
-      const file = await runnable(place, 'file', `directory=${place}/out`);
+      const testFolder = join(folder, 'turns');
+      const file = await runnable(testFolder, 'file', `directory=${testFolder}/out`);
       const logged = Array.from({ length: 12 }, (_, index) => {
         const program = index % 2 === 0 ? 'door' : 'ledger';
         return JSON.stringify({ level: index % 3 === 0 ? 40 : 30, program, msg: `${index}` });
       });
       writeContainerLog(
-        place,
+        testFolder,
         'door',
         '0.log',
         logged.map((line) => `F ${line}`),
       );
       await withCollector(file, async () => {
-        const out = () => linesOf(join(place, 'out', 'machine.json')).map(({ line }) => line);
+        const out = () => linesOf(join(testFolder, 'out', 'machine.json')).map(({ line }) => line);
         await expect.poll(() => out().length, { timeout: 30_000 }).toBe(logged.length);
         expect(out()).toEqual(logged);
       });
     }, 60_000);
 
     test('extracts program, level and time, keeps lines unchanged, and reads rotated files first', async () => {
-      const place = join(folder, 'lines');
-      const file = await runnable(place, 'file', `directory=${place}/out`);
+      const testFolder = join(folder, 'lines');
+      const file = await runnable(testFolder, 'file', `directory=${testFolder}/out`);
       const ledger =
         '{"level":30,"time":"2026-01-01T00:00:00.123Z","program":"ledger","event":"block","text":"é\\u001b <"} ';
       const geth = '{"lvl":"eror","msg":"Round change","t":"2026-01-01T00:00:00Z"}';
       const tessera = '2026-01-01 00:00:00.000 [main] ERROR c.q.t.Launcher - failed';
       const postgres = '2026-01-01 00:00:00.000 UTC [1] LOG:  ready';
-      writeContainerLog(place, 'door', '0.log.20260101-000000', ['F {"level":60}']);
-      writeContainerLog(place, 'door', '0.log', [`P ${ledger.slice(0, 40)}`, `F ${ledger.slice(40)}`]);
-      writeContainerLog(place, 'geth', '0.log', [`F ${geth}`]);
-      writeContainerLog(place, 'tessera', '0.log', [`F ${tessera}`, 'F [1,2]']);
-      writeContainerLog(place, 'postgres', '0.log', [`F ${postgres}`]);
+      writeContainerLog(testFolder, 'door', '0.log.20260101-000000', ['F {"level":60}']);
+      writeContainerLog(testFolder, 'door', '0.log', [`P ${ledger.slice(0, 40)}`, `F ${ledger.slice(40)}`]);
+      writeContainerLog(testFolder, 'geth', '0.log', [`F ${geth}`]);
+      writeContainerLog(testFolder, 'tessera', '0.log', [`F ${tessera}`, 'F [1,2]']);
+      writeContainerLog(testFolder, 'postgres', '0.log', [`F ${postgres}`]);
 
       const runtimeTime = '2026-02-01T00:00:00.500Z';
       await withCollector(file, async () => {
-        const out = () => linesOf(join(place, 'out', 'machine.json'));
+        const out = () => linesOf(join(testFolder, 'out', 'machine.json'));
         await expect.poll(() => out().length, { timeout: 30_000 }).toBe(6);
         expect(out()).toEqual(
           expect.arrayContaining([

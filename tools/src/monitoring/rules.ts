@@ -16,11 +16,11 @@ export function ruleFile(): string {
   return `# ${GENERATED}\n${stringify({ groups }, { lineWidth: 0 })}`;
 }
 
-function rule({ name, expr, for: holds, severity, summary, description }: Alert): object {
+function rule({ name, expr, for: duration, severity, summary, description }: Alert): object {
   return {
     alert: name,
     expr,
-    ...(holds === '0s' ? {} : { for: holds }),
+    ...(duration === '0s' ? {} : { for: duration }),
     labels: { severity },
     annotations: { summary: expanded(summary), description, runbook_url: runbookOf(name) },
   };
@@ -33,7 +33,7 @@ export function runbookPage({
   diagnostics,
   remediation,
   expr,
-  for: holds,
+  for: duration,
 }: Alert): string {
   return `# ${name}
 
@@ -56,7 +56,7 @@ ${remediation}
 
 ## Rule
 
-${holds === '0s' ? 'Fires as soon as this expression matches' : `Fires after this expression has matched for ${holds}`}:
+${duration === '0s' ? 'Fires as soon as this expression matches' : `Fires after this expression has matched for ${duration}`}:
 
 \`\`\`promql
 ${expr}

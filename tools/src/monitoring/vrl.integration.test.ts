@@ -57,19 +57,24 @@ test.skipIf(!isCached && !canBuild)(
     const input = events.map((one) => JSON.stringify(one)).join('\n');
     const { stdout, stderr } = await run(await vrl(), [join(CHART, 'files/collector/named.vrl')], { input });
     expect(stderr).toBe('');
-    const made = stdout
+    const results = stdout
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line));
     const owner = { consortium: 'demo', organization: 'alpha', member: 'alpha-member' };
     const at = '2026-01-01T00:00:00Z';
-    expect(made[0]).toMatchObject({ ...owner, program: 'ledger', level: 'info', message: ledger });
-    expect(Date.parse(made[0].timestamp)).toBe(Date.parse('2026-01-01T00:00:00.123Z'));
-    expect(made[1]).toMatchObject({ ...owner, program: 'geth', level: 'warn', message: geth, timestamp: at });
-    expect(made[2]).toMatchObject({ program: 'geth', level: 'error' });
-    expect(made[3]).toMatchObject({ ...owner, program: 'tessera', level: 'error', timestamp: '2026-02-01T00:00:00Z' });
-    expect(made[4]).toMatchObject({ ...owner, program: 'other', level: 'info', message: '[1,2]' });
-    expect(made[5]).toMatchObject({ consortium: '', organization: '', member: '', level: 'fatal' });
+    expect(results[0]).toMatchObject({ ...owner, program: 'ledger', level: 'info', message: ledger });
+    expect(Date.parse(results[0].timestamp)).toBe(Date.parse('2026-01-01T00:00:00.123Z'));
+    expect(results[1]).toMatchObject({ ...owner, program: 'geth', level: 'warn', message: geth, timestamp: at });
+    expect(results[2]).toMatchObject({ program: 'geth', level: 'error' });
+    expect(results[3]).toMatchObject({
+      ...owner,
+      program: 'tessera',
+      level: 'error',
+      timestamp: '2026-02-01T00:00:00Z',
+    });
+    expect(results[4]).toMatchObject({ ...owner, program: 'other', level: 'info', message: '[1,2]' });
+    expect(results[5]).toMatchObject({ consortium: '', organization: '', member: '', level: 'fatal' });
   },
   1_800_000,
 );

@@ -16,7 +16,7 @@ export interface ChartSettings {
 /** Packages the chart into `out`, with the release's images as its default values. */
 export async function packageChart(
   helm: string,
-  { images, appVersion, version: given, pullSecret }: ChartSettings,
+  { images, appVersion, version: requestedVersion, pullSecret }: ChartSettings,
   { scratch, out }: { scratch: string; out: string },
 ): Promise<{ file: string; version: string }> {
   const copy = join(scratch, 'chart');
@@ -28,7 +28,7 @@ export async function packageChart(
     values.setIn(['podDefaults', 'imagePullSecrets'], [{ name: pullSecret }]);
   }
   await writeFile(join(copy, 'values.yaml'), values.toString({ lineWidth: 0 }));
-  const version: string = given ?? parse(await readFile(join(CHART, 'Chart.yaml'), 'utf8')).version;
+  const version: string = requestedVersion ?? parse(await readFile(join(CHART, 'Chart.yaml'), 'utf8')).version;
   await run(helm, ['package', copy, '--destination', out, '--version', version, '--app-version', appVersion]);
   return { file: `quorum-operator-${version}.tgz`, version };
 }

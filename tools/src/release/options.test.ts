@@ -8,8 +8,8 @@ test.each([
   ['127.0.0.1:5000/a_b', '127.0.0.1:5000/a_b', '127.0.0.1:5000'],
   ['localhost', 'localhost', 'localhost'],
   ['registry:5000', 'registry:5000', 'registry:5000'],
-])('accepts %s as a registry prefix', (given, prefix, host) => {
-  expect(parse('--registry', given).registry).toEqual({ prefix, host, plainHttp: false });
+])('accepts %s as a registry prefix', (input, prefix, host) => {
+  expect(parse('--registry', input).registry).toEqual({ prefix, host, plainHttp: false });
 });
 
 test.each([
@@ -21,8 +21,8 @@ test.each([
   ['registry.example.com//quorum', '""'],
   ['registry.example.com:99999', '"registry.example.com:99999"'],
   ['', /^--registry .*required/],
-])('refuses "%s" as a registry prefix', (given, problem) => {
-  expect(() => parse('--registry', given)).toThrow(problem);
+])('refuses "%s" as a registry prefix', (input, problem) => {
+  expect(() => parse('--registry', input)).toThrow(problem);
 });
 
 test('refuses a password in the prefix without echoing it', () => {

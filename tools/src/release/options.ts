@@ -82,15 +82,15 @@ export function parseOptions(args: string[], cwd: string): ReleaseOptions {
   };
 }
 
-function parsePrefix(given: string): Pick<Registry, 'prefix' | 'host'> {
+function parsePrefix(input: string): Pick<Registry, 'prefix' | 'host'> {
   // Do not echo the value, because it may contain a password.
-  if (given.includes('@')) {
+  if (input.includes('@')) {
     throw new Error('--registry must not contain credentials or a digest. Log in with docker login or podman login.');
   }
   const refuse = (problem: string) =>
-    new Error(`--registry ${given}: ${problem}. Use HOST[:PORT][/PATH], such as registry.example.com/quorum.`);
-  if (given.includes('://')) throw refuse('leave out the scheme');
-  const prefix = given.replace(/\/+$/, '');
+    new Error(`--registry ${input}: ${problem}. Use HOST[:PORT][/PATH], such as registry.example.com/quorum.`);
+  if (input.includes('://')) throw refuse('leave out the scheme');
+  const prefix = input.replace(/\/+$/, '');
   const [host = '', ...path] = prefix.split('/');
   const match = HOST.exec(host);
   if (match === null || Number(match.groups?.port) > 65535) throw refuse(`"${host}" is not a lowercase host and port`);

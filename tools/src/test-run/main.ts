@@ -89,9 +89,9 @@ async function main(options: Options): Promise<boolean> {
   const summaries: string[] = [];
   for (const part of options.parts.filter((part) => part === 'check' || plans.has(part))) {
     output.step(part);
-    const begun = output.elapsedSeconds();
+    const startedAt = output.elapsedSeconds();
     const tally = await (part === 'check' ? checks() : tests(part));
-    const summary = `${part}: ${counts(tally)} in ${Math.round(output.elapsedSeconds() - begun)} s`;
+    const summary = `${part}: ${counts(tally)} in ${Math.round(output.elapsedSeconds() - startedAt)} s`;
     output.line(summary);
     tallies.push(tally);
     summaries.push(summary);

@@ -29,10 +29,11 @@ export function parseOptions(args: string[], env: NodeJS.ProcessEnv): Options {
     allowPositionals: true,
     options: { tier: { type: 'string' }, skips: flag, rest: flag, status: flag, restart: flag },
   });
-  const { tier: given, skips, rest, status, restart } = values;
-  if (given !== undefined && given !== 'full' && given !== 'release') throw new Error(`unknown tier: ${given}`);
-  if (rest && given !== 'full') throw new Error('--rest needs test:full');
-  if ((status || restart) && given !== 'release') throw new Error('--status and --restart need test:release');
+  const { tier: requestedTier, skips, rest, status, restart } = values;
+  if (requestedTier !== undefined && requestedTier !== 'full' && requestedTier !== 'release')
+    throw new Error(`unknown tier: ${requestedTier}`);
+  if (rest && requestedTier !== 'full') throw new Error('--rest needs test:full');
+  if ((status || restart) && requestedTier !== 'release') throw new Error('--status and --restart need test:release');
   const files = positionals.filter((argument) => argument.endsWith('.test.ts'));
   const named = positionals.filter((argument) => !files.includes(argument)) as Part[];
   const unknown = named.filter((name) => !PARTS.includes(name));
@@ -40,7 +41,7 @@ export function parseOptions(args: string[], env: NodeJS.ProcessEnv): Options {
   if (named.length === 0 && files.length > 0) throw new Error('specify a part before the file');
 
   const isWidened = named.length > 0 || env.QUORUM_NIGHTLY === '1';
-  const tier = rest ? 'rest' : (given ?? (isWidened ? 'full' : 'quick'));
+  const tier = rest ? 'rest' : (requestedTier ?? (isWidened ? 'full' : 'quick'));
   const parts = (named.length > 0 ? named : PARTS).filter((part) => part !== 'check' || tier !== 'rest');
   return { tier, parts, files, skips, status, restart };
 }

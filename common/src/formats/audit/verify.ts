@@ -88,13 +88,13 @@ export class AuditVerifier {
     this.#options = options;
     const keys = typeof options.publicKey === 'string' ? [options.publicKey] : options.publicKey;
     this.#keys = keys.map(parsePublicKey);
-    for (const [name, given] of [
+    for (const [name, provided] of [
       ['since', options.since] as const,
       ['lastCheckpoint', options.lastCheckpoint] as const,
     ]) {
-      if (given === undefined) continue;
-      const what = this.#checkSigned(given);
-      if (what !== undefined) this.#fault({ checkpoint: given.checkpoint?.number, what: `${name}: ${what}` });
+      if (provided === undefined) continue;
+      const what = this.#checkSigned(provided);
+      if (what !== undefined) this.#fault({ checkpoint: provided.checkpoint?.number, what: `${name}: ${what}` });
     }
     this.#begin(options);
   }
@@ -190,8 +190,8 @@ export class AuditVerifier {
     const found: { writer: string; sequence: number; what: string }[] = [];
     const named = new Set(heads.map(({ writer }) => writer));
     for (const { writer, sequence, hash } of heads) {
-      const ours = this.#heads.get(writer);
-      const at = ours?.sequence ?? 0;
+      const actual = this.#heads.get(writer);
+      const at = actual?.sequence ?? 0;
       if (at < sequence) found.push({ writer, sequence, what: `missing: ${range(at + 1, sequence)}` });
       else if (at > sequence)
         found.push({
@@ -199,7 +199,7 @@ export class AuditVerifier {
           sequence: at,
           what: `it precedes a checkpoint that covers this writer only up to entry ${sequence}`,
         });
-      else if (ours!.hash !== hash)
+      else if (actual!.hash !== hash)
         found.push({ writer, sequence, what: 'changed: the checkpoint covers a different entry at this position' });
     }
     for (const { writer, sequence } of this.#heads.values()) {

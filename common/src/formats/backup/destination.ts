@@ -130,12 +130,12 @@ export async function listable(
  * @param backup name of the QuorumBackup, which must have no backup in progress
  */
 export function leftovers({ stored, incomplete }: Pick<Survey, 'stored' | 'incomplete'>, backup: string): string[] {
-  const ours = incomplete.filter(
+  const owned = incomplete.filter(
     (name) => name.startsWith(`${backup}-`) && /^\d{14}$/.test(name.slice(backup.length + 1)),
   );
   const failed = stored.filter(({ restored, restoreTest }) => restoreTest && !restored).map(({ name }) => name);
   const anyRestored = stored.some(({ restored }) => restored);
-  return [...ours, ...(anyRestored ? failed : failed.slice(1))];
+  return [...owned, ...(anyRestored ? failed : failed.slice(1))];
 }
 
 export async function removeLeftovers(destination: Destination, backup: string): Promise<void> {

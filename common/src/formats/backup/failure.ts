@@ -31,10 +31,10 @@ export function ignoreDenied(error: unknown): undefined {
 }
 
 /** Error for a database that does not fit in the restore test's memory. It does not mean that the backup is damaged. */
-export function outOfMemory(what: string): BackupError {
+export function outOfMemory(description: string): BackupError {
   return new BackupError(
     'BackupFailed',
-    `the restore test could not run: ${what} does not fit in memory; raise spec.resources.limits.memory`,
+    `the restore test could not run: ${description} does not fit in memory; raise spec.resources.limits.memory`,
   );
 }
 

@@ -127,6 +127,6 @@ class TimedAgent extends Agent {
   }
 }
 
-export function timeoutError(what: string, milliseconds: number): Error {
-  return Object.assign(new Error(`${what} within ${milliseconds / 1000} s`), { code: 'ETIMEDOUT' });
+export function timeoutError(problem: string, milliseconds: number): Error {
+  return Object.assign(new Error(`${problem} within ${milliseconds / 1000} s`), { code: 'ETIMEDOUT' });
 }

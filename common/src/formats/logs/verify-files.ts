@@ -59,7 +59,7 @@ function* checkManifest(
   verifier: LogVerifier,
 ): Generator<{ sealed: SealedSegment; present: boolean }> {
   let [previous, number] = [GENESIS, 0];
-  let begun = false;
+  let sawSegment = false;
   const keys = publicKeys.map((key) => key.toLowerCase());
   for (const [index, sealed] of readManifest(folder).entries()) {
     const { segment, hash, signature } = sealed;
@@ -70,8 +70,8 @@ function* checkManifest(
     if (!keys.includes(signerOf(sealed))) fault('its signature matches none of the given public keys');
     [previous, number] = [hash, segment.number];
     const present = existsSync(join(folder, segment.file));
-    if (present) begun = true;
-    else if (begun) fault(`missing: ${segment.file}`);
+    if (present) sawSegment = true;
+    else if (sawSegment) fault(`missing: ${segment.file}`);
     yield { sealed: { segment, hash, signature }, present };
   }
 }

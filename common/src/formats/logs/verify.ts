@@ -124,9 +124,9 @@ export class LogVerifier {
       fault('checkpoint: its signature matches none of the given public keys');
       return;
     }
-    const ours = chain.recent.get(sequence);
-    if (ours === hash) chain.covered = sequence;
-    else if (ours !== undefined) fault(`checkpoint: line ${sequence} differs from the signed line`);
+    const actualHash = chain.recent.get(sequence);
+    if (actualHash === hash) chain.covered = sequence;
+    else if (actualHash !== undefined) fault(`checkpoint: line ${sequence} differs from the signed line`);
     else if (sequence >= chain.first) fault(`checkpoint: line ${sequence} was signed but is missing`);
   }
 

@@ -120,7 +120,7 @@ async function stopPod(): Promise<void> {
   await client.delete(PODS, { namespace, name: `${MEMBER}-0` });
 }
 /** Creates the Job's pod if needed, and sets the state of its `copy` container. */
-async function copying(job: Job, state: object): Promise<void> {
+async function setCopyState(job: Job, state: object): Promise<void> {
   const { name } = job.metadata;
   const { template } = job.spec;
   if (!(await get(PODS, name)))
@@ -208,7 +208,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
 
   it('restarts the node when the copy finishes, even if the operator was down at that time', async () => {
     const job = await jobOf('cold');
-    await copying(job, { running: {} });
+    await setCopyState(job, { running: {} });
     await eventually(
       async () => (await reason(QUORUMBACKUPS, 'cold')) === 'BackupRunning',
       'the backup is running',
@@ -217,7 +217,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     expect((await get(STATEFULSETS, MEMBER))?.spec.replicas).toBe(0);
     expect((await get(QUORUMBACKUPS, 'cold'))?.status?.copy?.name).toBe(job.metadata.name);
     await operator.stop();
-    await copying(job, ended);
+    await setCopyState(job, ended);
     operator = await start();
     await replicas(1);
     expect((await get(QUORUMBACKUPS, 'cold'))?.status?.copy).toBeUndefined();
@@ -240,7 +240,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await wanted('halted', MEMBER);
     await stopPod();
     const job = await jobOf('halted');
-    await copying(job, { running: {} });
+    await setCopyState(job, { running: {} });
     const progress = async (status: string, reason: string) => {
       const { status: before } = (await client.get(CONSORTIUMS, { name: consortium }))!;
       const others = (before?.conditions ?? []).filter(({ type }) => type !== 'ChainProgressing');

@@ -1,7 +1,7 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { describe, expect, it } from 'vitest';
 import { activeStopRequest, harmfulCopy, refusal, stuckCopy } from './cold-copy.ts';
-import type { BackupObservation, JobReading } from './observation.ts';
+import type { BackupObservation, JobObservation } from './observation.ts';
 
 const node = (name: string, role: 'Member' | 'Validator', status: object = {}, spec: object = {}) =>
   ({
@@ -55,14 +55,14 @@ describe('the check that a node may be stopped for a cold copy', () => {
 
 describe('the downtime of a node during a cold copy', () => {
   const now = new Date('2026-01-01T01:00:00Z');
-  const job = (copy: JobReading['copy'], createdAt: string): JobReading => ({
+  const job = (copy: JobObservation['copy'], createdAt: string): JobObservation => ({
     name: 'j',
     uid: 'u',
     createdAt,
     state: 'running',
     copy,
   });
-  const stopRequest = (jobs: JobReading[], prepared = true) =>
+  const stopRequest = (jobs: JobObservation[], prepared = true) =>
     activeStopRequest({ backup: { status: { copy: { node: 'm' } } }, jobs, prepared } as unknown as BackupObservation);
 
   it('lasts as long as a Job is copying', () => {

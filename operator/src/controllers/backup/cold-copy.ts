@@ -8,7 +8,7 @@ import { haltReasons, PROGRESS_CONDITION } from '../../domain/reasons/consortium
 import { podName } from '../../domain/workload/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { type Finding, nextBackupName } from './decide.ts';
-import type { BackupObservation, ChainCopy, JobReading } from './observation.ts';
+import type { BackupObservation, ChainCopy, JobObservation } from './observation.ts';
 import { type Failure, failureOf } from './status.ts';
 
 /**
@@ -59,12 +59,13 @@ export async function requestNodeStop(
           since: seconds(now),
           block: node.status!.lastBlock!.number,
         };
-  if (before === copy && (await isStopped(deps, node))) return { copy, ready: sourceOf(observation, node, copy.block) };
+  if (before === copy && (await isStopped(deps, node)))
+    return { copy, ready: chainCopySource(observation, node, copy.block) };
   const rolloutMessage = node.status?.rollout?.message;
-  const waits = rolloutMessage ? ` ${rolloutMessage}` : '';
+  const rolloutSuffix = rolloutMessage ? ` ${rolloutMessage}` : '';
   return {
     copy,
-    finding: waiting(`QuorumNode ${copy.node} will be stopped so that its chain data can be copied.${waits}`),
+    finding: waiting(`QuorumNode ${copy.node} will be stopped so that its chain data can be copied.${rolloutSuffix}`),
   };
 }
 
@@ -109,7 +110,7 @@ function imageOf({ operator }: BackupObservation, { spec }: QuorumNode): string 
   return spec.image ?? (spec.environment === 'Development' ? operator.defaultQuorumImage : undefined);
 }
 
-export function sourceOf(observation: BackupObservation, node: QuorumNode, block: number): ChainCopy {
+export function chainCopySource(observation: BackupObservation, node: QuorumNode, block: number): ChainCopy {
   const { adopt, resources } = node.spec;
   return {
     node: node.metadata.name,
@@ -139,13 +140,13 @@ export function activeStopRequest({ backup, jobs, prepared }: BackupObservation)
   return copies || !prepared ? backup.status?.copy : undefined;
 }
 
-export function stuckCopy(jobs: readonly JobReading[], now: Date): JobReading | undefined {
+export function stuckCopy(jobs: readonly JobObservation[], now: Date): JobObservation | undefined {
   return jobs.find(
     (job) => job.copy === 'pending' && now.getTime() - Date.parse(job.createdAt) > startTimeoutSeconds(job) * 1000,
   );
 }
 
-function startTimeoutSeconds({ trouble }: JobReading): number {
+function startTimeoutSeconds({ trouble }: JobObservation): number {
   return trouble === undefined ? START_TIMEOUT_SECONDS.quiet : START_TIMEOUT_SECONDS.troubled;
 }
 
@@ -154,7 +155,7 @@ export function jobRefused(backup: QuorumBackup, name: string, error: unknown, n
   return failureOf(backup, name, { reason: reasons.BackupFailed, message }, now);
 }
 
-export function harmfulCopy(observation: BackupObservation): JobReading | undefined {
+export function harmfulCopy(observation: BackupObservation): JobObservation | undefined {
   const { backup, jobs, nodes } = observation;
   const node = nodes.find(({ metadata }) => metadata.name === backup.status?.copy?.node);
   if (!node || !isNeeded(observation, node)) return undefined;
@@ -180,13 +181,13 @@ export async function abortJob(
   } catch (error) {
     if (!(error instanceof KubeApiError && error.isNotFound)) throw error;
   }
-  const why = harmful
+  const cause = harmful
     ? CHAIN_HALTED
     : `the backup pod did not start copying within ${startTimeoutSeconds(job) / 60} minutes`;
-  const what = job.outdated
+  const description = job.outdated
     ? 'the Job could not start with the previous pod settings, and is retried with the new ones'
-    : `${why}, so the node is being restarted`;
-  const message = `${what}${!harmful && job.trouble ? `: ${job.trouble}` : ''}`;
+    : `${cause}, so the node is being restarted`;
+  const message = `${description}${!harmful && job.trouble ? `: ${job.trouble}` : ''}`;
   return { gone: job.name, lastFailure: failureOf(backup, job.name, { reason: reasons.BackupFailed, message }, now) };
 }
 

@@ -28,7 +28,7 @@ import { backupConfigMap, backupJob, backupNetworkPolicy } from './build/job.ts'
 import { abortJob, activeStopRequest, jobRefused, requestNodeStop } from './cold-copy.ts';
 import { decide, type Finding, findings, nextBackupName, type Step } from './decide.ts';
 import { gather, instanceOf } from './gather.ts';
-import type { BackupObservation, JobReading } from './observation.ts';
+import type { BackupObservation, JobObservation } from './observation.ts';
 import { type BackupPlan, backupTlsName, needsClientCertificate, planOf } from './plan.ts';
 import { awaitSnapshot, removeSnapshots, unneededSnapshots } from './snapshot.ts';
 import { removeRestoreTests, testSnapshot } from './snapshot-restore-test.ts';
@@ -83,12 +83,14 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
   const now = deps.now();
   const gathered = await gather(deps, found, prepared);
   if (prepared) await rejections.attempt(() => ensureServiceAccount(deps, found));
-  const ended = await rejections.attempt(() => abortJob(deps, gathered, now));
-  const observation = ended ? { ...gathered, jobs: gathered.jobs.filter(({ name }) => name !== ended.gone) } : gathered;
+  const aborted = await rejections.attempt(() => abortJob(deps, gathered, now));
+  const observation = aborted
+    ? { ...gathered, jobs: gathered.jobs.filter(({ name }) => name !== aborted.gone) }
+    : gathered;
   // Record the last Job's result first: it determines when the next backup is due.
   const record = {
     ...recorded(found, observation.jobs, now),
-    ...(ended ? { lastFailure: ended.lastFailure } : {}),
+    ...(aborted ? { lastFailure: aborted.lastFailure } : {}),
   };
   const backup: QuorumBackup = { ...found, status: { ...found.status, ...record } };
   if (!record.lastFailure && backup.status) delete (backup.status as { lastFailure?: unknown }).lastFailure;
@@ -103,9 +105,11 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
     const missing = await ensureOwnCertificate(deps, observation);
     const coldCopy = missing ? { finding: missing } : await requestNodeStop(deps, observation, now);
     copy = coldCopy.copy;
-    const taken = coldCopy.finding ? {} : await awaitSnapshot(deps, observation, now);
-    const restoreTest = taken.ready ? await testSnapshot(deps, observation, taken.ready, now) : {};
-    awaited = taken.awaited;
+    const snapshotProgress = coldCopy.finding ? {} : await awaitSnapshot(deps, observation, now);
+    const restoreTest = snapshotProgress.ready
+      ? await testSnapshot(deps, observation, snapshotProgress.ready, now)
+      : {};
+    awaited = snapshotProgress.awaited;
     if (restoreTest.failure) {
       record.lastFailure = restoreTest.failure;
       handled = step.request ?? handled;
@@ -116,13 +120,13 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
     const ready = {
       ...observation,
       copy: coldCopy.ready,
-      snapshot: taken.ready,
+      snapshot: snapshotProgress.ready,
       snapshotSummary: restoreTest.shown,
       snapshotUnopened: restoreTest.unopened,
     };
-    const begun =
+    const started =
       coldCopy.finding ??
-      taken.finding ??
+      snapshotProgress.finding ??
       restoreTest.finding ??
       (await start(deps, ready, now, copy?.name ?? awaited).catch((error: unknown) => {
         if (!coldCopy.ready || (error instanceof KubeApiError && error.isAlreadyExists)) throw error;
@@ -133,16 +137,16 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
         copy = undefined;
         return { kind: 'waiting', reason: reasons.BackupFailed, message: record.lastFailure.message } as const;
       }));
-    if ('reason' in begun) problems.push(begun);
+    if ('reason' in started) problems.push(started);
     else {
       handled = step.request ?? handled;
       deps.events.event(found, {
         type: 'Normal',
         reason: reasons.BackupRunning,
-        message: `Backup ${begun.name} started (${step.why}).`,
+        message: `Backup ${started.name} started (${step.why}).`,
         action: 'Backup',
       });
-      step = { kind: 'running', job: begun };
+      step = { kind: 'running', job: started };
     }
   };
   await rejections.attempt(begin);
@@ -151,19 +155,19 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
   const snapshot =
     step.kind === 'running' && found.spec.chainData?.method === 'VolumeSnapshot' ? { snapshot: step.job.name } : {};
   const { copy: _, snapshotAwaited: __, ...kept } = record;
-  const noted = {
+  const updatedRecord = {
     ...kept,
     ...(handled ? { requestHandled: handled } : {}),
     ...snapshot,
     ...(awaited && step.kind !== 'running' ? { snapshotAwaited: awaited } : {}),
     ...(copy ? { copy } : {}),
   };
-  const next = status(observation, noted, problems, step, now);
+  const next = status(observation, updatedRecord, problems, step, now);
   if (prepared) {
     await rejections.attempt(() => removeSnapshots(deps, found, unneededSnapshots(observation, record, awaited)));
     await rejections.attempt(() => removeRestoreTests(deps, found, step.kind === 'running' ? undefined : awaited));
   }
-  if (await rejections.report(next, verdict(noted, observation, problems, step, now))) {
+  if (await rejections.report(next, verdict(updatedRecord, observation, problems, step, now))) {
     emitReadyEvent(deps, found, next);
     const warning = retentionEvent(found.status, next);
     if (warning) deps.events.event(found, warning);
@@ -186,9 +190,9 @@ async function start(
   deps: ControllerDeps,
   observation: BackupObservation,
   now: Date,
-  given?: string,
-): Promise<JobReading> {
-  const name = given ?? nextBackupName(observation, now);
+  chosenName?: string,
+): Promise<JobObservation> {
+  const name = chosenName ?? nextBackupName(observation, now);
   const time = now.toISOString().replace(/\.\d{3}Z$/, 'Z');
   const plan = planOf(observation, name, time);
   await deletePreviousJobs(deps, observation);
@@ -234,7 +238,7 @@ async function createJob(
   { backup }: BackupObservation,
   plan: BackupPlan,
   createdAt: string,
-): Promise<JobReading> {
+): Promise<JobObservation> {
   const frame = frameOf(backup);
   const policy = backupNetworkPolicy(frame, plan);
   const live = deps.informers.of(NETWORKPOLICIES).get(keyOf(policy));
@@ -268,17 +272,22 @@ async function deletePreviousJobs(deps: ControllerDeps, { backup, jobs }: Backup
 
 function emitReadyEvent(deps: ControllerDeps, before: QuorumBackup, after: QuorumBackupStatus): void {
   const ready = (status: QuorumBackupStatus | undefined) => getCondition(status?.conditions, 'Ready');
-  const [was, is] = [ready(before.status), ready(after)];
-  const another = before.status?.lastBackup?.name !== after.lastBackup?.name;
+  const [previous, current] = [ready(before.status), ready(after)];
+  const hasNewBackup = before.status?.lastBackup?.name !== after.lastBackup?.name;
   // The stored message may end with a rejection.
-  if (!is || (was?.reason === is.reason && was.message.startsWith(is.message) && !another)) return;
+  if (
+    !current ||
+    (previous?.reason === current.reason && previous.message.startsWith(current.message) && !hasNewBackup)
+  )
+    return;
   const bad =
-    is.status === 'False' && ![reasons.BackupRunning, reasons.BackupPending].includes(is.reason as 'BackupRunning');
+    current.status === 'False' &&
+    ![reasons.BackupRunning, reasons.BackupPending].includes(current.reason as 'BackupRunning');
   const type = bad ? 'Warning' : 'Normal';
   deps.events.event(before, {
     type,
-    reason: is.reason,
-    message: is.message,
+    reason: current.reason,
+    message: current.message,
     action: 'Backup',
   });
 }

@@ -40,7 +40,7 @@ describe('an invalid schedule', () => {
     ['*/0 * * * *', 'minute'],
     ['1,,2 * * * *', 'minute'],
     ['* * * *', 'fields'],
-  ])('%s is rejected with an error that names the invalid part', (text, what) =>
-    expect(() => parseSchedule(text)).toThrow(what),
+  ])('%s is rejected with an error that names the invalid part', (text, invalidPart) =>
+    expect(() => parseSchedule(text)).toThrow(invalidPart),
   );
 });

@@ -24,19 +24,15 @@ export function parseSchedule(text: string): Schedule {
 
 /** Rewrites a field as `a-b/n` ranges, because Croner rejects `5/10` and steps larger than the field's range. */
 function explicitRanges(field: string, index: number): string {
-  const [name, least, most] = FIELDS[index]!;
+  const [name, min, max] = FIELDS[index]!;
   const ranges = field.split(',').map((part) => {
     const match = /^(?:\*|(\d+)(?:-(\d+))?)(?:\/(\d+))?$/.exec(part);
     const [, first, last, every] = match ?? [];
-    const [from, to, step] = [
-      Number(first ?? least),
-      Number(last ?? (every ? most : (first ?? most))),
-      Number(every ?? 1),
-    ];
-    if (match && step >= 1 && least <= from && from <= to && to <= most)
+    const [from, to, step] = [Number(first ?? min), Number(last ?? (every ? max : (first ?? max))), Number(every ?? 1)];
+    if (match && step >= 1 && min <= from && from <= to && to <= max)
       return step > to - from ? `${from}` : `${from}-${to}/${step}`;
     throw new Error(
-      `the ${name} "${field}" is invalid. Use *, numbers from ${least} to ${most}, a-b, */n or a list of these`,
+      `the ${name} "${field}" is invalid. Use *, numbers from ${min} to ${max}, a-b, */n or a list of these`,
     );
   });
   return ranges.join(',');

@@ -15,7 +15,7 @@ import { backupJob } from './build/job.ts';
 import { backupName, decide, nextBackupName } from './decide.ts';
 import { expectedOf } from './expected.ts';
 import { backupMetrics } from './metrics.ts';
-import type { BackupObservation, JobReading } from './observation.ts';
+import type { BackupObservation, JobObservation } from './observation.ts';
 import { planOf } from './plan.ts';
 import { recorded, status } from './status.ts';
 
@@ -59,7 +59,7 @@ const done = (time: string, verified = true) => ({
   contents: ['NodeKeys'],
 });
 const failure = (time: string) => ({ name: 'f', time, reason: 'DestinationFull', message: 'claim backups is full' });
-const job = (state: JobReading['state'], outcome?: JobReading['outcome']): JobReading => ({
+const job = (state: JobObservation['state'], outcome?: JobObservation['outcome']): JobObservation => ({
   name: 'nightly-1',
   uid: 'j',
   createdAt: '2026-03-10T11:59:00Z',
@@ -80,7 +80,7 @@ const observation = (of: QuorumBackup, more: Partial<BackupObservation> = {}): B
 });
 
 describe('backup scheduling', () => {
-  const step = (of: QuorumBackup, jobs: JobReading[] = []) => decide({ backup: of, jobs }, now);
+  const step = (of: QuorumBackup, jobs: JobObservation[] = []) => decide({ backup: of, jobs }, now);
 
   it('starts a single backup when there is no schedule', () => {
     expect(step(backup())).toMatchObject({ kind: 'start', why: 'first' });
@@ -98,9 +98,9 @@ describe('backup scheduling', () => {
 
   it('starts one backup per request, even while suspended', () => {
     const requested = { [REQUEST_ANNOTATION]: 'r1' };
-    const made = { lastBackup: done('2026-03-10T03:00:05Z') };
-    expect(step(backup({ suspend: true }, made, requested))).toMatchObject({ why: 'requested', request: 'r1' });
-    expect(step(backup({}, { ...made, requestHandled: 'r1' }, requested)).kind).toBe('wait');
+    const created = { lastBackup: done('2026-03-10T03:00:05Z') };
+    expect(step(backup({ suspend: true }, created, requested))).toMatchObject({ why: 'requested', request: 'r1' });
+    expect(step(backup({}, { ...created, requestHandled: 'r1' }, requested)).kind).toBe('wait');
   });
 
   it('starts no backup while one is running or while suspended', () => {
@@ -334,8 +334,8 @@ describe('the backup Job', () => {
   });
 
   it('mounts source Secrets only in the write container, and has no ServiceAccount token', () => {
-    const { job: made } = of({ destination: S3 });
-    const pod = made.spec.template.spec;
+    const { job: created } = of({ destination: S3 });
+    const pod = created.spec.template.spec;
     expect(pod.automountServiceAccountToken).toBe(false);
     expect(pod.serviceAccountName).toBeUndefined();
     const secrets = (container: Container) =>
@@ -368,15 +368,15 @@ describe('the backup Job', () => {
     const plan = planOf(observed, 'nightly-1', '2026-03-10T12:00:00Z');
     expect(backupConfigSchema.parse(plan.config).chain).toMatchObject({ node: 'm', block: 12 });
     const { initContainers = [], containers } = backupJob(frameOf(observed.backup), plan).spec.template.spec;
-    const with_ = (volume: string) =>
+    const containersMounting = (volume: string) =>
       [...initContainers, ...containers]
         .filter(({ volumeMounts }) => volumeMounts!.some(({ name }) => name === volume))
         .map(({ name }) => name);
-    expect(with_('chain')).toEqual(['copy']);
+    expect(containersMounting('chain')).toEqual(['copy']);
     expect(initContainers[0]!.volumeMounts!.at(-1)).toMatchObject({ readOnly: true, subPath: 'old' });
     expect(initContainers[3]).toMatchObject({ name: 'head', image: 'geth:1' });
     expect(initContainers[3]!.volumeMounts!.map(({ name }) => name)).toEqual(['trial', 'geth-tmp']);
-    expect(with_('proof')).toEqual(['copy', 'write', 'unpack', 'prove']);
+    expect(containersMounting('proof')).toEqual(['copy', 'write', 'unpack', 'prove']);
   });
 
   it('runs the restore test in a memory volume sized from spec.resources', () => {

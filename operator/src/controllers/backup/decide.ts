@@ -4,7 +4,7 @@ import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
 import { type Reason, reasons } from '../../domain/reasons/backup.ts';
 import { type MembershipFinding, membershipFinding } from '../../domain/workload/membership.ts';
 import { lastUntil, nextAfter, parseSchedule, type Schedule } from './cron.ts';
-import type { BackupObservation, JobReading } from './observation.ts';
+import type { BackupObservation, JobObservation } from './observation.ts';
 
 /** Delay before the first retry, in seconds. It doubles with each further failure. */
 const RETRY_SECONDS = 600;
@@ -18,7 +18,7 @@ export interface Finding {
 
 export type Step =
   | { readonly kind: 'start'; readonly why: 'requested' | 'scheduled' | 'first' | 'retry'; readonly request?: string }
-  | { readonly kind: 'running'; readonly job: JobReading }
+  | { readonly kind: 'running'; readonly job: JobObservation }
   /** `until` is when the next backup is due. */
   | { readonly kind: 'wait'; readonly until?: Date | undefined };
 

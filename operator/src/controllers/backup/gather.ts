@@ -16,12 +16,12 @@ import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
-import { podTrouble } from '../../domain/workload/pod.ts';
+import { podProblem } from '../../domain/workload/pod.ts';
 import { isStuckWithOldSettings } from '../../domain/workload/stuck-job.ts';
 import { COPY_CONTAINER } from './build/job.ts';
 import { RESTORE_TEST_COMPONENT } from './build/snapshot-restore-test.ts';
-import type { BackupObservation, JobReading, SourceObject } from './observation.ts';
-import { type GeneratedObjectNames, isTransitionGenesis, type WantedObject, wantedObjects } from './sources.ts';
+import type { BackupObservation, JobObservation, SourceObject } from './observation.ts';
+import { type BackupSource, backupSources, type GeneratedObjectNames, isTransitionGenesis } from './sources.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 
@@ -31,12 +31,12 @@ export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: b
   const namespace = metadata.namespace!;
   const own = <T extends QuorumNode | TesseraNode | HsmSigner>(
     type: ResourceType<T>,
-    wanted = ({ metadata }: KubeObject) => !metadata.deletionTimestamp,
+    matches = ({ metadata }: KubeObject) => !metadata.deletionTimestamp,
   ): T[] =>
     deps.informers
       .of(type)
       .list(namespace)
-      .filter((each) => each.spec.organization === spec.organization && wanted(each))
+      .filter((each) => each.spec.organization === spec.organization && matches(each))
       .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const members = {
     backup,
@@ -47,7 +47,7 @@ export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: b
   };
   const consortium = deps.informers.of(CONSORTIUMS).get({ name: spec.consortiumRef.name });
   const read = prepared
-    ? await readObjects(deps, backup, wantedObjects({ ...members, consortium }, generatedObjectNames(deps, backup)))
+    ? await readObjects(deps, backup, backupSources({ ...members, consortium }, generatedObjectNames(deps, backup)))
     : { sources: [], missing: [] };
   return {
     ...members,
@@ -74,16 +74,20 @@ function isLeaving({ metadata }: KubeObject): boolean {
  * genesis is needed by the nodes that use it.
  */
 function generatedObjectNames({ informers }: GatherDeps, { spec, metadata }: QuorumBackup): GeneratedObjectNames {
-  const names = (type: ResourceType, wanted: (object: KubeObject) => boolean) =>
+  const names = (type: ResourceType, matches: (object: KubeObject) => boolean) =>
     informers
       .of(type)
       .list(metadata.namespace)
-      .filter((object) => !object.metadata.deletionTimestamp && wanted(object))
+      .filter((object) => !object.metadata.deletionTimestamp && matches(object))
       .map((object) => object.metadata.name)
       .sort();
-  const ours = (object: KubeObject) => object.metadata.labels?.[labels.organization] === spec.organization;
+  const belongsToOrganization = (object: KubeObject) =>
+    object.metadata.labels?.[labels.organization] === spec.organization;
   return {
-    tesseraKeys: names(SECRETS, (secret) => secret.metadata.labels?.[KEY_LABEL] !== undefined && ours(secret)),
+    tesseraKeys: names(
+      SECRETS,
+      (secret) => secret.metadata.labels?.[KEY_LABEL] !== undefined && belongsToOrganization(secret),
+    ),
     genesis: names(CONFIGMAPS, ({ metadata: { name } }) => isTransitionGenesis(spec.consortiumRef.name, name)),
   };
 }
@@ -91,11 +95,11 @@ function generatedObjectNames({ informers }: GatherDeps, { spec, metadata }: Quo
 async function readObjects(
   deps: GatherDeps,
   backup: QuorumBackup,
-  wanted: readonly WantedObject[],
+  sources: readonly BackupSource[],
 ): Promise<Pick<BackupObservation, 'sources' | 'missing'>> {
   const sources: SourceObject[] = [];
   const missing: { what: 'source'; message: string }[] = [];
-  for (const { content, kind, name, optional } of wanted) {
+  for (const { content, kind, name, optional } of sources) {
     const found = await find<Secret | ConfigMap>(
       deps,
       kind === 'Secret' ? SECRETS : CONFIGMAPS,
@@ -166,15 +170,15 @@ async function missingReferences(
   for (const { what, type, name, keys = [] } of checks) {
     const found = await find(deps, type, namespace, name);
     const data = found && 'data' in found ? found.data : undefined;
-    const lacking = keys.filter((key) => data?.[key] === undefined);
-    const place = what === 'destination' ? 'spec.destination' : 'spec.logs';
+    const missingKeys = keys.filter((key) => data?.[key] === undefined);
+    const fieldPath = what === 'destination' ? 'spec.destination' : 'spec.logs';
     if (!found)
       missing.push({
         what,
-        message: `${type.kind} ${name}, named by ${place}, does not exist in namespace ${namespace}.`,
+        message: `${type.kind} ${name}, named by ${fieldPath}, does not exist in namespace ${namespace}.`,
       });
-    else if (lacking.length > 0)
-      missing.push({ what, message: `${type.kind} ${name} is missing ${lacking.join(' and ')}.` });
+    else if (missingKeys.length > 0)
+      missing.push({ what, message: `${type.kind} ${name} is missing ${missingKeys.join(' and ')}.` });
   }
   return missing;
 }
@@ -189,7 +193,7 @@ async function find<T extends KubeObject>(
   return deps.informers.of(type).get({ namespace, name }) ?? (await deps.client.get(type, { namespace, name }));
 }
 
-async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobReading[]> {
+async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobObservation[]> {
   const { name } = backup.metadata;
   const namespace = backup.metadata.namespace!;
   const selector = Object.entries(backupSelector({ name }));
@@ -218,7 +222,7 @@ async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobReadin
     .sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
 }
 
-function jobReading(job: Job, pod: Pod | undefined): JobReading {
+function jobReading(job: Job, pod: Pod | undefined): JobObservation {
   const conditions = job.status?.conditions ?? [];
   const has = (type: string) => conditions.find((condition) => condition.type === type && condition.status === 'True');
   const failed = has('Failed');
@@ -239,12 +243,12 @@ function jobReading(job: Job, pod: Pod | undefined): JobReading {
     createdAt: job.metadata.creationTimestamp!,
     state,
     outcome: result,
-    trouble: pod && state === 'running' ? podTrouble(pod)?.message : undefined,
+    trouble: pod && state === 'running' ? podProblem(pod)?.message : undefined,
     copy: state === 'running' ? copyState(job, pod) : undefined,
   };
 }
 
-function copyState({ spec }: Job, pod: Pod | undefined): JobReading['copy'] {
+function copyState({ spec }: Job, pod: Pod | undefined): JobObservation['copy'] {
   const containers = spec.template.spec.initContainers ?? [];
   if (!containers.some(({ name }) => name === COPY_CONTAINER)) return undefined;
   const statuses = pod?.status?.initContainerStatuses ?? [];
@@ -256,14 +260,14 @@ function copyState({ spec }: Job, pod: Pod | undefined): JobReading['copy'] {
 function terminationOutcome(pod: Pod): Outcome | undefined {
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   for (const { state } of statuses) {
-    const ended = state?.terminated;
-    if (!ended) continue;
-    if (ended.message) return parse(ended.message);
-    if (ended.exitCode !== 0)
+    const terminated = state?.terminated;
+    if (!terminated) continue;
+    if (terminated.message) return parse(terminated.message);
+    if (terminated.exitCode !== 0)
       return {
         ok: false,
         reason: 'BackupFailed',
-        message: `the backup container exited with code ${ended.exitCode} (${ended.reason ?? 'no reason given'})`,
+        message: `the backup container exited with code ${terminated.exitCode} (${terminated.reason ?? 'no reason given'})`,
       };
   }
   return undefined;

@@ -27,7 +27,7 @@ export interface BackupObservation {
   readonly sources: readonly SourceObject[];
   readonly missing: readonly { readonly what: 'destination' | 'source'; readonly message: string }[];
   /** Jobs of this resource, newest first. */
-  readonly jobs: readonly JobReading[];
+  readonly jobs: readonly JobObservation[];
   readonly destination?: DestinationObservation | undefined;
   readonly snapshot?: VolumeSnapshot | undefined;
   /** Result of the snapshot's restore test, as text for the backup's list of contents. */
@@ -63,7 +63,7 @@ export interface SourceObject {
   readonly manifest: KubeObject & Pick<Secret, 'type' | 'immutable'>;
 }
 
-export interface JobReading {
+export interface JobObservation {
   readonly name: string;
   readonly uid: string;
   /** RFC 3339 timestamp. */

@@ -13,14 +13,14 @@ describe('the restore test result of a snapshot', () => {
     const shown = { shown: 'ChainData (VolumeSnapshot, opened at block 1000)' };
     expect(evaluateSnapshot({ state: 'read', found: HASH, head: 1000 }, node(), 1000)).toEqual(shown);
     expect(evaluateSnapshot({ state: 'read', found: HASH, head: 1000 }, node('Full'), 1200)).toEqual(shown);
-    expect(evaluateSnapshot({ state: 'unreadable', words: 'Fatal: the stand-in for geth' }, node(), 1)).toHaveProperty(
+    expect(evaluateSnapshot({ state: 'unreadable', detail: 'Fatal: the stand-in for geth' }, node(), 1)).toHaveProperty(
       'shown',
       expect.stringContaining('stand-in'),
     );
   });
 
   it.each([
-    ['data that geth cannot open', { state: 'unreadable', words: 'Fatal: corrupted' }, 'Fatal: corrupted'],
+    ['data that geth cannot open', { state: 'unreadable', detail: 'Fatal: corrupted' }, 'Fatal: corrupted'],
     ['data of another network', { state: 'read', found: '0x12', head: 1000 }, '0x12'],
     ['data whose head was rewound because of lost state', { state: 'read', found: HASH, head: 3 }, 'state is 3'],
   ] as const)('refuses %s', (_, report, message) => {

@@ -10,10 +10,10 @@ import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import { type DataReport, parseReport } from '../../domain/chain-data/report.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
-import { podTrouble } from '../../domain/workload/pod.ts';
+import { podProblem } from '../../domain/workload/pod.ts';
 import { withPodSettings } from '../../domain/workload/pod-settings.ts';
 import { RESTORE_TEST_COMPONENT, restoreTestName, snapshotRestoreTestJob } from './build/snapshot-restore-test.ts';
-import { chainClaim, sourceOf } from './cold-copy.ts';
+import { chainClaim, chainCopySource } from './cold-copy.ts';
 import type { Finding } from './decide.ts';
 import type { BackupObservation, VolumeSnapshot } from './observation.ts';
 import { blockOf } from './snapshot.ts';
@@ -60,8 +60,8 @@ export async function testSnapshot(
     return { finding };
   }
   const pod = podOf(deps, job);
-  const ended = stateOf(pod)?.terminated;
-  const report = ended?.message === undefined ? undefined : parseReport(ended.message);
+  const terminated = stateOf(pod)?.terminated;
+  const report = terminated?.message === undefined ? undefined : parseReport(terminated.message);
   if (report) {
     const verdict = evaluateSnapshot(report, node, blockOf(snapshot));
     if ('shown' in verdict) return verdict;
@@ -71,8 +71,8 @@ export async function testSnapshot(
     } as const;
     return { finding: { kind: 'waiting', ...refused }, failure: failureOf(backup, name, refused, now) };
   }
-  const why = ended
-    ? `the restore test container exited with code ${ended.exitCode} (${ended.reason ?? 'no reason given'})`
+  const why = terminated
+    ? `the restore test container exited with code ${terminated.exitCode} (${terminated.reason ?? 'no reason given'})`
     : stuck(job, pod, now);
   if (why === undefined) return { finding };
   return { shown: 'ChainData (VolumeSnapshot, not opened)', unopened: why.slice(0, MAX_REASON_LENGTH) };
@@ -84,7 +84,7 @@ async function planOf(deps: Deps, observation: BackupObservation, snapshot: Volu
   const storageClassName = claim?.spec?.storageClassName;
   const size =
     snapshot.status?.restoreSize ?? claim?.status?.capacity?.storage ?? claim?.spec?.resources?.requests?.storage;
-  const chain = sourceOf(observation, node, blockOf(snapshot));
+  const chain = chainCopySource(observation, node, blockOf(snapshot));
   return { snapshot: name, chain, size: String(size ?? '1Gi'), storageClassName };
 }
 
@@ -105,7 +105,7 @@ function stuck(job: Job, pod: Pod | undefined, now: Date): string | undefined {
   if (failed) return failed.message ?? 'the restore test Job failed';
   const age = now.getTime() - Date.parse(job.metadata.creationTimestamp!);
   if (stateOf(pod)?.running || age < START_TIMEOUT_SECONDS * 1000) return undefined;
-  const trouble = pod && podTrouble(pod)?.message;
+  const trouble = pod && podProblem(pod)?.message;
   return `the restore test pod did not start within ${START_TIMEOUT_SECONDS / 60} minutes${trouble ? ` (${trouble})` : ''}. The storage driver may not support restoring volumes from snapshots`;
 }
 
@@ -117,7 +117,7 @@ const STAND_IN = /stand-in/i;
  * @param block a block that the node had before the snapshot was taken
  */
 export function evaluateSnapshot(
-  { state, found, head = 0, words: errorMessage = 'no error message' }: DataReport,
+  { state, found, head = 0, detail: errorMessage = 'no error message' }: DataReport,
   { spec, status }: Pick<QuorumNode, 'spec' | 'status'>,
   block: number,
 ): { readonly shown: string } | { readonly refused: string } {

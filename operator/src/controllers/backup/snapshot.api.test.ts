@@ -40,7 +40,7 @@ let client: KubeClient;
 let operator: TestOperator;
 let removeCrd: (() => Promise<void>) | undefined;
 
-const wanted = () =>
+const quorumBackup = () =>
   testMember(consortium, 'QuorumBackup', NAME, {
     recipients: ['age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p'],
     destination: { volume: { claimName: 'backups' } },
@@ -78,8 +78,8 @@ const claimOf = ({ spec }: VolumeSnapshot): string => spec.source.persistentVolu
 async function succeed(job: Job, gone: readonly string[] = []): Promise<void> {
   const { name } = job.metadata;
   const time = new Date().toISOString();
-  const made = { name, time, size: 1, sha256: 'a'.repeat(64), verified: true, contents: ['Authority'] };
-  await finishJob(job, { ok: true, backup: made, kept: [{ name, verified: true }], snapshots: gone });
+  const written = { name, time, size: 1, sha256: 'a'.repeat(64), verified: true, contents: ['Authority'] };
+  await finishJob(job, { ok: true, backup: written, kept: [{ name, verified: true }], snapshots: gone });
   await eventually(async () => (await state()).lastBackup?.name === name, `${name} is recorded`, 30_000);
 }
 
@@ -111,7 +111,7 @@ shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, `vs-operator-${unique}`);
-  removeCrd = await installSnapshots(client, (condition, what) => eventually(condition, what, 30_000));
+  removeCrd = await installSnapshots(client, (condition, description) => eventually(condition, description, 30_000));
   operator = await startOperator(apiServer().kubeconfig, `vs-operator-${unique}`, [quorumBackupController]);
   await client.create(CONSORTIUMS, testConsortium(consortium));
   await eventually(() => client.get(SECRETS, { namespace, name: 'organization-ca' }), 'the namespace is ready', 30_000);
@@ -135,7 +135,7 @@ afterAll(async () => {
 
 describe('a snapshot of chain data (with a stand-in snapshot controller)', { timeout: 120_000 }, () => {
   it("delays the backup until it is ready, and reports the snapshot's error in Ready", async () => {
-    await client.create(QUORUMBACKUPS, wanted());
+    await client.create(QUORUMBACKUPS, quorumBackup());
     const snapshot = await awaited();
     expect(claimOf(snapshot)).toBe('data-own-0');
     await setSnapshot(client, snapshot, { readyToUse: false, error: { message: 'no class for this driver' } });
@@ -174,7 +174,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
         metadata: { namespace, name, labels, annotations },
       });
     }
-    await client.create(QUORUMBACKUPS, wanted());
+    await client.create(QUORUMBACKUPS, quorumBackup());
     const snapshot = await awaited([before!.metadata.name, ...copies]);
     expect(await names()).toEqual([before!.metadata.name, ...copies, snapshot.metadata.name].sort());
     for (const name of copies) await client.delete(VOLUMESNAPSHOTS, { namespace, name });

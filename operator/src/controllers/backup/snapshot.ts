@@ -46,7 +46,7 @@ async function snapshotsOf({ client }: Deps, { metadata }: QuorumBackup): Promis
 }
 
 const waiting = (message: string): Finding => ({ kind: 'waiting', reason: reasons.SnapshotNotReady, message });
-const madeFor = ({ metadata }: QuorumBackup) => `${metadata.uid}/${metadata.generation}`;
+const createdFor = ({ metadata }: QuorumBackup) => `${metadata.uid}/${metadata.generation}`;
 
 /**
  * Creates the snapshot for the next backup, named after that backup, and returns it once it is ready. The node keeps
@@ -68,7 +68,7 @@ export async function awaitSnapshot(deps: Deps, observation: BackupObservation, 
     };
   const awaited = unusedSnapshot(observation);
   const found = all.find(({ metadata }) => metadata.name === awaited);
-  if (awaited === undefined || (found && found.metadata.annotations?.[MADE_FOR_ANNOTATION] !== madeFor(backup))) {
+  if (awaited === undefined || (found && found.metadata.annotations?.[MADE_FOR_ANNOTATION] !== createdFor(backup))) {
     const name = nextBackupName(
       observation,
       now,
@@ -105,7 +105,7 @@ function snapshotOf(backup: QuorumBackup, name: string, node: QuorumNode): Volum
       namespace: backup.metadata.namespace!,
       labels: backupLabels(frameOf(backup)),
       annotations: {
-        [MADE_FOR_ANNOTATION]: madeFor(backup),
+        [MADE_FOR_ANNOTATION]: createdFor(backup),
         [BLOCK_ANNOTATION]: String(node.status?.lastBlock?.number ?? 0),
       },
     },

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { podsIn } from '../../domain/workload/network-policy.ts';
 import type { BackupObservation } from './observation.ts';
 import { planOf } from './plan.ts';
-import { isTransitionGenesis, wantedObjects } from './sources.ts';
+import { backupSources, isTransitionGenesis } from './sources.ts';
 
 const tessera = (database: object) =>
   ({
@@ -37,7 +37,7 @@ const observation = (database: object = { embedded: {} }): BackupObservation =>
 describe('the sources of a backup', () => {
   it('include rotated Tessera keys once each, and the genesis of every transition', () => {
     const since = { tesseraKeys: ['t-key', 't-key-g2'], genesis: ['demo-genesis-0123456789ab'] };
-    const names = wantedObjects(observation(), since).map(({ content, name }) => `${content} ${name}`);
+    const names = backupSources(observation(), since).map(({ content, name }) => `${content} ${name}`);
     expect(names).toEqual([
       'Genesis demo-genesis',
       'Genesis demo-members',
@@ -63,8 +63,8 @@ describe('the sources of a backup', () => {
     const consortium = { metadata: { name: 'demo' }, spec: { organizations, ...spec } } as unknown as Consortium;
     const { backup, ...rest } = observation();
     const there = { ...backup, metadata: { ...backup.metadata, namespace } };
-    const wanted = wantedObjects({ ...rest, backup: there, consortium }, { tesseraKeys: [], genesis: [] });
-    expect(wanted.filter(({ optional }) => !optional).map(({ name }) => name)).toEqual(missed);
+    const sources = backupSources({ ...rest, backup: there, consortium }, { tesseraKeys: [], genesis: [] });
+    expect(sources.filter(({ optional }) => !optional).map(({ name }) => name)).toEqual(missed);
   });
 
   it.each([

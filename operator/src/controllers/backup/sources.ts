@@ -8,7 +8,7 @@ import type { BackupObservation } from './observation.ts';
 
 type Members = Pick<BackupObservation, 'backup' | 'consortium' | 'nodes' | 'leaving' | 'tesseras' | 'signers'>;
 
-export interface WantedObject {
+export interface BackupSource {
   readonly content: BackupContent;
   readonly kind: 'Secret' | 'ConfigMap';
   readonly name: string;
@@ -26,25 +26,25 @@ export interface GeneratedObjectNames {
 }
 
 export function isTransitionGenesis(consortium: string, name: string): boolean {
-  const before = `${objectNames.genesis(consortium)}-`;
-  return name.startsWith(before) && /^[0-9a-f]{12}$/.test(name.slice(before.length));
+  const prefix = `${objectNames.genesis(consortium)}-`;
+  return name.startsWith(prefix) && /^[0-9a-f]{12}$/.test(name.slice(prefix.length));
 }
 
 /** Lists the Secrets and ConfigMaps to back up. The Job mounts these and can read no others. */
-export function wantedObjects(members: Members, generated: GeneratedObjectNames): WantedObject[] {
+export function backupSources(members: Members, generated: GeneratedObjectNames): BackupSource[] {
   const { backup, nodes, leaving = [], tesseras, signers } = members;
   const consortium = backup.spec.consortiumRef.name;
   const absent = expectedAbsent(members);
-  const all: WantedObject[] = [
+  const all: BackupSource[] = [
     { content: 'Genesis', kind: 'ConfigMap', name: objectNames.genesis(consortium), optional: absent.genesis },
     { content: 'Genesis', kind: 'ConfigMap', name: objectNames.members(consortium), optional: true },
     { content: 'Authority', kind: 'Secret', name: objectNames.organizationCa, optional: absent.ca },
     ...nodes.map(nodeKey),
     // The key of a validator that was just voted out may already be deleted.
-    ...leaving.map((node): WantedObject => ({ ...nodeKey(node), optional: true })),
+    ...leaving.map((node): BackupSource => ({ ...nodeKey(node), optional: true })),
     ...tesseras.flatMap(tesseraSecrets),
-    ...generated.tesseraKeys.map((name): WantedObject => ({ content: 'TesseraKeys', kind: 'Secret', name })),
-    ...generated.genesis.map((name): WantedObject => ({ content: 'Genesis', kind: 'ConfigMap', name })),
+    ...generated.tesseraKeys.map((name): BackupSource => ({ content: 'TesseraKeys', kind: 'Secret', name })),
+    ...generated.genesis.map((name): BackupSource => ({ content: 'Genesis', kind: 'ConfigMap', name })),
     ...signers.flatMap(signerSecrets),
   ];
   const seen = new Set<string>();
@@ -67,12 +67,12 @@ function expectedAbsent({ backup, consortium }: Members): { genesis: boolean; ca
   return { genesis, ca: genesis || consortium?.spec.issuerRef !== undefined };
 }
 
-function nodeKey({ metadata }: QuorumNode): WantedObject {
+function nodeKey({ metadata }: QuorumNode): BackupSource {
   return { content: 'NodeKeys', kind: 'Secret', name: objectNames.nodeKey(metadata.name) };
 }
 
 /** Lists a Tessera's Secrets. Sealed keys stay sealed, and keys in a vault are left to the vault's own backup. */
-function tesseraSecrets({ metadata, spec }: TesseraNode): WantedObject[] {
+function tesseraSecrets({ metadata, spec }: TesseraNode): BackupSource[] {
   const keys = spec.keys.flatMap((key) => {
     const name =
       key.secretRef?.name ??
@@ -87,7 +87,7 @@ function tesseraSecrets({ metadata, spec }: TesseraNode): WantedObject[] {
     optional: true,
   } as const;
   return [
-    ...keys.map((name): WantedObject => ({ content: 'TesseraKeys', kind: 'Secret', name })),
+    ...keys.map((name): BackupSource => ({ content: 'TesseraKeys', kind: 'Secret', name })),
     ...(spec.database.embedded ? [password] : []),
   ];
 }
@@ -96,8 +96,8 @@ function tesseraSecrets({ metadata, spec }: TesseraNode): WantedObject[] {
  * Lists a signer's token and PIN Secrets. The token Secret holds the packed token for SoftHSM, and only key metadata
  * for a hardware HSM.
  */
-function signerSecrets({ metadata, spec }: HsmSigner): WantedObject[] {
-  const secret = (name: string): WantedObject => ({ content: 'SignerToken', kind: 'Secret', name });
+function signerSecrets({ metadata, spec }: HsmSigner): BackupSource[] {
+  const secret = (name: string): BackupSource => ({ content: 'SignerToken', kind: 'Secret', name });
   return [
     secret(objectNames.token(metadata.name)),
     secret(spec.token.pinSecretRef?.name ?? objectNames.pin(metadata.name)),

@@ -5,7 +5,7 @@ import { type Reason, reasons } from '../../domain/reasons/backup.ts';
 import { readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { lastUntil, nextAfter } from './cron.ts';
 import { type Finding, type Step, scheduleOf } from './decide.ts';
-import type { BackupObservation, JobReading } from './observation.ts';
+import type { BackupObservation, JobObservation } from './observation.ts';
 
 type BackupRecord = Omit<QuorumBackupStatus, 'conditions' | 'observedGeneration'>;
 export type Failure = NonNullable<QuorumBackupStatus['lastFailure']>;
@@ -23,7 +23,7 @@ export function failureOf(
 }
 
 /** Merges the result of the newest finished Job into the recorded status. Each Job is recorded once. */
-export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now: Date): BackupRecord {
+export function recorded(backup: QuorumBackup, jobs: readonly JobObservation[], now: Date): BackupRecord {
   const { conditions: _, observedGeneration: __, ...before } = backup.status ?? {};
   const done = jobs.find(({ state }) => state !== 'running');
   if (!done || done.name === before.lastFailure?.name || done.name === before.lastBackup?.name) return before;
@@ -35,12 +35,12 @@ export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now:
   const { outcome } = done;
   if (outcome?.ok && done.state === 'succeeded') {
     const { lastFailure: ____, keptCount: _count, retentionFailure: _failure, ...cleared } = rest;
-    const { backup: made, kept, keptCount, retentionFailure } = outcome;
-    const last = { ...made, contents: [...made.contents] };
+    const { backup: written, kept, keptCount, retentionFailure } = outcome;
+    const last = { ...written, contents: [...written.contents] };
     return {
       ...cleared,
       lastBackup: last,
-      ...(made.verified ? { lastVerified: last } : {}),
+      ...(written.verified ? { lastVerified: last } : {}),
       kept: kept.map((each) => ({ ...each })),
       ...(keptCount === undefined ? {} : { keptCount }),
       ...(retentionFailure === undefined ? {} : { retentionFailure }),
@@ -56,10 +56,10 @@ export function recorded(backup: QuorumBackup, jobs: readonly JobReading[], now:
   return { ...rest, lastFailure: failureOf(backup, done.name, failure, now) };
 }
 
-const AFTER_UNOPENED =
+const UNTESTED_SNAPSHOT_ADVICE =
   'Use storage that can restore volumes from snapshots, set spec.chainData.method to ColdCopy, or remove spec.chainData. Then request a new backup.';
 
-const AFTER_LOSS =
+const LOST_BACKUP_ADVICE =
   'Check who has write access to the destination, and request a new backup with kubectl quorum backup.';
 
 function lastVerifiedSentence({ lastVerified }: BackupRecord, loss: string | undefined): string {
@@ -80,7 +80,7 @@ export function verdict(
   if (first)
     return { kind: first.kind === 'stalled' ? 'stalled' : 'progressing', reason: first.reason, message: first.message };
   const { lastFailure, lastBackup } = record;
-  const trouble =
+  const problem =
     step.kind === 'running' && step.job.trouble
       ? ` The pod of Job ${step.job.name} cannot start: ${step.job.trouble}.`
       : '';
@@ -90,14 +90,14 @@ export function verdict(
         '..',
         '.',
       );
-    return { kind: 'failing', reason: lastFailure.reason, message: message + trouble };
+    return { kind: 'failing', reason: lastFailure.reason, message: message + problem };
   }
   if (!lastBackup) {
     if (step.kind === 'running') {
       return {
         kind: 'progressing',
         reason: reasons.BackupRunning,
-        message: `Backup ${step.job.name} is running.${trouble}`,
+        message: `Backup ${step.job.name} is running.${problem}`,
       };
     }
     if (backup.spec.suspend)
@@ -113,24 +113,27 @@ export function verdict(
       : { kind: 'progressing', reason: reasons.BackupPending, message: `No backup has been taken yet.${due}` };
   }
   if (lastBackup.untried) {
-    const message = `Backup ${lastBackup.name} is not fully verified. The restore test could not open ${lastBackup.untried}. ${AFTER_UNOPENED}${lastVerifiedSentence(record, loss)}`;
+    const message = `Backup ${lastBackup.name} is not fully verified. The restore test could not open ${lastBackup.untried}. ${UNTESTED_SNAPSHOT_ADVICE}${lastVerifiedSentence(record, loss)}`;
     return { kind: 'failing', reason: reasons.SnapshotNotReady, message };
   }
-  if (loss !== undefined) return { kind: 'failing', reason: reasons.BackupLost, message: `${loss} ${AFTER_LOSS}` };
+  if (loss !== undefined)
+    return { kind: 'failing', reason: reasons.BackupLost, message: `${loss} ${LOST_BACKUP_ADVICE}` };
   const good = lastGoodBackup(record, backup);
   if (!good || tooOld(backup, good.time, now)) {
     const message = good
       ? `The last ${backup.spec.restoreTest ? 'verified ' : ''}backup is from ${good.time}, which is older than the schedule allows${backup.spec.suspend ? ' (suspended)' : ''}.`
       : 'No backup has been verified yet.';
-    return { kind: 'failing', reason: reasons.BackupTooOld, message: message + trouble };
+    return { kind: 'failing', reason: reasons.BackupTooOld, message: message + problem };
   }
   const { name, time, contents } = good;
-  const proved = good.verified ? 'It passed the restore test.' : 'The restore test is disabled by spec.restoreTest.';
-  const holds = `It contains ${contents.join(', ')}. ${proved}`;
+  const restoreTestSentence = good.verified
+    ? 'It passed the restore test.'
+    : 'The restore test is disabled by spec.restoreTest.';
+  const holds = `It contains ${contents.join(', ')}. ${restoreTestSentence}`;
   return {
     kind: 'ready',
     reason: good.verified ? reasons.BackupCurrent : reasons.BackupUnproved,
-    message: `Backup ${name} from ${time} is stored at its destination. ${holds}${backup.spec.suspend ? ' Further backups are suspended.' : ''}${trouble}`,
+    message: `Backup ${name} from ${time} is stored at its destination. ${holds}${backup.spec.suspend ? ' Further backups are suspended.' : ''}${problem}`,
   };
 }
 
@@ -162,10 +165,10 @@ function tooOld(backup: QuorumBackup, time: string, now: Date): boolean {
   return before !== undefined && before.getTime() > created && Date.parse(time) < before.getTime();
 }
 
-function reasonOf(good: BackupRecord['lastBackup'], trouble: { lost: boolean; old: boolean }): Reason {
+function reasonOf(good: BackupRecord['lastBackup'], problem: { lost: boolean; old: boolean }): Reason {
   if (!good) return reasons.BackupPending;
-  if (trouble.lost) return reasons.BackupLost;
-  if (trouble.old) return reasons.BackupTooOld;
+  if (problem.lost) return reasons.BackupLost;
+  if (problem.old) return reasons.BackupTooOld;
   return good.verified ? reasons.BackupCurrent : reasons.BackupUnproved;
 }
 

@@ -53,10 +53,10 @@ const live = () => admin.get(CONSORTIUMS, { name });
 const report = () => admin.get(CHECKLISTREPORTS, { name });
 
 /** Fakes `observedGeneration`, because the Consortium controller waits for nodes that never start here. */
-async function runRound(with_ = checklist): Promise<void> {
+async function runRound(instance = checklist): Promise<void> {
   const consortium = (await live())!;
   consortium.status = { ...consortium.status, observedGeneration: consortium.metadata.generation! };
-  await with_.reconcile(consortium);
+  await instance.reconcile(consortium);
 }
 
 const verdictOf = async (id: string) => (await report())?.controls.find((one) => one.id === id)?.scopes[0]?.verdict;
@@ -91,7 +91,7 @@ it("leaves the report alone while a new leader's caches fill, but not indefinite
       return typeof value === 'function' ? value.bind(target) : value;
     },
   });
-  const fresh = new Checklist({ ...deps, client: quiet(deps.client), informers, now: () => now });
+  const fresh = new Checklist({ ...deps, client: withoutMetrics(deps.client), informers, now: () => now });
   await runRound(fresh);
   expect((await report())!.metadata.resourceVersion).toBe(time);
   now = new Date(now.getTime() + 700_000);
@@ -100,7 +100,7 @@ it("leaves the report alone while a new leader's caches fill, but not indefinite
 });
 
 it('writes nothing while no verdict changes, even after an operator restart', async () => {
-  const restarted = new Checklist({ ...operator.deps, client: quiet(operator.deps.client) });
+  const restarted = new Checklist({ ...operator.deps, client: withoutMetrics(operator.deps.client) });
   const written = async () => {
     const before = await countWrites(operator.deps.client);
     await runRound();
@@ -156,7 +156,7 @@ it('rewrites a report that was changed or deleted', async () => {
 });
 
 /** Wraps a client with a no-op registry, so that a second Checklist can register the same metric. */
-function quiet(client: KubeClient): KubeClient {
+function withoutMetrics(client: KubeClient): KubeClient {
   const registry = { registerMetric: () => undefined };
   return new Proxy(client, {
     get: (target, property) =>

@@ -52,11 +52,12 @@ export const MAX_AGE = {
 type Known<T> = { readonly known: true; readonly value: T; readonly at: Date };
 type NotKnown = { readonly known: false; readonly verdict: Verdict };
 
-export function read<T>(reading: Reading<T> | undefined, what: string, remedy: string): Known<T> | NotKnown {
-  if (reading === undefined) return { known: false, verdict: pending(`${what} could not be observed yet`, remedy) };
+export function read<T>(reading: Reading<T> | undefined, subjectName: string, remedy: string): Known<T> | NotKnown {
+  if (reading === undefined)
+    return { known: false, verdict: pending(`${subjectName} could not be observed yet`, remedy) };
   if ('error' in reading) {
     const { error, at } = reading;
-    return { known: false, verdict: { ...fail(`${what} cannot be observed`, remedy, error), observedAt: at } };
+    return { known: false, verdict: { ...fail(`${subjectName} cannot be observed`, remedy, error), observedAt: at } };
   }
   return { known: true, value: reading.value, at: reading.at };
 }
@@ -70,7 +71,7 @@ export function fail(reason: string, remedy: string, evidence = '', ...at: reado
 }
 
 /** Fails for a requirement that Development relaxes. Check it last, because it would hide other failures. */
-export function lacking(
+export function failUnmetRequirement(
   lacks: Requirement,
   reason: string,
   remedy: string,
@@ -120,7 +121,7 @@ export function firstFailure(checks: readonly (() => Verdict | undefined)[], oth
   return otherwise();
 }
 
-export function listed(items: readonly string[], most = 8): string {
-  const shown = items.slice(0, most).join(', ');
-  return items.length > most ? `${shown} and ${items.length - most} more` : shown;
+export function listed(items: readonly string[], limit = 8): string {
+  const joined = items.slice(0, limit).join(', ');
+  return items.length > limit ? `${joined} and ${items.length - limit} more` : joined;
 }

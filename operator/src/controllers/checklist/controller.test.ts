@@ -111,19 +111,19 @@ it.each<[string, (pods: KubeObject[]) => void]>([
   ['starts terminating', ([first]) => Object.assign(first!.metadata, { deletionTimestamp: '2026-06-01T12:01:00Z' })],
   ['disappears', (pods) => pods.shift()],
   ['is replaced', ([first]) => Object.assign(first!.metadata, { uid: 'another' })],
-])('ignores a failure while a pod %s during the round, but reports one that persists', async (_, happens) => {
+])('ignores a failure while a pod %s during the round, but reports one that persists', async (_, changePods) => {
   const { cluster, operator } = largeNetwork();
   const { reconcile } = operator();
   await reconcile();
-  const sound = structuredClone(cluster.pods);
+  const originalPods = structuredClone(cluster.pods);
   cluster.meanwhile = () => {
     cluster.meanwhile = undefined;
     cluster.blind = 0;
-    happens(cluster.pods);
+    changePods(cluster.pods);
   };
   await reconcile();
   expect(cluster.events).toEqual([]);
-  cluster.pods.splice(0, SIZE, ...sound);
+  cluster.pods.splice(0, SIZE, ...originalPods);
   await reconcile();
   expect(cluster.events).toEqual(['ControlFailed node-0 host.hids']);
 });

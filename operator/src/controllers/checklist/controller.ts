@@ -123,7 +123,7 @@ export class Checklist {
   /** Latest report per consortium, with one row per object. The stored report may merge rows. */
   readonly #latest = new Map<string, ChecklistReportContent>();
   /** Time at which this process first reconciled each consortium, in Unix milliseconds. */
-  readonly #began = new Map<string, number>();
+  readonly #firstReconciledAt = new Map<string, number>();
 
   constructor(deps: ControllerDeps, options: ChecklistOptions = {}) {
     this.#options = options;
@@ -137,7 +137,7 @@ export class Checklist {
   /** Drops in-memory state. The report is garbage-collected with its Consortium. */
   forget(consortium: string): Outcome {
     this.#latest.delete(consortium);
-    this.#began.delete(consortium);
+    this.#firstReconciledAt.delete(consortium);
     this.#ingressProbe.forget(consortium);
     return { kind: 'done' };
   }
@@ -172,9 +172,9 @@ export class Checklist {
   #hasCaches(consortium: Consortium): boolean {
     const { informers, now } = this.#deps;
     const { name } = consortium.metadata;
-    const began = this.#began.get(name) ?? now().getTime();
-    this.#began.set(name, began);
-    if (now().getTime() - began > MAX_AGE.observation * 1000) return true;
+    const startedAt = this.#firstReconciledAt.get(name) ?? now().getTime();
+    this.#firstReconciledAt.set(name, startedAt);
+    if (now().getTime() - startedAt > MAX_AGE.observation * 1000) return true;
     return consortium.spec.organizations
       .filter(({ hosted }) => hosted)
       .every((one) => informers.isFollowing(organizationNamespace(consortium, one)));
@@ -197,13 +197,13 @@ export class Checklist {
   /** @returns when the probes began */
   async #probeEgress(observed: Observations): Promise<Date> {
     const { gateways, now } = this.#deps;
-    const began = now();
+    const startedAt = now();
     await this.#probeResults.probeEgress(
       observed,
       (target, targets) => gateways.reach(target, targets),
       (subject, pod) => this.#target(subject, pod),
     );
-    return began;
+    return startedAt;
   }
 
   /** Also records what the probe results show about the enforcement of NetworkPolicies. */

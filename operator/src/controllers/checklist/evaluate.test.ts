@@ -34,10 +34,10 @@ it('no verdict depends on a status that the operator wrote', () => {
 });
 
 it('exactly the expected controls are Attested or NotApplicable', () => {
-  const verdicts = (wanted: string) => [
+  const verdicts = (expected: string) => [
     ...new Set(
       evaluate(passingObservations()).flatMap(({ control, verdict }) =>
-        verdict.verdict === wanted ? [control.id] : [],
+        verdict.verdict === expected ? [control.id] : [],
       ),
     ),
   ];
@@ -266,8 +266,8 @@ describe("Tessera's vault credentials", () => {
 
   it('fail the control when they were not observed', () => {
     const { tesseras, ...observations } = shared('one', 'other');
-    const unseen = tesseras.map(({ credentials: _, ...tessera }) => tessera);
-    expect(fails({ ...observations, tesseras: unseen }, 'tessera.single-tenancy')[0]?.verdict.reason).toContain(
+    const unobserved = tesseras.map(({ credentials: _, ...tessera }) => tessera);
+    expect(fails({ ...observations, tesseras: unobserved }, 'tessera.single-tenancy')[0]?.verdict.reason).toContain(
       'credentials',
     );
   });
@@ -514,7 +514,7 @@ it("a Tessera in a separate namespace is not covered by backups in the organizat
 });
 
 it('a check of a backup destination is valid for 25 minutes in every control that uses it', () => {
-  const seenBefore = (minutes: number) => {
+  const checkedMinutesAgo = (minutes: number) => {
     const observations = passingObservations();
     const at = new Date(NOW.getTime() - minutes * 60_000);
     for (const { backups } of observations.organizations)
@@ -522,7 +522,7 @@ it('a check of a backup destination is valid for 25 minutes in every control tha
     return observations;
   };
   for (const id of ['user.key-backup', 'tessera.key-backup', 'logs.backup', 'hsm.redundancy']) {
-    expect(fails(seenBefore(24), id), id).toEqual([]);
-    expect(fails(seenBefore(26), id)[0]?.verdict.reason, id).toContain('1500 seconds');
+    expect(fails(checkedMinutesAgo(24), id), id).toEqual([]);
+    expect(fails(checkedMinutesAgo(26), id)[0]?.verdict.reason, id).toContain('1500 seconds');
   }
 });

@@ -32,10 +32,10 @@ export function evaluate(found: Observations, controls: readonly Control[] = CON
   return controls.flatMap((control) => {
     const rows = subjects.flatMap((subject) => rowOf(control, subject, observed, settledNodes));
     if (rows.length > 0) return rows;
-    const nothing = Object.keys(control.verify).join(' or ');
+    const kinds = Object.keys(control.verify).join(' or ');
     const verdict: Verdict = {
       verdict: 'NotApplicable',
-      reason: `there is no ${nothing} in this cluster`,
+      reason: `there is no ${kinds} in this cluster`,
       evidence: '',
     };
     return [{ control, kind: 'Consortium', namespace: '', name: observed.consortium.name, organization: '', verdict }];
@@ -51,7 +51,7 @@ function rowOf(
 ): Row[] {
   const verify = control.verify[subject.kind] as Verify | undefined;
   const verdictFor = (by: Observations) => {
-    const verdict = verify && verified(verify, subject, by);
+    const verdict = verify && verifyOrFail(verify, subject, by);
     return verdict && relaxedBy(by, withAgeLimit(control, verdict, by.now));
   };
   const result = verdictFor(observed);
@@ -77,8 +77,8 @@ function rowOf(
 
 /** Marks a failure that Development tolerates. The verdict stays Fail. */
 function relaxedBy({ consortium }: Observations, verdict: Verdict): Verdict {
-  const lets = consortium.declared.spec.environment === 'Development' && verdict.lacks !== undefined;
-  return lets ? { ...verdict, relaxed: true } : verdict;
+  const isRelaxed = consortium.declared.spec.environment === 'Development' && verdict.lacks !== undefined;
+  return isRelaxed ? { ...verdict, relaxed: true } : verdict;
 }
 
 function hasFailed(verdict: Verdict | undefined): boolean {
@@ -88,7 +88,7 @@ function hasFailed(verdict: Verdict | undefined): boolean {
 type Verify = (subject: Subject, observed: Observations) => Verdict | undefined;
 
 /** Turns an exception into a Fail, so that a bug in one control does not hide the others. */
-function verified(verify: Verify, subject: Subject, observed: Observations): Verdict | undefined {
+function verifyOrFail(verify: Verify, subject: Subject, observed: Observations): Verdict | undefined {
   try {
     return verify(subject, observed);
   } catch (error) {

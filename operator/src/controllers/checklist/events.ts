@@ -38,8 +38,8 @@ function singleEvent(change: VerdictChange): ChecklistEvent {
 
 function summaryEvent(changes: readonly VerdictChange[]): ChecklistEvent {
   const alike = Map.groupBy(changes, ({ id, from, to }) => `${id} from ${from} to ${to}`);
-  const shown = [...alike].map(([what, of]) => (of.length === 1 ? what : `${what} (${of.length})`));
-  const message = `${changes.length} verdicts changed: ${listed(shown, 20)}. The ChecklistReport has the objects and reasons.`;
+  const counts = [...alike].map(([transition, of]) => (of.length === 1 ? transition : `${transition} (${of.length})`));
+  const message = `${changes.length} verdicts changed: ${listed(counts, 20)}. The ChecklistReport has the objects and reasons.`;
   return { note: noteOf(changes[0]!, message) };
 }
 

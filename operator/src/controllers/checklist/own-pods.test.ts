@@ -13,33 +13,33 @@ const changed = <T>(reading: unknown, change: object): T => {
   const { at, value } = structuredClone(reading) as { at: Date; value: object };
   return { at, value: { ...value, ...change } } as T;
 };
-const OF_PODS = ['host.hardened', 'host.hids', 'client.tls', 'tessera.core-dumps', 'logs.centralized'];
+const POD_CONTROLS = ['host.hardened', 'host.hids', 'client.tls', 'tessera.core-dumps', 'logs.centralized'];
 
 /** Builds a signer with two gateway pods. `change` modifies the second. */
-function own(change: (gateway: Field<GatewayObservation>) => void = () => undefined): Observations {
+function withSignerPods(change: (gateway: Field<GatewayObservation>) => void = () => undefined): Observations {
   const observed = passingObservations();
   const [signer] = observed.signers;
   const gateways = ['alpha-signer-1', 'alpha-signer-2'].map((name, index) => {
     const { evidence, status, metrics, pod } = structuredClone(observed.nodes[0]!);
     const [, gateway] = (evidence as unknown as { value: { processes: unknown[] } }).value.processes;
-    const made: Field<GatewayObservation> = {
+    const replica: Field<GatewayObservation> = {
       name,
       evidence: changed(evidence, { processes: [gateway] }),
       status: status!,
       metrics: metrics!,
       pod: changed(pod, { containers: [{ name: 'door', image: 'x', running: true }] }),
     };
-    if (index === 1) change(made);
-    return made;
+    if (index === 1) change(replica);
+    return replica;
   });
   const declared = { ...signer!.declared, spec: { ...signer!.declared.spec, placement: 'Deployment' as const } };
   return { ...observed, signers: [{ ...signer!, declared, gateways }] };
 }
 
 describe('a signer', () => {
-  it.each(OF_PODS)('has a row for %s only when it has its own pods', (id) => {
+  it.each(POD_CONTROLS)('has a row for %s only when it has its own pods', (id) => {
     expect(rowsAt(passingObservations(), id, 'alpha-signer')).toEqual([]);
-    const [verdict, ...more] = rowsAt(own(), id, 'alpha-signer');
+    const [verdict, ...more] = rowsAt(withSignerPods(), id, 'alpha-signer');
     expect(more).toEqual([]);
     // Log delivery needs an attestation.
     const holds = id === 'logs.centralized' ? 'Attested' : 'Pass';
@@ -76,7 +76,7 @@ describe('a signer', () => {
       },
     ],
   ])('fails %s when any of its pods fails', (id, reason, change) => {
-    const [verdict] = rowsAt(own(change), id, 'alpha-signer');
+    const [verdict] = rowsAt(withSignerPods(change), id, 'alpha-signer');
     expect(verdict).toMatchObject({ verdict: 'Fail', evidence: expect.stringContaining('alpha-signer-2') });
     expect(verdict!.reason).toMatch(reason);
   });
@@ -88,7 +88,7 @@ describe('a signer', () => {
     ['hsm.low-s', 'evidence.door.selfTests.lowS.ok', 'false', /self-test.*failed/],
     ['hsm.concurrent-account', 'metrics', 'absent', /metrics.*every pod/],
   ])('fails %s when one of two gateways fails', (id, path, value, reason) => {
-    const observed = own((gateway) => injectFault(gateway, { path, value }));
+    const observed = withSignerPods((gateway) => injectFault(gateway, { path, value }));
     expect(rowsAt(observed, id, 'alpha-signer')[0]).toMatchObject({
       verdict: 'Fail',
       reason: expect.stringMatching(reason),
@@ -97,7 +97,7 @@ describe('a signer', () => {
   });
 
   it("reports one gateway's failure while another is still pending", () => {
-    const observed = own((gateway) =>
+    const observed = withSignerPods((gateway) =>
       injectFault(gateway, { path: 'evidence.door.selfTests.lowS.ok', value: 'false' }),
     );
     injectFault(observed, { path: 'signers.0.gateways.0.evidence.door.selfTests', value: 'absent' });
@@ -107,9 +107,9 @@ describe('a signer', () => {
   });
 
   it('fails the pod controls when it has no pods', () => {
-    const observed = own();
+    const observed = withSignerPods();
     const gone = { ...observed, signers: [{ ...observed.signers[0]!, gateways: [] }] };
-    for (const id of OF_PODS) expect(rowsAt(gone, id, 'alpha-signer')[0]?.verdict).toBe('Fail');
+    for (const id of POD_CONTROLS) expect(rowsAt(gone, id, 'alpha-signer')[0]?.verdict).toBe('Fail');
   });
 });
 
@@ -157,8 +157,11 @@ describe('a Tessera with a fault in the second of two pods', () => {
     expect(isolation).toMatchObject({ verdict: 'Fail', evidence: expect.stringContaining('(alpha-tessera-1)') });
     const [debugged] = rowsAt(twoPods(['pod.ephemeral', '["debugger"]']), 'host.no-remote-management', 'demo');
     expect(debugged).toMatchObject({ verdict: 'Fail', evidence: 'alpha-tessera-1' });
-    const [unseen] = rowsAt(twoPods(['pod', 'absent']), 'tessera.single-tenancy', 'demo');
-    expect(unseen).toMatchObject({ verdict: 'Fail', evidence: expect.stringMatching(/^alpha-tessera-1: .*observed/) });
+    const [unobserved] = rowsAt(twoPods(['pod', 'absent']), 'tessera.single-tenancy', 'demo');
+    expect(unobserved).toMatchObject({
+      verdict: 'Fail',
+      evidence: expect.stringMatching(/^alpha-tessera-1: .*observed/),
+    });
   });
 
   const ofTessera = CONTROLS.filter(
@@ -166,11 +169,11 @@ describe('a Tessera with a fault in the second of two pods', () => {
   );
 
   it('has rows for the Tessera controls', () => {
-    expect(ofTessera.map(({ id }) => id)).toEqual(expect.arrayContaining(['tessera.mtls', ...NOT_OF_PODS]));
+    expect(ofTessera.map(({ id }) => id)).toEqual(expect.arrayContaining(['tessera.mtls', ...NON_POD_CONTROLS]));
   });
 
   it.each(ofTessera)("fails $id when the second pod's observations are missing or stale", ({ id }) => {
-    if (NOT_OF_PODS.includes(id)) return;
+    if (NON_POD_CONTROLS.includes(id)) return;
     const readings = ['pod', 'evidence', 'status', 'configuration', 'egress', 'ingressProbe'];
     const silent = twoPods(...readings.map((reading) => [reading, 'absent'] as const));
     expect(rowsAt(silent, id, 'alpha-tessera')[0]?.verdict).toBe('Fail');
@@ -182,7 +185,7 @@ describe('a Tessera with a fault in the second of two pods', () => {
 });
 
 /** Controls that depend on the namespace or on attestations, and not on pods. */
-const NOT_OF_PODS = ['tessera.key-backup', 'tessera.vault-isolated', 'tessera.allowlist-mfa'];
+const NON_POD_CONTROLS = ['tessera.key-backup', 'tessera.vault-isolated', 'tessera.allowlist-mfa'];
 
 describe('a pod that is starting or stopping', () => {
   const ago = (seconds: number) => JSON.stringify(new Date(NOW.getTime() - seconds * 1000).toISOString());
@@ -263,7 +266,7 @@ describe('a pod that is starting or stopping', () => {
   });
 
   it('does not count as a missing gateway of a signer', () => {
-    const restarting = own((gateway) => {
+    const restarting = withSignerPods((gateway) => {
       gateway.pod = changed(gateway.pod, { createdAt: JSON.parse(ago(30)) as string });
       delete gateway.status;
       delete gateway.metrics;

@@ -29,7 +29,10 @@ tesseras.0.pods.0.pod.plainKeys | ["alpha-tessera-key"]
 signers.0.declared.spec.database | {"embedded":{}}
 `;
 
-function tryOut(environment: Environment, ...more: readonly { path: string; value: string }[]): Observations {
+function minimalConsortium(
+  environment: Environment,
+  ...more: readonly { path: string; value: string }[]
+): Observations {
   const observations = structuredClone(passingObservations());
   const changes = LEFT_OUT.trim()
     .split('\n')
@@ -59,7 +62,10 @@ const faults = (rows: readonly Row[]) =>
     .map(({ control, verdict }) => `${control.id}: ${verdict.reason}`);
 
 it('the same omissions fail in both environments, and are all marked relaxed in Development', () => {
-  const [development, production] = [evaluate(tryOut('Development')), evaluate(tryOut('Production'))];
+  const [development, production] = [
+    evaluate(minimalConsortium('Development')),
+    evaluate(minimalConsortium('Production')),
+  ];
   expect(faults(development)).toEqual([]);
   expect(failing(development).length).toBeGreaterThan(20);
   expect(faults(production)).toEqual(failing(development).map((row) => `${row.control.id}: ${row.verdict.reason}`));
@@ -72,8 +78,8 @@ it('each relaxed requirement lists the controls that fail without it', () => {
   // A vault key has no creation time.
   injectFault(unattested, { path: 'tesseras.0.keys.0.createdAt', value: 'absent' });
   injectFault(withoutBackups, { path: 'organizations.*.backups', value: '[]' });
-  const rows = [tryOut('Production'), unattested, unsupported(unattested), withoutBackups].flatMap((observations) =>
-    evaluate(observations),
+  const rows = [minimalConsortium('Production'), unattested, unsupported(unattested), withoutBackups].flatMap(
+    (observations) => evaluate(observations),
   );
   const lacking = (requirement: string) =>
     CONTROLS.map(({ id }) => id).filter((id) =>
@@ -94,11 +100,13 @@ describe('a real fault in Development', () => {
     ['tesseras.0.leftKeys', '["Secret other"]', /^tessera\.keys: .*Secret.*unencrypted/],
     ['organizations.0.backups', '[{"name":"b"}]', /^user\.key-backup: .*QuorumBackup b .*yet/],
   ])('is not relaxed: %s', (path, value, fault) => {
-    expect(faults(evaluate(tryOut('Development', { path, value })))).toContainEqual(expect.stringMatching(fault));
+    expect(faults(evaluate(minimalConsortium('Development', { path, value })))).toContainEqual(
+      expect.stringMatching(fault),
+    );
   });
 
   it('is reported for one of two pods while the other has a relaxed failure', () => {
-    const observations = tryOut('Development', {
+    const observations = minimalConsortium('Development', {
       path: 'tesseras.0.pods.0.pod.containers.0.image',
       value: '"tessera:1"',
     });
@@ -113,7 +121,10 @@ describe('a real fault in Development', () => {
 
   it('appears in the counts, the condition message and an event', () => {
     const fault = { path: 'nodes.0.evidence.door.limits.burst', value: '1' };
-    const [before, rows] = [evaluate(tryOut('Development')), evaluate(tryOut('Development', fault))];
+    const [before, rows] = [
+      evaluate(minimalConsortium('Development')),
+      evaluate(minimalConsortium('Development', fault)),
+    ];
     const status = statusOf(rows);
     expect(status.failing - status.relaxed!).toBe(1);
     expect(status.failingIds[0]).toBe('host.dos');
@@ -129,10 +140,10 @@ describe('a real fault in Development', () => {
 });
 
 it('a relaxed verdict stays relaxed while its pod cannot be observed', () => {
-  const before = reportOf(evaluate(tryOut('Development')), NOW);
-  const unseen = evaluate(tryOut('Development', { path: 'nodes.0.evidence', value: 'absent' }));
+  const before = reportOf(evaluate(minimalConsortium('Development')), NOW);
+  const unobserved = evaluate(minimalConsortium('Development', { path: 'nodes.0.evidence', value: 'absent' }));
   const row = (rows: readonly Row[]) =>
     rows.find(({ control, name }) => control.id === 'host.dos' && name === 'alpha-validator')!.verdict;
-  expect(row(unseen).relaxed).toBeUndefined();
-  expect(row(withPending(unseen, before, NOW))).toMatchObject({ verdict: 'Fail', relaxed: true });
+  expect(row(unobserved).relaxed).toBeUndefined();
+  expect(row(withPending(unobserved, before, NOW))).toMatchObject({ verdict: 'Fail', relaxed: true });
 });

@@ -99,10 +99,10 @@ describe('verdict changes', () => {
   });
 
   it("exclude a row's first observation", () => {
-    const unseen = report(
+    const unobserved = report(
       [{ path: 'nodes.0.ingressProbe', value: 'absent' }].map(({ path, value }) => ({ path, value })),
     );
-    expect(verdictChanges(unseen, report()).filter(({ id }) => id === 'host.rpc-firewall')).toEqual([]);
+    expect(verdictChanges(unobserved, report()).filter(({ id }) => id === 'host.rpc-firewall')).toEqual([]);
   });
 
   it.each([
@@ -117,28 +117,28 @@ describe('verdict changes', () => {
       verdictChanges(before, after)
         .filter(({ id, scope }) => id === 'host.rpc-firewall' && scope.name === 'alpha-validator')
         .map(({ from, to }) => `${from} ${to}`);
-    const unseen = wait(report(change));
-    expect(summarize(report(change), unseen)).toEqual(lost);
+    const unobserved = wait(report(change));
+    expect(summarize(report(change), unobserved)).toEqual(lost);
     // The row may stay pending for several rounds.
-    const still = wait(unseen);
-    expect(hasSameVerdicts(unseen, still)).toBe(true);
+    const still = wait(unobserved);
+    expect(hasSameVerdicts(unobserved, still)).toBe(true);
     expect(summarize(still, report())).toEqual(['Fail Pass']);
   });
 });
 
 describe('a pending row', () => {
-  const unseen = () => {
+  const unobserved = () => {
     const observations = structuredClone(passingObservations());
     injectFault(observations, { path: 'nodes.0.ingressProbe', value: 'absent' });
     return evaluate(observations);
   };
-  const verdict = (rows: ReturnType<typeof unseen>) =>
+  const verdict = (rows: ReturnType<typeof unobserved>) =>
     rows.find(({ control, name }) => control.id === 'host.rpc-firewall' && name === 'alpha-validator')!.verdict;
 
   it('keeps the previous verdict until its observation expires, then fails', () => {
-    expect(verdict(withPending(unseen(), report(), later(60)))).toMatchObject({ verdict: 'Pass', observedAt: NOW });
-    expect(verdict(withPending(unseen(), report(), later(3_600))).verdict).toBe('Fail');
-    expect(verdict(withPending(unseen(), undefined, NOW)).verdict).toBe('Fail');
+    expect(verdict(withPending(unobserved(), report(), later(60)))).toMatchObject({ verdict: 'Pass', observedAt: NOW });
+    expect(verdict(withPending(unobserved(), report(), later(3_600))).verdict).toBe('Fail');
+    expect(verdict(withPending(unobserved(), undefined, NOW)).verdict).toBe('Fail');
   });
 });
 
@@ -161,8 +161,8 @@ describe('a stored report with merged rows', () => {
   const stored = storable(reportOf(rows(), NOW));
 
   it('gives a new operator the previous verdict of each object that existed then', () => {
-    const unseen = rows([{ path: 'nodes.*.ingressProbe', value: 'absent' }]);
-    const kept = withPending(unseen, expandMergedRows(stored, unseen), later(60));
+    const unobserved = rows([{ path: 'nodes.*.ingressProbe', value: 'absent' }]);
+    const kept = withPending(unobserved, expandMergedRows(stored, unobserved), later(60));
     expect([ofNode(7, kept).verdict, ofNode(198, kept).verdict]).toEqual(['Pass', 'Pass']);
     expect(ofNode(199, kept).verdict).toBe('Fail');
   });
@@ -172,9 +172,9 @@ describe('a stored report with merged rows', () => {
       path: `nodes.${index}.ingressProbe.tries.0.outcome`,
       value: '"open"',
     }));
-    const unseen = rows([{ path: 'nodes.*.ingressProbe', value: 'absent' }]);
+    const unobserved = rows([{ path: 'nodes.*.ingressProbe', value: 'absent' }]);
     const mixed = storable(reportOf(rows(half), NOW));
-    expect(ofNode(150, withPending(unseen, expandMergedRows(mixed, unseen), later(60))).verdict).toBe('Fail');
+    expect(ofNode(150, withPending(unobserved, expandMergedRows(mixed, unobserved), later(60))).verdict).toBe('Fail');
   });
 
   it('lets a new operator report the one object that has failed since', () => {

@@ -21,7 +21,7 @@ export function reportOf(rows: readonly Row[], now: Date, before?: ChecklistRepo
   const old = byKey(before);
   const since = (id: string, scope: ScopeVerdict) => {
     const was = old.get(rowKey(id, scope));
-    const same = was !== undefined && claim(was) === claim(scope);
+    const same = was !== undefined && verdictAndReason(was) === verdictAndReason(scope);
     return { ...scope, since: (same ? was.since : undefined) ?? now.toISOString() };
   };
   return {
@@ -46,15 +46,15 @@ export function storable(report: ChecklistReportContent): ChecklistReportContent
  */
 export function expandMergedRows(stored: ChecklistReportContent, rows: readonly Row[]): ChecklistReportContent {
   const byControl = Map.groupBy(rows, ({ control }) => control.id);
-  const place = ({ kind, namespace }: Pick<ScopeVerdict, 'kind' | 'namespace'>) => `${kind}/${namespace}`;
+  const groupKey = ({ kind, namespace }: Pick<ScopeVerdict, 'kind' | 'namespace'>) => `${kind}/${namespace}`;
   const controls = (stored.controls ?? []).map((control) => {
-    const merged = Map.groupBy(control.scopes.filter(isMerged), place);
+    const merged = Map.groupBy(control.scopes.filter(isMerged), groupKey);
     const known = new Set(control.scopes.map(scopeName));
-    const lacking = (merged.size === 0 ? [] : (byControl.get(control.id) ?? [])).filter(
+    const missingRows = (merged.size === 0 ? [] : (byControl.get(control.id) ?? [])).filter(
       (row) => !known.has(scopeName(row)) && Date.parse(row.createdAt ?? '') < Date.parse(stored.generatedAt),
     );
-    const found = lacking.flatMap((row) => {
-      const candidates = merged.get(place(row)) ?? [];
+    const found = missingRows.flatMap((row) => {
+      const candidates = merged.get(groupKey(row)) ?? [];
       const alike = new Set(candidates.map(({ verdict }) => verdict)).size === 1;
       return alike ? [{ ...oldest(candidates), name: row.name }] : [];
     });
@@ -80,16 +80,16 @@ function scopeOf({ control, kind, namespace, name, verdict }: Row): ScopeVerdict
     name,
     verdict: verdict.verdict,
     ...(verdict.relaxed ? { relaxed: true } : {}),
-    reason: cut(verdict.reason, 1024),
-    evidence: cut(verdict.evidence, 1000),
+    reason: truncate(verdict.reason, 1024),
+    evidence: truncate(verdict.evidence, 1000),
     ...(observedAt === undefined ? {} : { observedAt: observedAt.toISOString() }),
     maxAgeSeconds: control.maxAgeSeconds,
-    ...(remedy === undefined || verdict.verdict !== 'Fail' ? {} : { remedy: cut(remedy, 1024) }),
+    ...(remedy === undefined || verdict.verdict !== 'Fail' ? {} : { remedy: truncate(remedy, 1024) }),
   };
 }
 
-function cut(text: string, most: number): string {
-  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
+function truncate(text: string, maxLength: number): string {
+  return text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`;
 }
 
 /** Merges identical rows per namespace if the report is too large, and lists the names in the evidence. */
@@ -99,7 +99,7 @@ function bounded(controls: readonly ControlReport[]): ControlReport[] {
   if (sizeOf(merged) <= MAX_BYTES) return merged;
   return merged.map((control) => ({
     ...control,
-    scopes: control.scopes.map((scope) => ({ ...scope, evidence: cut(scope.evidence, 120) })).slice(0, 256),
+    scopes: control.scopes.map((scope) => ({ ...scope, evidence: truncate(scope.evidence, 120) })).slice(0, 256),
   }));
 }
 
@@ -114,9 +114,9 @@ function mergedScopes(scopes: readonly ScopeVerdict[]): ScopeVerdict[] {
   return [...alike.values()].map((rows) => {
     if (rows.length === 1) return rows[0]!;
     const names = rows.map(({ name }) => name);
-    const shown = names.slice(0, MAX_NAMES).join(', ');
+    const joined = names.slice(0, MAX_NAMES).join(', ');
     const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
-    return { ...oldest(rows), name: `${names.length}${MERGED_SUFFIX}`, evidence: cut(`${shown}${more}`, 1000) };
+    return { ...oldest(rows), name: `${names.length}${MERGED_SUFFIX}`, evidence: truncate(`${joined}${more}`, 1000) };
   });
 }
 
@@ -141,11 +141,13 @@ function summaryOf(rows: readonly Row[]): ChecklistReportContent['summary'] {
 
 export function statusOf(rows: readonly Row[]): ChecklistStatus {
   const byId = Map.groupBy(rows, ({ control }) => control.id);
-  const of = (wanted: VerdictName) =>
-    [...byId].filter(([, own]) => overall(own.map(({ verdict }) => verdict.verdict)) === wanted).map(([id]) => id);
+  const of = (expected: VerdictName) =>
+    [...byId].filter(([, own]) => overall(own.map(({ verdict }) => verdict.verdict)) === expected).map(([id]) => id);
   const isFault = (id: string) =>
     byId.get(id)!.some(({ verdict }) => verdict.verdict === 'Fail' && verdict.relaxed !== true);
-  const [faults = [], relaxed = []] = [true, false].map((wanted) => of('Fail').filter((id) => isFault(id) === wanted));
+  const [faults = [], relaxed = []] = [true, false].map((expected) =>
+    of('Fail').filter((id) => isFault(id) === expected),
+  );
   return {
     passing: of('Pass').length,
     failing: faults.length + relaxed.length,
@@ -207,7 +209,7 @@ function byKey(report: ChecklistReportContent | undefined): ReadonlyMap<string, 
   );
 }
 
-function claim({ verdict, relaxed, reason }: ScopeVerdict): string {
+function verdictAndReason({ verdict, relaxed, reason }: ScopeVerdict): string {
   return `${verdict} ${relaxed === true} ${reason}`;
 }
 
@@ -229,7 +231,11 @@ function verdictsKey({ controls }: ChecklistReportContent): string {
   return JSON.stringify(
     [...(controls ?? [])]
       .sort((x, y) => (x.id < y.id ? -1 : 1))
-      .map(({ id, sentence, scopes }) => [id, sentence, scopes.map((scope) => [scopeName(scope), claim(scope)])]),
+      .map(({ id, sentence, scopes }) => [
+        id,
+        sentence,
+        scopes.map((scope) => [scopeName(scope), verdictAndReason(scope)]),
+      ]),
   );
 }
 

@@ -27,7 +27,7 @@ export function withChecklist(
       message:
         failing === 0
           ? `No checklist control fails: ${passing} ${passing === 1 ? 'passes' : 'pass'} and ${attested} ${attested === 1 ? 'is' : 'are'} attested.`
-          : `${whatFails(checklist)} For details, run kubectl quorum checklist.`,
+          : `${describeFailures(checklist)} For details, run kubectl quorum checklist.`,
       observedGeneration: object.metadata.generation ?? 0,
     },
     now,
@@ -35,7 +35,7 @@ export function withChecklist(
   return { ...object.status, checklist, conditions };
 }
 
-function whatFails({ failing, relaxed = 0, failingIds }: ChecklistStatus): string {
+function describeFailures({ failing, relaxed = 0, failingIds }: ChecklistStatus): string {
   const faults = failing - relaxed;
   const named = (ids: readonly string[]) =>
     `${ids.slice(0, MAX_NAMES).join(', ')}${ids.length > MAX_NAMES ? ` and ${ids.length - MAX_NAMES} more` : ''}`;

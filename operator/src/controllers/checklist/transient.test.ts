@@ -75,17 +75,17 @@ describe('a node whose pod is replaced', () => {
     ['nodes.0.status.validators', 'absent'],
     ['nodes.0.evidence.missing', '["geth"]'],
   ];
-  const OF_ALL = ['consortium.bft demo'];
+  const CONSORTIUM_ROWS = ['consortium.bft demo'];
 
   it('changes no verdict until its last responses are a minute old', () => {
-    expect(events(changed(...STOPPED))).toEqual(expect.arrayContaining(OF_ALL));
+    expect(events(changed(...STOPPED))).toEqual(expect.arrayContaining(CONSORTIUM_ROWS));
     expect(events(changed(...STOPPED, ENDS))).toEqual([]);
-    expect(events(changed(...STOPPED, ENDS), 61)).toEqual(expect.arrayContaining(OF_ALL));
+    expect(events(changed(...STOPPED, ENDS), 61)).toEqual(expect.arrayContaining(CONSORTIUM_ROWS));
   });
 
   it('changes no consortium verdict when all nodes are replaced at once', () => {
     const silent = changed(['nodes.*.status.reachable', 'false']);
-    expect(events(silent)).toEqual(OF_ALL);
+    expect(events(silent)).toEqual(CONSORTIUM_ROWS);
     injectFault(silent, { path: 'nodes.*.pod.endsAt', value: time(30) });
     expect(events(silent)).toEqual([]);
   });
@@ -99,7 +99,7 @@ describe('a node whose pod is replaced', () => {
 
   it('hides no fault of other nodes', () => {
     const observations = changed(...STOPPED, ENDS, ['nodes.1.status.genesisHash', '"0x02"']);
-    expect(events(observations)).toEqual(OF_ALL);
+    expect(events(observations)).toEqual(CONSORTIUM_ROWS);
     const withNonMember = changed(...STOPPED, ENDS, ['nodes.1.status.peerIds', '+ "ffff"']);
     expect(events(withNonMember)).toEqual(expect.arrayContaining(['consortium.members-known bravo']));
   });
@@ -152,9 +152,9 @@ describe('nodes that disagree', () => {
   });
 
   it("are compared by geth's running settings, and by configuration hash only with an older sidecar", () => {
-    const given: Change = ['nodes.1.status.configHash', '"other"'];
-    expect(events(changed(given))).toEqual([]);
-    expect(events(changed(given, [`nodes.2.${SETTINGS}`, 'absent']))).toEqual(BFT);
+    const otherHash: Change = ['nodes.1.status.configHash', '"other"'];
+    expect(events(changed(otherHash))).toEqual([]);
+    expect(events(changed(otherHash, [`nodes.2.${SETTINGS}`, 'absent']))).toEqual(BFT);
   });
 });
 
@@ -189,19 +189,22 @@ describe('a partly observed, partly attested verdict', () => {
       ],
     ];
 
-  it.each(cases)('%s is kept while a pod is replaced, and fails when that persists', (id, attested, unseen, age) => {
-    const rows = (...changes: readonly Change[]) => {
-      const observations = changed(...attested, ...changes);
-      const { attestations = [] } = observations.consortium.declared.spec;
-      attestations.push({ ...attestations[0]!, control: id });
-      return evaluate(observations);
-    };
-    const before = reportOf(rows(), NOW);
-    const verdict = (seconds: number) =>
-      withPending(rows(...unseen), before, later(seconds)).find(({ control }) => control.id === id)!.verdict;
-    expect(verdict(age)).toMatchObject({ verdict: 'Attested', observedAt: NOW });
-    expect(verdict(age + 1).verdict).toBe('Fail');
-  });
+  it.each(cases)(
+    '%s is kept while a pod is replaced, and fails when that persists',
+    (id, attested, unobserved, age) => {
+      const rows = (...changes: readonly Change[]) => {
+        const observations = changed(...attested, ...changes);
+        const { attestations = [] } = observations.consortium.declared.spec;
+        attestations.push({ ...attestations[0]!, control: id });
+        return evaluate(observations);
+      };
+      const before = reportOf(rows(), NOW);
+      const verdict = (seconds: number) =>
+        withPending(rows(...unobserved), before, later(seconds)).find(({ control }) => control.id === id)!.verdict;
+      expect(verdict(age)).toMatchObject({ verdict: 'Attested', observedAt: NOW });
+      expect(verdict(age + 1).verdict).toBe('Fail');
+    },
+  );
 });
 
 it("the head's maximum age follows a block period that is set by a flag", () => {

@@ -55,15 +55,15 @@ export function withoutRestarting(observed: Observations): Observations | undefi
 export function withoutTransient(observed: Observations): Observations {
   return {
     ...observed,
-    tesseras: observed.tesseras.map((tessera) => ({ ...tessera, pods: lasting(tessera.pods) })),
+    tesseras: observed.tesseras.map((tessera) => ({ ...tessera, pods: stablePods(tessera.pods) })),
     signers: observed.signers.map((signer) => {
-      const gateways = lasting(signer.gateways);
+      const gateways = stablePods(signer.gateways);
       return { ...signer, gateways, restarting: signer.gateways.length - gateways.length };
     }),
   };
 }
 
-function lasting<T extends ReplicaObservation>(pods: readonly T[]): readonly T[] {
+function stablePods<T extends ReplicaObservation>(pods: readonly T[]): readonly T[] {
   const others = pods.filter((pod) => !isTransient(pod));
   return others.length > 0 ? others : pods;
 }

@@ -105,7 +105,7 @@ async function writesOf(name: string): Promise<string[]> {
 }
 
 /** Waits for two seconds without writes, so that reconciles triggered by the operator's own writes have finished. */
-async function quiet(name: string): Promise<string[]> {
+async function waitForNoWrites(name: string): Promise<string[]> {
   for (let last = -1; ; ) {
     const recorded = await writesOf(name);
     if (recorded.length === last) return recorded;
@@ -234,7 +234,7 @@ describe('a Consortium', () => {
   });
 
   it('writes nothing on a repeated reconcile', async () => {
-    const before = await quiet(name);
+    const before = await waitForNoWrites(name);
     const { deps } = running[0]!;
     for (let i = 0; i < 3; i += 1) await reconcileConsortium(deps, await get(name));
     await deps.events.flush();
@@ -242,7 +242,7 @@ describe('a Consortium', () => {
   });
 
   it('is not modified when a second operator starts', async () => {
-    const before = await quiet(name);
+    const before = await waitForNoWrites(name);
     const second = await startOperator();
     await vi.waitFor(() => expect(second.deps.informers.isFollowing(`${name}-delta`)).toBe(true), {
       timeout: 30_000,
@@ -251,7 +251,7 @@ describe('a Consortium', () => {
     await reconcileConsortium(second.deps, await get(name));
     await second.stop();
     running.pop();
-    expect((await quiet(name)).slice(before.length)).toEqual([]);
+    expect((await waitForNoWrites(name)).slice(before.length)).toEqual([]);
   });
 
   it('restores NetworkPolicies that were edited or deleted', async () => {
@@ -319,15 +319,18 @@ describe('a Consortium', () => {
     expect(stalled.message).toMatch(new RegExp(`Secret ${name}-delta/delta-validator-nodekey.*missing`));
     expect(stalled.message).toContain('docs/runbooks/KeyLost.md');
     expect((await condition(name, 'Ready'))?.status).toBe('False');
-    await quiet(name);
+    await waitForNoWrites(name);
     expect(await client.get(SECRETS, key)).toBeUndefined();
     expect(
       (await child(CONFIGMAPS, name, 'alpha', `${name}-members`))!.data,
       'the directory keeps every validator',
     ).toEqual(members);
 
-    const { name: object, namespace, labels: held } = metadata;
-    await client.create(SECRETS, { ...secret, metadata: { name: object, namespace: namespace!, labels: held! } });
+    const { name: object, namespace, labels: secretLabels } = metadata;
+    await client.create(SECRETS, {
+      ...secret,
+      metadata: { name: object, namespace: namespace!, labels: secretLabels! },
+    });
     await vi.waitFor(async () => expect((await condition(name, 'Ready'))?.status).toBe('True'), {
       timeout: 30_000,
       interval: 100,
@@ -357,8 +360,8 @@ describe('a Consortium', () => {
   it('emits events for the objects it creates, without key material', async () => {
     await running[0]!.deps.events.flush();
     const { items } = await client.list(EVENTS, { namespace: 'default' });
-    const ours = items.filter((event) => event.regarding?.name === name);
-    const emitted = new Set(ours.map((event) => event.reason));
+    const ownEvents = items.filter((event) => event.regarding?.name === name);
+    const emitted = new Set(ownEvents.map((event) => event.reason));
     for (const expectedReason of [
       'NamespaceCreated',
       'AuthorityCreated',
@@ -368,7 +371,7 @@ describe('a Consortium', () => {
     ])
       expect(emitted).toContain(expectedReason);
     const secret = await child(SECRETS, name, 'alpha', 'alpha-validator-nodekey');
-    expect(JSON.stringify(ours)).not.toContain(secretText(secret, 'nodekey'));
+    expect(JSON.stringify(ownEvents)).not.toContain(secretText(secret, 'nodekey'));
   });
 
   it('keeps keys, genesis and policies when deleted, and resumes the same network when reapplied', async () => {
@@ -377,7 +380,7 @@ describe('a Consortium', () => {
     );
     const sha256 = (await get(name)).status?.genesis?.sha256;
     await client.delete(CONSORTIUMS, { name });
-    await quiet(name);
+    await waitForNoWrites(name);
     for (const organization of organizations)
       expect(await child(NETWORKPOLICIES, name, organization, 'default-deny')).toBeDefined();
     await create(consortium(name));
@@ -471,8 +474,8 @@ describe('an imported genesis', () => {
     for (const [organization, key] of keys) {
       const node = `${organization}-validator`;
       expect(await child(SECRETS, name, organization, `${node}-nodekey`)).toBeUndefined();
-      const place = { consortium: name, organization, namespace: `${name}-${organization}`, node };
-      await client.create(SECRETS, nodeKeySecret(place, key));
+      const scope = { consortium: name, organization, namespace: `${name}-${organization}`, node };
+      await client.create(SECRETS, nodeKeySecret(scope, key));
     }
     await prepared(name);
     const stored = await child(CONFIGMAPS, name, 'alpha', `${name}-genesis`);

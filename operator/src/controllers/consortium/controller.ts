@@ -31,7 +31,7 @@ import { outranksRejection } from '../../runtime/rejected-status.ts';
 import { rejectionOf } from '../../runtime/rejection.ts';
 import { Rejections } from '../../runtime/rejections.ts';
 import { breakGlassDue, type Emergency } from './break-glass.ts';
-import { type Child, children, foundation } from './build/children.ts';
+import { type Child, children, namespaceAndRbac } from './build/children.ts';
 import { applyProbes } from './cert-manager.ts';
 import { type Decision, decide } from './decide.ts';
 import { emergencyCondition, endEmergencies, openEmergencies, watchEmergencies } from './emergencies.ts';
@@ -87,7 +87,7 @@ const NEEDS_USER_ACTION: ReadonlySet<Reason> = new Set([
 const TRANSITION_REQUEUE_MS = 15_000;
 
 /** Each new node changes the directory that all nodes read. This pause between reconciles batches those updates. */
-const REST_MS = 250;
+const DEBOUNCE_MS = 250;
 
 /** @param votes state of the votes on remote validators, which a separate controller conducts */
 export function consortiumController(deps: ControllerDeps, votes = new RemoteValidatorVotes(deps)): Controller {
@@ -134,7 +134,7 @@ export function consortiumController(deps: ControllerDeps, votes = new RemoteVal
     log: deps.log,
     now: deps.now,
     metrics: deps.client.metrics,
-    debounceMs: REST_MS,
+    debounceMs: DEBOUNCE_MS,
     reconcile: async (key) => {
       const consortium = consortiums.get(key);
       if (consortium === undefined) return requeueAtExpiry(deps, await endEmergencies(deps, deletedConsortium(key)));
@@ -189,8 +189,8 @@ async function reconcile(
 
 /** Only the operator enforces break-glass expiry, so suspended and deleted Consortiums are requeued too. */
 function requeueAtExpiry({ now }: ControllerDeps, open: readonly Emergency[]): Outcome {
-  const ending = breakGlassDue(open);
-  return ending ? { kind: 'requeue', afterSeconds: secondsUntil(ending, now()) } : { kind: 'done' };
+  const breakGlassExpiry = breakGlassDue(open);
+  return breakGlassExpiry ? { kind: 'requeue', afterSeconds: secondsUntil(breakGlassExpiry, now()) } : { kind: 'done' };
 }
 
 /**
@@ -207,11 +207,13 @@ async function converge(deps: ConsortiumDeps, consortium: Consortium, votes: Vot
   await write(deps, () => applyProbes(deps, consortium, claims));
   const { observation: gathered, decision } = await createMissing(deps, consortium, claims, operatorCa);
   const observation = { ...gathered, votes };
-  const wanted = Map.groupBy(
+  const desiredByNamespace = Map.groupBy(
     children(observation, memberDirectory(observation), decision.forks),
     ({ manifest }) => manifest.metadata.namespace,
   );
-  await Promise.all([...wanted.values()].map((ofNamespace) => write(deps, () => applyAll(deps, ofNamespace))));
+  await Promise.all(
+    [...desiredByNamespace.values()].map((ofNamespace) => write(deps, () => applyAll(deps, ofNamespace))),
+  );
   await write(deps, () => ensureMonitoringAccess(deps));
   const emergencies =
     (await deps.rejections.attempt(() => watchEmergencies(deps, consortium))) ?? openEmergencies(deps, consortium);
@@ -250,7 +252,7 @@ async function prepareNamespaces(
 
 async function prepareNamespace(deps: ControllerDeps, consortium: Consortium, claim: Claim): Promise<void> {
   const before = deps.informers.of(NAMESPACES).get({ name: claim.namespace });
-  const [changed] = await applyAll(deps, foundation(consortium, claim, { ...deps.config }));
+  const [changed] = await applyAll(deps, namespaceAndRbac(consortium, claim, { ...deps.config }));
   // Emit an event only for the first claim, not when an edited label is restored.
   if (changed && before?.metadata.labels?.[labels.managedBy] !== MANAGED_BY) {
     const [reason, verb] =
@@ -315,16 +317,16 @@ async function report(
   }
   if (decision.findings.some((finding) => UNWATCHED.has(finding.reason)))
     return { kind: 'requeue', afterSeconds: RECHECK_SECONDS };
-  const ending = breakGlassDue(emergencies);
+  const breakGlassExpiry = breakGlassDue(emergencies);
   // The user's ConfigMap lacks the operator's labels, so no watch reports a change.
   const polled = consortium.spec.genesis.import?.configMapRef !== undefined;
-  if (verdict.kind === 'stalled' && ending === undefined && !polled) return verdict;
+  if (verdict.kind === 'stalled' && breakGlassExpiry === undefined && !polled) return verdict;
   const attestations = attestationsDue(consortium, observation.now);
   const times = [
     observation.operatorCa.renewAt,
     ...(due ? [due] : []),
     ...(attestations ? [attestations] : []),
-    ...(ending ? [ending] : []),
+    ...(breakGlassExpiry ? [breakGlassExpiry] : []),
     ...(polled ? [new Date(observation.now.getTime() + RECHECK_SECONDS * 1000)] : []),
     ...(decision.forks && awaitsTransition(decision.forks)
       ? [new Date(observation.now.getTime() + TRANSITION_REQUEUE_MS)]
@@ -351,8 +353,8 @@ function emitTransitionEvent(deps: ControllerDeps, observation: Observation, { f
   if (reason === reasons.TransitionRefused) return;
   // The message changes with each node that becomes ready. Report only the start and the end.
   if (reason === reasons.TransitionUnconfirmed && before?.reason === reason) return;
-  const quiet = condition.status === 'True' || reason === reasons.TransitionUnconfirmed;
-  deps.events.event(consortium, { type: quiet ? 'Normal' : 'Warning', reason, message, action: 'Observe' });
+  const isRoutine = condition.status === 'True' || reason === reasons.TransitionUnconfirmed;
+  deps.events.event(consortium, { type: isRoutine ? 'Normal' : 'Warning', reason, message, action: 'Observe' });
 }
 
 function emitVoteEvent(deps: ControllerDeps, observation: Observation): void {

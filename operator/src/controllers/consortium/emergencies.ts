@@ -15,7 +15,7 @@ import {
 
 type EmergencyDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'now'>;
 
-const DEBUGGED = ' Debug containers: ';
+const DEBUG_CONTAINERS_PREFIX = ' Debug containers: ';
 
 /** Ends expired emergencies, emits events for new emergencies and debug containers, and returns the open ones. */
 export async function watchEmergencies(deps: EmergencyDeps, consortium: Consortium): Promise<Emergency[]> {
@@ -67,5 +67,5 @@ export function emergencyCondition({ informers }: Pick<ControllerDeps, 'informer
   const used = open.flatMap(({ namespace }) => debugContainers(informers.of(PODS).list(namespace)));
   return used.length === 0
     ? condition
-    : { ...condition, message: `${condition.message}.${DEBUGGED}${used.join('; ')}` };
+    : { ...condition, message: `${condition.message}.${DEBUG_CONTAINERS_PREFIX}${used.join('; ')}` };
 }

@@ -53,7 +53,7 @@ function untrusting(options: {
   foreign?: boolean;
   backup?: 'Running' | 'Succeeded';
 }): readonly string[] {
-  const of = (namespace: string, own: string, theirs: string) => (namespace === 'demo-alpha' ? own : theirs);
+  const byNamespace = (namespace: string, own: string, other: string) => (namespace === 'demo-alpha' ? own : other);
   const objects = (type: ResourceType, namespace: string): UntypedObject[] => {
     const metadata = { namespace, name: 'box-0' };
     const ofBackup = { [labels.component]: 'backup', [labels.instance]: 'box' };
@@ -65,7 +65,7 @@ function untrusting(options: {
             kind: 'Secret',
             metadata: { namespace, name: 'box-tls', ...(options.backup ? { labels: ofBackup } : {}) },
             type: 'kubernetes.io/tls',
-            data: { 'ca.crt': encode(of(namespace, both, options.leaf)) },
+            data: { 'ca.crt': encode(byNamespace(namespace, both, options.leaf)) },
           },
         ];
       case typeName(PODS): {
@@ -73,7 +73,7 @@ function untrusting(options: {
           const pod = { ...metadata, labels: ofBackup };
           return [{ apiVersion: 'v1', kind: 'Pod', metadata: pod, status: { phase: options.backup } }];
         }
-        const annotations = { [TRUSTS_ANNOTATION]: trusted(of(namespace, both, options.pod)) };
+        const annotations = { [TRUSTS_ANNOTATION]: trusted(byNamespace(namespace, both, options.pod)) };
         const component = options.volume ? 'node' : 'tessera';
         const pod = { ...metadata, annotations, labels: { [labels.component]: component } };
         const volumes = [{ name: options.volume }];
@@ -92,7 +92,7 @@ function untrusting(options: {
               apiVersion: 'v1',
               kind: 'ConfigMap',
               metadata: { namespace, name },
-              data: { 'ca.crt': of(namespace, both, options.configMaps) },
+              data: { 'ca.crt': byNamespace(namespace, both, options.configMaps) },
             }
           : undefined,
     }),

@@ -37,12 +37,12 @@ export function gatherRotation(
 
 function untrusting(deps: GatherDeps, state: CaState, namespaces: readonly string[], all: readonly Claim[]): string[] {
   const [next] = certificatesOf(state.next!);
-  const lacks = (pem: string | undefined) => !certificatesOf(pem ?? '').includes(next!);
-  const configMap = (where: string, name: string) => {
-    const found = deps.informers.of(CONFIGMAPS).get({ namespace: where, name });
-    return lacks(found?.data?.['ca.crt']) ? [`ConfigMap ${where}/${name}`] : [];
+  const missesNextCa = (pem: string | undefined) => !certificatesOf(pem ?? '').includes(next!);
+  const configMap = (namespace: string, name: string) => {
+    const found = deps.informers.of(CONFIGMAPS).get({ namespace, name });
+    return missesNextCa(found?.data?.['ca.crt']) ? [`ConfigMap ${namespace}/${name}`] : [];
   };
-  const lacksNext = ({ metadata }: Pod): boolean => {
+  const podMissesNextCa = ({ metadata }: Pod): boolean => {
     const trusted = metadata.annotations?.[TRUSTS_ANNOTATION]?.split('-');
     if (trusted?.includes(shortFingerprint(next!))) return false;
     // Another organization's Tessera needs this CA only if it has peers here, and then it trusts the current CA.
@@ -53,12 +53,12 @@ function untrusting(deps: GatherDeps, state: CaState, namespaces: readonly strin
     ...namespaces.flatMap((namespace) => configMap(namespace, objectNames.organizationCa)),
     ...all.flatMap((claim) => configMap(claim.namespace, objectNames.membersCa)),
     ...leaves(deps, namespaces)
-      .filter((secret) => lacks(secretText(secret, 'ca.crt')))
+      .filter((secret) => missesNextCa(secretText(secret, 'ca.crt')))
       .map((secret) => `Secret ${secret.metadata.namespace}/${secret.metadata.name}`),
     ...all
       .flatMap((claim) => pods(deps, claim.namespace))
       .filter((pod) => readsAtStart(pod, namespaces.includes(pod.metadata.namespace!)))
-      .filter(lacksNext)
+      .filter(podMissesNextCa)
       .map((pod) => `Pod ${pod.metadata.namespace}/${pod.metadata.name}`),
   ];
 }

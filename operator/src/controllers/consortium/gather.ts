@@ -59,7 +59,7 @@ export async function gather(
   operatorCa: OperatorCa,
 ): Promise<Observation> {
   const usable = claims.filter((claim) => claim.state !== 'blocked');
-  const ours = usable.filter(({ isTesseraNamespace: tesseraNamespace }) => !tesseraNamespace);
+  const organizationClaims = usable.filter(({ isTesseraNamespace: tesseraNamespace }) => !tesseraNamespace);
   return {
     consortium,
     now: deps.now(),
@@ -74,11 +74,13 @@ export async function gather(
     operatorCa,
     claims: claims.filter(({ isTesseraNamespace: tesseraNamespace }) => !tesseraNamespace),
     tesseraClaims: claims.filter(({ isTesseraNamespace: tesseraNamespace }) => tesseraNamespace),
-    organizations: await Promise.all(ours.map((claim) => gatherOrganization(deps, consortium, claim, usable))),
-    nodes: (await Promise.all(ours.map((claim) => gatherNodes(deps, consortium, claim)))).flat(),
+    organizations: await Promise.all(
+      organizationClaims.map((claim) => gatherOrganization(deps, consortium, claim, usable)),
+    ),
+    nodes: (await Promise.all(organizationClaims.map((claim) => gatherNodes(deps, consortium, claim)))).flat(),
     imported: await gatherImport(deps, consortium),
     stored: storedDirectory(
-      ours.map(({ namespace }) =>
+      organizationClaims.map(({ namespace }) =>
         deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.members(consortium.metadata.name) }),
       ),
     ),

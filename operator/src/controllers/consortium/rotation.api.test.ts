@@ -60,8 +60,8 @@ async function startProcess(): Promise<ControllerDeps> {
 const get = <T extends KubeObject>(type: ResourceType<T>, key: { namespace?: string; name: string }) =>
   client.get(type, key);
 const caSecret = async () => (await get(SECRETS, { namespace, name: 'organization-ca' }))!;
-const bundleOf = async (where: string, configMap: string) =>
-  certificatesOf((await get(CONFIGMAPS, { namespace: where, name: configMap }))!.data!['ca.crt']!);
+const bundleOf = async (targetNamespace: string, configMap: string) =>
+  certificatesOf((await get(CONFIGMAPS, { namespace: targetNamespace, name: configMap }))!.data!['ca.crt']!);
 
 /** Ensures a leaf certificate, as a node's controller would. */
 const leaf = () =>
@@ -167,12 +167,12 @@ describe("an organization's CA", () => {
     const message = await reconcileOnce();
     next = secretText(await caSecret(), 'next.crt')!;
     expect(secretText(await caSecret(), 'tls.crt')).toBe(old);
-    for (const [where, configMap] of [
+    for (const [targetNamespace, configMap] of [
       [namespace, 'organization-ca'],
       [namespace, 'members-ca'],
       [`${name}-bravo`, 'members-ca'],
     ] as const)
-      expect(await bundleOf(where, configMap)).toEqual(expect.arrayContaining([old, next]));
+      expect(await bundleOf(targetNamespace, configMap)).toEqual(expect.arrayContaining([old, next]));
     expect(message).toMatch(/AuthorityRotating: Organization alpha.*trusted by/);
     expect(message).toContain(`Secret ${namespace}/box-tls`);
     expect(message).toContain(`Pod ${namespace}/box-0`);
@@ -266,8 +266,8 @@ describe("the operator's CA", () => {
     );
     expect([...new Set(kinds)]).toEqual(['spreading', 'reissuing', 'rest']);
     const current = secretText(await get(SECRETS, key), 'tls.crt')!;
-    const shown = await get(SECRETS, { namespace: operatorNamespace, name: 'quorum-operator-client-tls' });
-    expect(issuedBy(secretText(shown, 'tls.crt')!, current)).toBe(true);
+    const clientCertificate = await get(SECRETS, { namespace: operatorNamespace, name: 'quorum-operator-client-tls' });
+    expect(issuedBy(secretText(clientCertificate, 'tls.crt')!, current)).toBe(true);
     expect(await bundleOf(namespace, 'operator-ca')).toEqual([current]);
   });
 });

@@ -36,8 +36,8 @@ export function rotationMessage(observation: Observation): string | undefined {
 function sentence(observation: Observation, { organization, namespace, decision }: OrganizationRotation) {
   const state = observation.organizations.find(({ name }) => name === organization)?.rotation?.state;
   if (!state) return undefined;
-  const what = `Organization ${organization} is rotating to a new CA`;
-  if (decision.kind !== 'wait' || decision.reason.kind !== 'awaited') return rotationSentence(what, decision);
+  const subject = `Organization ${organization} is rotating to a new CA`;
+  if (decision.kind !== 'wait' || decision.reason.kind !== 'awaited') return rotationSentence(subject, decision);
   const fingerprint = shortFingerprint(certificatesOf(state.next!)[0]!);
-  return `${what}. Send the bundle in ConfigMap ${namespace}/organization-ca to ${named(decision.reason.who)}. Once every recipient trusts it, run: kubectl annotate consortium ${observation.consortium.metadata.name} --overwrite ${ACCEPTED_ANNOTATION}=${fingerprint}`;
+  return `${subject}. Send the bundle in ConfigMap ${namespace}/organization-ca to ${named(decision.reason.who)}. Once every recipient trusts it, run: kubectl annotate consortium ${observation.consortium.metadata.name} --overwrite ${ACCEPTED_ANNOTATION}=${fingerprint}`;
 }

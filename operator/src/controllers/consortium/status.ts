@@ -257,8 +257,8 @@ function organizationRecords(observation: Observation): ConsortiumStatus['organi
     const recorded = consortium.status?.organizations?.find((organization) => organization.name === name)?.caNotAfter;
     // `caNotAfter` is how a lost CA is detected. Omit it under cert-manager, so that `spec.issuerRef` can be removed
     // later.
-    const here = ca?.kind !== 'present' ? recorded : managed ? undefined : expiry(ca.value);
-    const caNotAfter = remote ? remote.notAfter && seconds(remote.notAfter) : here;
+    const hostedExpiry = ca?.kind !== 'present' ? recorded : managed ? undefined : expiry(ca.value);
+    const caNotAfter = remote ? remote.notAfter && seconds(remote.notAfter) : hostedExpiry;
     return {
       name,
       ...(claim ? { namespace: claim.namespace } : {}),

@@ -1,6 +1,6 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { expect, test } from 'vitest';
-import { account, knownStatus, made, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
+import { account, createdToken, knownStatus, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
 import { withSigning } from './account-signing.ts';
 import type { GatewayPolicies } from './policies.ts';
 import { status } from './status.ts';
@@ -31,7 +31,7 @@ test.each<[string, HsmSigner, GatewayPolicies[], boolean | undefined, string | u
   ['an older gateway lacks the key', known, [gateway({ ready: false })], undefined, 'KEY_NOT_FOUND'],
 ])('reports whether an account can sign when %s', (_, declared, gateways, verified, code) => {
   const found = status(
-    observation({ signer: declared, token: made, pin: pins, postgres: undefined, gateways }),
+    observation({ signer: declared, token: createdToken, pin: pins, postgres: undefined, gateways }),
     [],
     { kind: 'none' },
     new Date(0),

@@ -41,9 +41,9 @@ import { tokenNetworkPolicy, tokenRole, tokenRoleBinding, tokenServiceAccount } 
 import { type TokenPlan, tokenConfigMap, tokenJob } from './build/token-job.ts';
 import { fingerprintKeySecret } from './database-password.ts';
 import { frameOf, type SignerFrame, signerLabels } from './frame.ts';
-import { type SignerObservation, tokenKnown, wantedKeys } from './observation.ts';
+import { desiredKeys, type SignerObservation, tokenKnown } from './observation.ts';
 import { policiesProblem } from './policies.ts';
-import { replacementConfig, wantedSerials } from './replacement.ts';
+import { expectedSerials, replacementConfig } from './replacement.ts';
 
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
 
@@ -82,11 +82,11 @@ export async function followDeletionPolicy(deps: ChildDeps, frame: SignerFrame):
 async function followPolicy(deps: ChildDeps, frame: SignerFrame, name: string): Promise<void> {
   const secret = cached(deps, SECRETS, frame.namespace, name);
   if (!secret) return;
-  const wanted = frame.keyOwner ? [controllerReference(frame.keyOwner)] : [];
+  const desired = frame.keyOwner ? [controllerReference(frame.keyOwner)] : [];
   const uids = (references: readonly { uid: string }[]) => references.map((reference) => reference.uid).join();
-  if (uids(secret.metadata.ownerReferences ?? []) === uids(wanted)) return;
+  if (uids(secret.metadata.ownerReferences ?? []) === uids(desired)) return;
   const key = { name, namespace: frame.namespace };
-  await deps.client.patch(SECRETS, key, { metadata: { ownerReferences: wanted } });
+  await deps.client.patch(SECRETS, key, { metadata: { ownerReferences: desired } });
 }
 
 /** Creates the empty token Secret. Also generates PINs, unless the user supplies them or a token is already known. */
@@ -116,7 +116,7 @@ export async function createTokenJob(deps: ChildDeps, observation: SignerObserva
 
 function tokenPlan(observation: SignerObservation): TokenPlan {
   const { signer, operator, pin } = observation;
-  const serials = wantedSerials(observation);
+  const serials = expectedSerials(observation);
   return {
     sidecarImage: operator.sidecarImage,
     module: modulePlan(signer, operator.defaultSofthsmImage),
@@ -127,7 +127,7 @@ function tokenPlan(observation: SignerObservation): TokenPlan {
     generation: signer.metadata.generation,
     exportable: signer.spec.token.exportable,
     replacement: replacementConfig(observation),
-    keys: wantedKeys(signer),
+    keys: desiredKeys(signer),
   };
 }
 

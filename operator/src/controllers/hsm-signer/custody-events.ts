@@ -37,9 +37,11 @@ export function custodyEvents(before: HsmSignerStatus | undefined, after: HsmSig
     const message = `Token replacement accepted (${changes}): "${token?.serial}" holds ${addresses}, and "${service?.serial}" holds the service key. ${PROOFS[replacement.accountProof]}`;
     events.push({ type: 'Normal', reason: reasons.TokenReplaced, message });
   }
-  const [was, is] = [before, after].map((status) => status?.conditions?.find(({ type }) => type === KEYS_EXPORTABLE));
-  if (is && is.message !== was?.message) {
-    events.push({ type: 'Warning', reason: is.reason as Reason, message: is.message });
+  const [previous, current] = [before, after].map((status) =>
+    status?.conditions?.find(({ type }) => type === KEYS_EXPORTABLE),
+  );
+  if (current && current.message !== previous?.message) {
+    events.push({ type: 'Warning', reason: current.reason as Reason, message: current.message });
   }
   return events;
 }

@@ -15,7 +15,7 @@ export function readPassword(secret: Secret | undefined, key: string): PasswordR
 }
 
 /** A missing password blocks nothing: the volume is optional, so pods start and connect once it exists. */
-export function databasePasswordGiven({ signer, databasePassword }: SignerObservation): Finding | undefined {
+export function databasePasswordProvided({ signer, databasePassword }: SignerObservation): Finding | undefined {
   const reference = signer.spec.database.postgres?.passwordSecretRef;
   if (!reference || databasePassword === 'present') return undefined;
   const problem = databasePassword === 'noKey' ? `has no value for key ${reference.key}` : 'does not exist';

@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest';
 import {
   account,
   consortium,
+  createdToken,
   job,
   knownStatus,
-  made,
   observation,
   pins,
   readyPod,
@@ -89,26 +89,26 @@ describe('the headline finding of an HsmSigner', () => {
     ['no API server address', { apiServer: [] }, 'ApiServerUnknown'],
     [
       'an existing token and PINs, and no API server address',
-      { signer: known, token: made, pin: pins, apiServer: [] },
+      { signer: known, token: createdToken, pin: pins, apiServer: [] },
       undefined,
     ],
     ['a deleted token Secret', { signer: known, pin: pins }, 'KeyLost'],
     ['an emptied token Secret', { signer: known, pin: pins, token: { kind: 'empty' } }, 'KeyLost'],
-    ['a deleted PIN Secret', { signer: known, token: made }, 'KeyLost'],
-    ['a deleted PIN Secret and an empty status', { token: made }, 'KeyLost'],
+    ['a deleted PIN Secret', { signer: known, token: createdToken }, 'KeyLost'],
+    ['a deleted PIN Secret and an empty status', { token: createdToken }, 'KeyLost'],
     [
       'service-pin removed from the PIN Secret',
-      { signer: known, token: made, pin: { ...pins, missing: ['service-pin'] } },
+      { signer: known, token: createdToken, pin: { ...pins, missing: ['service-pin'] } },
       'KeyLost',
     ],
     [
       'account-pin and so-pin removed from the PIN Secret',
-      { signer: known, token: made, pin: { ...pins, missing: ['account-pin', 'so-pin'] } },
+      { signer: known, token: createdToken, pin: { ...pins, missing: ['account-pin', 'so-pin'] } },
       undefined,
     ],
     [
       'added keys and no account-pin',
-      { signer: grown, token: made, pin: { ...pins, missing: ['account-pin'] } },
+      { signer: grown, token: createdToken, pin: { ...pins, missing: ['account-pin'] } },
       'PinSecretInvalid',
     ],
     ['a hardware HSM whose token Secret was deleted', { signer: device({}, knownStatus), pin: pins }, undefined],
@@ -117,14 +117,14 @@ describe('the headline finding of an HsmSigner', () => {
       "a hardware HSM with a different key under the account's name",
       {
         signer: device({}, { ...knownStatus, accounts: [{ ...account, address: `0x${'ee'.repeat(20)}` }] }),
-        token: made,
+        token: createdToken,
         pin: pins,
       },
       'KeyLost',
     ],
     [
       'a hardware HSM with a different serial',
-      { signer: device({ token: { serial: '42', pinSecretRef: { name: 'pins' } } }), token: made, pin: pins },
+      { signer: device({ token: { serial: '42', pinSecretRef: { name: 'pins' } } }), token: createdToken, pin: pins },
       'TokenMismatch',
     ],
     [
@@ -145,7 +145,7 @@ describe('the headline finding of an HsmSigner', () => {
       'a token other than the recorded one',
       {
         signer: signer({}, { ...knownStatus, token: { label: 'alpha-signer', serial: 'eeee' } }),
-        token: made,
+        token: createdToken,
         pin: pins,
       },
       'KeyLost',
@@ -153,14 +153,14 @@ describe('the headline finding of an HsmSigner', () => {
     ['a damaged token Secret', { signer: known, token: { kind: 'invalid', message: 'x' }, pin: pins }, 'TokenInvalid'],
     [
       'a token with a different label',
-      { signer: signer({ token: { label: 'other' } }), token: made, pin: pins },
+      { signer: signer({ token: { label: 'other' } }), token: createdToken, pin: pins },
       'TokenMismatch',
     ],
     [
       'a key that the token lacks',
       {
         signer: grown,
-        token: made,
+        token: createdToken,
         pin: pins,
       },
       'KeysNotInToken',
@@ -191,15 +191,19 @@ describe('the next step for the token', () => {
     ['waits for the Consortium', { consortium: undefined }, { kind: 'none' }],
     [
       'removes the completed Job and its RBAC once the token exists',
-      { token: made, pin: pins, job: job('Complete') },
+      { token: createdToken, pin: pins, job: job('Complete') },
       { kind: 'cleanUp' },
     ],
-    ['leaves a running Job alone once the token exists', { token: made, pin: pins, job: job() }, { kind: 'none' }],
-    ['does nothing when the token exists and there is no Job', { token: made, pin: pins }, { kind: 'none' }],
-    ['generates keys that were added to the spec', { signer: grown, token: made, pin: pins }, { kind: 'make' }],
+    [
+      'leaves a running Job alone once the token exists',
+      { token: createdToken, pin: pins, job: job() },
+      { kind: 'none' },
+    ],
+    ['does nothing when the token exists and there is no Job', { token: createdToken, pin: pins }, { kind: 'none' }],
+    ['generates keys that were added to the spec', { signer: grown, token: createdToken, pin: pins }, { kind: 'make' }],
     [
       'waits for account-pin before generating keys',
-      { signer: grown, token: made, pin: { ...pins, missing: ['account-pin'] } },
+      { signer: grown, token: createdToken, pin: { ...pins, missing: ['account-pin'] } },
       { kind: 'none' },
     ],
     [
@@ -247,7 +251,7 @@ describe('the HsmSigner status', () => {
     const findings = decide(observed);
     return verdict(observed, findings, tokenStep(observed, findings, now));
   };
-  const withToken = { token: made, pin: pins } as const;
+  const withToken = { token: createdToken, pin: pins } as const;
 
   it('is ready once the token exists and any provisioned database is ready', () => {
     expect(verdictOf(withToken)).toMatchObject({ kind: 'progressing', reason: 'DatabaseStarting' });
@@ -298,7 +302,10 @@ describe('the HsmSigner status', () => {
 
   it('marks a retired key and omits a key that was removed from the spec', () => {
     const retired = signer({ keys: [{ name: 'default', retired: true }, { name: 'new' }] }, knownStatus);
-    const file = { ...made.file, keys: [...made.file.keys, { ...made.file.keys[0]!, name: 'new' }] };
+    const file = {
+      ...createdToken.file,
+      keys: [...createdToken.file.keys, { ...createdToken.file.keys[0]!, name: 'new' }],
+    };
     const changes = { signer: retired, token: { kind: 'made', file } as const, pin: pins, postgres: undefined };
     expect(statusOf(changes).accounts?.map(({ name, retired: is }) => [name, is])).toEqual([
       ['default', true],
@@ -328,7 +335,7 @@ describe('the HsmSigner status', () => {
   });
 
   it('keeps the recorded token when the Secret holds a different one', () => {
-    const other = { ...made, file: { ...made.file, serial: 'eeee' } };
+    const other = { ...createdToken, file: { ...createdToken.file, serial: 'eeee' } };
     expect(statusOf({ signer: known, token: other, pin: pins }).token).toEqual(knownStatus.token);
   });
 });

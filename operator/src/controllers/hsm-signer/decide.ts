@@ -9,7 +9,7 @@ import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { isSoftHsm } from '../../domain/gateway/module.ts';
 import { pinSecretName, tokenLabel } from '../../domain/gateway/token-names.ts';
 import { type Finding, type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
-import { databasePasswordGiven } from './database-password.ts';
+import { databasePasswordProvided } from './database-password.ts';
 import { podFindings } from './deployment/decide.ts';
 import { keysNotHeld } from './hold-keys.ts';
 import { importConflict } from './imported-keys.ts';
@@ -24,11 +24,11 @@ import {
 } from './observation.ts';
 import { policiesProblem } from './policies.ts';
 import {
+  expectedSerials,
   predecessors,
   replacementPending,
   replacementProblem,
   replacementRecorded,
-  wantedSerials,
 } from './replacement.ts';
 
 /** Returns undefined if the check passes. */
@@ -151,8 +151,8 @@ export const keyNotLost: Policy = (observation) => {
   }
   // Until the Job has verified a declared replacement, `replacementAccepted` keeps the Secret's content out of the
   // status.
-  const unproved = replacementPending(observation) && !replacementRecorded(observation);
-  if (token.kind === 'made' && known && !unproved && token.file.serial !== wantedSerials(observation).account) {
+  const unverified = replacementPending(observation) && !replacementRecorded(observation);
+  if (token.kind === 'made' && known && !unverified && token.file.serial !== expectedSerials(observation).account) {
     const replace = isSoftHsm(signer)
       ? ''
       : ` If the keys were restored on a replacement device, add {from: "${known.serial}", to: "${token.file.serial}"} to spec.token.replacements.`;
@@ -162,13 +162,13 @@ export const keyNotLost: Policy = (observation) => {
       'token',
     );
   }
-  const exchanged = unproved ? undefined : exchangedKey(observation);
+  const exchanged = unverified ? undefined : exchangedKey(observation);
   if (exchanged) return stalled(reasons.KeyLost, `Secret ${secret}: ${exchanged}. ${RESTORE}`, 'token');
   if (pin.kind === 'absent' || pin.missing.includes('service-pin')) {
-    const what = pin.kind === 'absent' ? 'is missing' : 'has no service-pin';
+    const description = pin.kind === 'absent' ? 'is missing' : 'has no service-pin';
     return stalled(
       reasons.KeyLost,
-      `Secret ${pinSecretName(signer)} ${what}. Without its PINs, the tokens that hold ${accounts} cannot be unlocked. ${RESTORE}`,
+      `Secret ${pinSecretName(signer)} ${description}. Without its PINs, the tokens that hold ${accounts} cannot be unlocked. ${RESTORE}`,
       'token',
     );
   }
@@ -271,7 +271,7 @@ export const keysInToken: Policy = (observation) => {
 };
 
 /** The operator creates the PINs unless `pinSecretRef` is set. */
-export const pinsGiven: Policy = (observation) => {
+export const pinsProvided: Policy = (observation) => {
   const { signer, pin } = observation;
   if (!jobNeeded(observation)) return undefined;
   const name = pinSecretName(signer);
@@ -287,14 +287,14 @@ export const pinsGiven: Policy = (observation) => {
   }
   const missing = needed.filter((key) => pin.missing.includes(key));
   if (missing.length === 0) return undefined;
-  const what = replacementPending(observation)
+  const description = replacementPending(observation)
     ? 'check the replacement'
     : observation.token.kind === 'made'
       ? `generate ${missingKeys(observation).join(', ') || 'the sealing key'}`
       : 'generate the keys';
   return stalled(
     reasons.PinSecretInvalid,
-    `Secret ${name} is missing ${missing.join(', ')}, which the operator needs to ${what}. Add ${missing.length === 1 ? 'it' : 'them'} to the Secret.`,
+    `Secret ${name} is missing ${missing.join(', ')}, which the operator needs to ${description}. Add ${missing.length === 1 ? 'it' : 'them'} to the Secret.`,
     observation.token.kind === 'made' ? 'nothing' : 'token',
   );
 };
@@ -366,9 +366,9 @@ const policies: readonly Policy[] = [
   loginsSeparated,
   keysInToken,
   policiesValid,
-  pinsGiven,
+  pinsProvided,
   pinAccepted,
-  databasePasswordGiven,
+  databasePasswordProvided,
   apiServerKnown,
 ];
 

@@ -13,7 +13,7 @@ import { secretText } from '../../domain/pki/secrets.ts';
 import { type UserCertificate, userCertificate } from '../../domain/pki/user-certificate.ts';
 import { podName } from '../../domain/workload/pod.ts';
 import { mergePodSettings } from '../../domain/workload/pod-settings.ts';
-import { isStuckWithOldSettings, jobTrouble, lastTerminationMessage } from '../../domain/workload/stuck-job.ts';
+import { isStuckWithOldSettings, jobProblem, lastTerminationMessage } from '../../domain/workload/stuck-job.ts';
 import { apiServerAddresses } from './api-server.ts';
 import { readPassword } from './database-password.ts';
 import { readDeployment } from './deployment/observe.ts';
@@ -45,7 +45,7 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     },
     prepared,
     pods: await readDeployment(deps, signer, prepared),
-    givenCertificate: await readGiven(deps, signer),
+    userCertificate: await readUserCertificate(deps, signer),
     databasePassword: password && readPassword(await secret(deps, namespace!, password.name), password.key),
     pin,
     token,
@@ -53,7 +53,7 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     job,
     importRefusal: job && importRefusal(job, pods),
     jobMessage: job && lastTerminationMessage(job, pods),
-    jobTrouble: job && jobTrouble(job, pods),
+    jobTrouble: job && jobProblem(job, pods),
     jobDnsFailure: job && dnsFailureIn(lastTerminationMessage(job, pods)),
     jobOutdated: job && isStuckWithOldSettings(job, pods, mergePodSettings(deps.config.podDefaults, signer.spec.pod)),
     postgres: signer.spec.database.provision && {
@@ -69,7 +69,10 @@ async function secret(deps: GatherDeps, namespace: string, name: string): Promis
   return deps.informers.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));
 }
 
-async function readGiven(deps: GatherDeps, { spec, metadata }: HsmSigner): Promise<UserCertificate | undefined> {
+async function readUserCertificate(
+  deps: GatherDeps,
+  { spec, metadata }: HsmSigner,
+): Promise<UserCertificate | undefined> {
   const name = spec.database.postgres?.certificate?.secretRef?.name;
   return name === undefined
     ? undefined

@@ -1,9 +1,13 @@
 import { HOLD_KEYS_ANNOTATION } from '@quorum-operator/common/contracts/signer-check.ts';
 import { expect, it } from 'vitest';
-import { knownStatus, made, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
+import { createdToken, knownStatus, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
 import { decide, tokenStep } from './decide.ts';
 
-const grown = { signer: signer({ keys: [{ name: 'default' }, { name: 'new' }] }, knownStatus), token: made, pin: pins };
+const grown = {
+  signer: signer({ keys: [{ name: 'default' }, { name: 'new' }] }, knownStatus),
+  token: createdToken,
+  pin: pins,
+};
 
 it.each([
   ['true', 'a new signer', { signer: signer() }, 'none'],

@@ -36,7 +36,7 @@ import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softh
 import pino from 'pino';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { made } from '../../../test/hsm-signer/fixtures.ts';
+import { createdToken } from '../../../test/hsm-signer/fixtures.ts';
 import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
@@ -167,19 +167,19 @@ async function serviceAccountToken(namespace: string, name: string): Promise<str
 }
 
 async function runJob(namespace: string): Promise<string> {
-  const home = mkdtempSync(join(folder, 'job-'));
+  const directory = mkdtempSync(join(folder, 'job-'));
   const cluster = parse(readFileSync(apiServer().kubeconfig, 'utf8')).clusters[0].cluster;
   const pins = await get(SECRETS, namespace, 'alpha-signer-pin');
-  const given = await get(CONFIGMAPS, namespace, 'alpha-signer-token');
+  const configMap = await get(CONFIGMAPS, namespace, 'alpha-signer-token');
   const file = (name: string, text: string): string => {
-    writeFileSync(join(home, name), text);
-    return join(home, name);
+    writeFileSync(join(directory, name), text);
+    return join(directory, name);
   };
-  mkdirSync(join(home, 'softhsm'));
+  mkdirSync(join(directory, 'softhsm'));
   const config: TokenConfig = {
-    ...(JSON.parse(given!.data!['config.json']!) as TokenConfig),
+    ...(JSON.parse(configMap!.data!['config.json']!) as TokenConfig),
     modulePath: SOFTHSM_MODULE,
-    softhsm: { directory: join(home, 'softhsm'), securityOfficerPinFile: file('so', secretText(pins, 'so-pin')!) },
+    softhsm: { directory: join(directory, 'softhsm'), securityOfficerPinFile: file('so', secretText(pins, 'so-pin')!) },
     pins: {
       serviceFile: file('service', secretText(pins, 'service-pin')!),
       accountFile: file('account', secretText(pins, 'account-pin')!),
@@ -502,7 +502,7 @@ it('moves from a token with a blank serial to a declared replacement, and record
       metadata: { name, namespace, labels: own },
       data: secretData(data),
     });
-  const on = (serial: string) => ({ ...made.file, serial, service: { ...made.file.service, serial } });
+  const on = (serial: string) => ({ ...createdToken.file, serial, service: { ...createdToken.file.service, serial } });
   await secret('pins', { 'service-pin': '22222222' });
   await secret(
     'alpha-signer-token',

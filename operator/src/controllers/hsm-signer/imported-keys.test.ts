@@ -3,7 +3,15 @@ import { IMPORTED_KEY_REFUSED } from '@quorum-operator/common/contracts/token-ex
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
-import { account, job, knownStatus, made, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
+import {
+  account,
+  createdToken,
+  job,
+  knownStatus,
+  observation,
+  pins,
+  signer,
+} from '../../../test/hsm-signer/fixtures.ts';
 import { gatewayConfig } from '../../domain/gateway/config.ts';
 import { modulePlan } from '../../domain/gateway/module.ts';
 import { gatewaySigner } from '../../domain/gateway/signer.ts';
@@ -11,15 +19,15 @@ import { tokenConfig } from './build/token-job.ts';
 import { decide, tokenStep } from './decide.ts';
 import { frameOf } from './frame.ts';
 import { importRefusal } from './imported-keys.ts';
-import { type SignerObservation, wantedKeys } from './observation.ts';
+import { desiredKeys, type SignerObservation } from './observation.ts';
 import { status } from './status.ts';
 
 const now = new Date('2026-01-01T00:00:30Z');
 const OWNER = '0x00000000000000000000000000000000000000B1';
 const OTHER = '0x00000000000000000000000000000000000000B2';
 const attributes = { ...account.attributes, local: false, alwaysSensitive: false, neverExtractable: false };
-const ownerKey = { ...made.file.keys[0]!, name: 'owner', id: '01', address: OWNER, attributes };
-const token = { ...made, file: { ...made.file, keys: [...made.file.keys, ownerKey] } };
+const ownerKey = { ...createdToken.file.keys[0]!, name: 'owner', id: '01', address: OWNER, attributes };
+const token = { ...createdToken, file: { ...createdToken.file, keys: [...createdToken.file.keys, ownerKey] } };
 const generated = { name: 'default' };
 const imported = (name: string, address: string) => ({ name, imported: { address } });
 
@@ -47,7 +55,7 @@ it("the token Job's configuration marks only the imported key", () => {
   const declared = signer({ keys: [generated, imported('owner', OWNER)] });
   const tokens = { token: { label: 'accounts' }, service: { label: 'service' } };
   const plan = { ...tokens, sidecarImage: 'sidecar:1', module: modulePlan(declared, 'softhsm:1'), pinSecret: 'pins' };
-  expect(tokenConfig(frameOf(declared), { ...plan, keys: wantedKeys(declared) }).account.keys).toStrictEqual([
+  expect(tokenConfig(frameOf(declared), { ...plan, keys: desiredKeys(declared) }).account.keys).toStrictEqual([
     { name: 'default', label: 'default' },
     { name: 'owner', label: 'owner', imported: { address: OWNER } },
   ]);
@@ -112,7 +120,7 @@ describe("the token Job's refusal of an imported key", () => {
   });
 
   it('appears in the Ready condition, while the Job is retried and other accounts are kept', () => {
-    expect(reconciled(keys, { token: made, job: job('Failed'), importRefusal: refusal })).toMatchObject({
+    expect(reconciled(keys, { token: createdToken, job: job('Failed'), importRefusal: refusal })).toMatchObject({
       step: { kind: 'retry' },
       accounts: [account],
       ready: { reason: 'ImportedKeyRefused', message: refusal },
@@ -121,7 +129,7 @@ describe("the token Job's refusal of an imported key", () => {
 
   it('is reported as DnsUnreachable when DNS failed, until the key is found', () => {
     const failed = { job: job('Failed'), jobDnsFailure: dnsFailure('token-x', ['10.96.0.10']) };
-    expect(reconciled(keys, { ...failed, token: made })).toMatchObject({
+    expect(reconciled(keys, { ...failed, token: createdToken })).toMatchObject({
       step: { kind: 'retry' },
       ready: { reason: 'DnsUnreachable', message: expect.stringContaining('networkPolicy.dns') },
     });

@@ -1,7 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
-import type { WantedKey } from '@quorum-operator/common/contracts/token-file.ts';
+import type { RequestedKey } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Deployment, Job, Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { GenesisReading } from '../../domain/gateway/inputs.ts';
@@ -33,7 +33,7 @@ export interface SignerObservation {
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
   readonly certificateProblem?: string | undefined;
   /** User-supplied client certificate for the database. */
-  readonly givenCertificate?: UserCertificate | undefined;
+  readonly userCertificate?: UserCertificate | undefined;
   /** State of the Secret that `passwordSecretRef` names. The password itself is not kept. */
   readonly databasePassword?: 'present' | 'noSecret' | 'noKey' | undefined;
   readonly pin: PinReading;
@@ -51,12 +51,12 @@ export interface SignerObservation {
   readonly jobMessage?: string | undefined;
   readonly postgres?: { readonly statefulSet?: StatefulSet | undefined; readonly pod?: Pod | undefined } | undefined;
   /** Set only with placement Deployment. */
-  readonly pods?: DeploymentReading | undefined;
+  readonly pods?: DeploymentObservation | undefined;
   /** The signing gateways' reports on their policies. Read last, after the policies ConfigMap is applied. */
   readonly gateways?: readonly GatewayPolicies[] | undefined;
 }
 
-export function wantedKeys(signer: HsmSigner): WantedKey[] {
+export function desiredKeys(signer: HsmSigner): RequestedKey[] {
   return signer.spec.keys.map((key) => ({
     name: key.name,
     label: key.label ?? key.name,
@@ -92,7 +92,7 @@ export function tokenKnown({ signer, token }: Pick<SignerObservation, 'signer' |
   return signer.status?.token !== undefined || token.kind === 'made' || token.kind === 'invalid';
 }
 
-export interface DeploymentReading {
+export interface DeploymentObservation {
   readonly genesis?: GenesisReading | undefined;
   readonly issuers: readonly IssuerReading[];
   /** Gateways of the organization's nodes. */

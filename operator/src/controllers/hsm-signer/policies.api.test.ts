@@ -94,8 +94,8 @@ async function pod(node: string): Promise<void> {
     },
   };
   const spec = { containers: [{ name: 'geth', image: 'none' }] };
-  const made = await api.request('POST', path, { body: { apiVersion: 'v1', kind: 'Pod', metadata, spec } });
-  expect(made.status, made.text).toBe(201);
+  const created = await api.request('POST', path, { body: { apiVersion: 'v1', kind: 'Pod', metadata, spec } });
+  expect(created.status, created.text).toBe(201);
   const key = { namespace, name: `${node}-0` };
   await client.patch(PODS, key, { status: { podIP: '192.0.2.1', phase: 'Running' } }, { subresource: 'status' });
 }

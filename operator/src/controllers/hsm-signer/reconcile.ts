@@ -25,7 +25,7 @@ import { canCreatePods } from './deployment/decide.ts';
 import { frameOf } from './frame.ts';
 import type { GatewayPolicyWatch } from './gateway-policies.ts';
 import { gather } from './gather.ts';
-import type { DeploymentReading, SignerObservation } from './observation.ts';
+import type { DeploymentObservation, SignerObservation } from './observation.ts';
 import { status, tokenStatus, verdict } from './status.ts';
 
 /** Requeue delay while waiting for an unwatched object, such as a user's Secret or an EndpointSlice. */
@@ -73,7 +73,7 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayP
     renewSeconds = Math.min(
       ...(observation.certificates ?? []).map(({ renewAt }) => secondsUntil(renewAt, deps.now())),
       // User-supplied Secrets are not watched.
-      ...(observation.givenCertificate || observation.databasePassword ? [USER_SECRET_REQUEUE_SECONDS] : []),
+      ...(observation.userCertificate || observation.databasePassword ? [USER_SECRET_REQUEUE_SECONDS] : []),
       ...(observation.gateways ?? []).map(({ policies }) =>
         policies?.hash === hash && !policies.error ? GATEWAY_POLL_SECONDS.same : GATEWAY_POLL_SECONDS.other,
       ),
@@ -86,8 +86,8 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayP
   return next(findings, observation, step, renewSeconds);
 }
 
-function blocked(findings: readonly Finding[], what: Finding['blocks']): boolean {
-  return findings.some((finding) => finding.blocks === what || finding.blocks === 'children');
+function blocked(findings: readonly Finding[], scope: Finding['blocks']): boolean {
+  return findings.some((finding) => finding.blocks === scope || finding.blocks === 'children');
 }
 
 async function takeTokenStep(deps: ControllerDeps, observation: SignerObservation, step: TokenStep): Promise<void> {
@@ -103,10 +103,10 @@ type CertificateResult = Pick<SignerObservation, 'certificates' | 'certificatePr
 /** Adds a missing CA to `findings` instead of throwing. */
 async function withCertificates(
   findings: Finding[],
-  what: 'database' | 'pods',
+  scope: 'database' | 'pods',
   apply: () => Promise<EnsuredCertificate[]>,
 ): Promise<CertificateResult> {
-  if (blocked(findings, what)) return {};
+  if (blocked(findings, scope)) return {};
   try {
     return { certificates: await apply() };
   } catch (error) {
@@ -115,7 +115,7 @@ async function withCertificates(
       kind: 'waiting',
       reason: reasons.CertificateNotReady,
       message: `${error.message}.`,
-      blocks: what,
+      blocks: scope,
     });
     return { certificateProblem: error.message };
   }
@@ -134,7 +134,7 @@ async function reconcilePods(
   const status = { ...observation.signer.status, ...tokenStatus(observation, findings) } as HsmSigner['status'];
   const signer = { ...observation.signer, status };
   if (signer.spec.placement === 'Deployment' && !canCreatePods(signer)) return {};
-  let deployment: Partial<DeploymentReading> = {};
+  let deployment: Partial<DeploymentObservation> = {};
   const certificateResult = await withCertificates(findings, 'pods', async () => {
     const applied = await applyDeployment(deps, { ...observation, signer });
     deployment = applied.reading;
@@ -163,11 +163,11 @@ async function writeStatus(
   const before = getCondition(signer.status?.conditions, 'Ready');
   const next = status(observation, findings, step, deps.now());
   const result = verdict(observation, findings, step);
-  const shown = await deps.rejections.report(next, result);
+  const reported = await deps.rejections.report(next, result);
   const reason = result.reason ?? reasons.Usable;
   for (const event of [...tokenEvents(signer, next), ...custodyEvents(signer.status, next)])
     deps.events.event(signer, event);
-  if (shown && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {
+  if (reported && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {
     const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
     deps.events.event(signer, { type, reason, message: result.message });
   }

@@ -4,14 +4,14 @@ import { tokenConfigSchema } from '@quorum-operator/common/contracts/token-confi
 import { LOGINS_NOT_SEPARATED, REPLACEMENT_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
 import type { SerialChange, TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
 import { describe, expect, it } from 'vitest';
-import { account, job, made, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
+import { account, createdToken, job, observation, pins, signer } from '../../../test/hsm-signer/fixtures.ts';
 import { gatewayConfig } from '../../domain/gateway/config.ts';
 import { gatewaySigner } from '../../domain/gateway/signer.ts';
 import { custodyEvents, tokenEvents } from './custody-events.ts';
 import { decide, tokenStep } from './decide.ts';
 import { frameOf } from './frame.ts';
 import { GENERATION_ANNOTATION, type SignerObservation } from './observation.ts';
-import { replacementConfig, wantedSerials } from './replacement.ts';
+import { expectedSerials, replacementConfig } from './replacement.ts';
 import { status, tokenStatus } from './status.ts';
 
 const now = new Date('2026-01-01T00:00:30Z');
@@ -21,10 +21,13 @@ const changes = (...serials: string[]): SerialChange[] =>
 
 /** Builds a reading of one token that the account and service users share. */
 function on(serial: string, more: Partial<TokenFile> = {}): SignerObservation['token'] {
-  return { kind: 'made', file: { ...made.file, serial, service: { ...made.file.service, serial }, ...more } };
+  return {
+    kind: 'made',
+    file: { ...createdToken.file, serial, service: { ...createdToken.file.service, serial }, ...more },
+  };
 }
 
-const proved = (serials: string[], accountProof: 'Signature' | 'FirstLogin' = 'Signature') =>
+const verified = (serials: string[], accountProof: 'Signature' | 'FirstLogin' = 'Signature') =>
   on(serials.at(-1)!, {
     replacement: { declared: changes(...serials), earlierSerials: serials.slice(0, -1), accountProof },
   });
@@ -83,17 +86,17 @@ describe('a token replacement', () => {
   ])('starts the Job without the account PIN and keeps the old token in the status, given %s', (_, token) => {
     const { observed, step, ready, after } = reconciled(declared, on('A'), { token, pin: noAccountPin });
     expect([step, ready.reason, after.token?.serial]).toEqual(['make', 'ReplacementPending', 'A']);
-    expect(wantedSerials(observed)).toEqual({ account: 'B', service: 'B' });
+    expect(expectedSerials(observed)).toEqual({ account: 'B', service: 'B' });
     expect(tokenConfigSchema.shape.replacement.parse(replacementConfig(observed))).toMatchObject({
       earlierSerials: ['A'],
       accounts: [{ address: account.address, id: account.keyId, required: true }],
-      serviceAddress: made.file.service.keys[0]!.address,
+      serviceAddress: createdToken.file.service.keys[0]!.address,
       sealingKey: expect.stringContaining('PUBLIC KEY'),
     });
   });
 
   it('updates the status and the gateways, and emits an event, once it is verified', () => {
-    const result = reconciled(declared, on('A'), { token: proved(['A', 'B']) });
+    const result = reconciled(declared, on('A'), { token: verified(['A', 'B']) });
     expect([result.step, result.ready.reason]).toEqual(['none', 'Usable']);
     expect(gatewayOf(result)).toMatchObject({
       hsm: { tokenSerial: 'B', earlierSerials: ['A'] },
@@ -103,7 +106,7 @@ describe('a token replacement', () => {
     expect(result.events).toMatchObject([
       { reason: 'TokenReplaced', message: expect.stringContaining(account.address) },
     ]);
-    expect(reconciled(declared, proved(['A', 'B'])).events).toEqual([]);
+    expect(reconciled(declared, verified(['A', 'B'])).events).toEqual([]);
   });
 
   it.each([
@@ -111,19 +114,19 @@ describe('a token replacement', () => {
     ['overwriting the first entry', changes('B', 'C'), 'C', ['A', 'B']],
     ['returning to the first device', changes('A', 'B', 'A'), 'A', ['B']],
   ])('keeps every earlier serial after a second replacement: %s', (_, replacements, serial, earlierSerials) => {
-    const { observed, step } = reconciled({ serial: 'A', replacements }, proved(['A', 'B']));
-    expect([step, wantedSerials(observed).account]).toEqual(['make', serial]);
+    const { observed, step } = reconciled({ serial: 'A', replacements }, verified(['A', 'B']));
+    expect([step, expectedSerials(observed).account]).toEqual(['make', serial]);
     expect(replacementConfig(observed)?.earlierSerials).toEqual(earlierSerials);
   });
 
   it('stays in force when the field is removed', () => {
-    const result = reconciled({ serial: 'A', service: { serial: 'A' } }, proved(['A', 'B']));
+    const result = reconciled({ serial: 'A', service: { serial: 'A' } }, verified(['A', 'B']));
     expect([result.ready.reason, gatewayOf(result).hsm.earlierSerials]).toEqual(['Usable', ['A']]);
-    expect(wantedSerials(result.observed)).toEqual({ account: 'B', service: 'B' });
+    expect(expectedSerials(result.observed)).toEqual({ account: 'B', service: 'B' });
   });
 
   it('is verified again with signatures once the account PIN is available', () => {
-    const token = proved(['A', 'B'], 'FirstLogin');
+    const token = verified(['A', 'B'], 'FirstLogin');
     expect(reconciled(declared, token, { pin: noAccountPin }).step).toBe('none');
     expect(reconciled(declared, token).step).toBe('make');
   });
@@ -156,7 +159,7 @@ describe('a token replacement', () => {
 
   it('accepts a restored key that is not marked as imported', () => {
     const attributes = { ...account.attributes, local: false };
-    const token = on('A', { keys: [{ ...made.file.keys[0]!, attributes, restored: true }] });
+    const token = on('A', { keys: [{ ...createdToken.file.keys[0]!, attributes, restored: true }] });
     expect(reconciled({}, token).ready.reason).toBe('Usable');
   });
 });
@@ -186,7 +189,7 @@ describe('condition KeysExportable', () => {
     ...key,
     attributes: { ...key.attributes, extractable: true, neverExtractable: false },
   });
-  const { keys, service } = made.file;
+  const { keys, service } = createdToken.file;
   const accountsOnly = on('A', { keys: keys.map(exportable) });
   const all = on('A', {
     keys: keys.map(exportable),
@@ -243,10 +246,10 @@ it('replacements are refused for SoftHSM, and when they change nothing', () => {
 });
 
 it("the event for a new token is emitted once and names the user's PIN Secret", () => {
-  const first = reconciled({}, undefined, { token: made });
+  const first = reconciled({}, undefined, { token: createdToken });
   expect(tokenEvents(first.observed.signer, first.after)).toMatchObject([
     { reason: 'TokenMade', message: expect.stringMatching(/Secrets \S+-token.* pins\b/) },
   ]);
-  const later = reconciled({}, made);
+  const later = reconciled({}, createdToken);
   expect(tokenEvents(later.observed.signer, later.after)).toEqual([]);
 });

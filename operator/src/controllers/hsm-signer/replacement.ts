@@ -32,7 +32,7 @@ export function predecessors(serial: string, changes: readonly SerialChange[]): 
 }
 
 /** Returns the serials that the token Job searches for. Undefined means the only token with the label. */
-export function wantedSerials(observation: TokenObservation): {
+export function expectedSerials(observation: TokenObservation): {
   account: string | undefined;
   service: string | undefined;
 } {
@@ -85,7 +85,7 @@ export function replacementConfig(observation: TokenObservation): TokenConfig['r
   const { spec, status } = observation.signer;
   const file = fileOf(observation);
   const declared = declaredBy(observation.signer);
-  const serial = wantedSerials(observation).account!;
+  const serial = expectedSerials(observation).account!;
   const earlier = [...(accepted(observation)?.earlierSerials ?? []), ...predecessors(serial, declared)];
   const sealing = file?.service.sealing;
   const sealingKey = status?.service?.sealingKey ?? (sealing?.kind === 'made' ? sealing.publicKey : undefined);

@@ -10,7 +10,7 @@ import type { UserCertificate } from '../../domain/pki/user-certificate.ts';
 import { type Finding, type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import { crashOf } from '../../domain/workload/crash.ts';
 import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/dns.ts';
-import { podIsReady, podTrouble } from '../../domain/workload/pod.ts';
+import { podIsReady, podProblem } from '../../domain/workload/pod.ts';
 import { type NewCondition, readyFrom, removeCondition, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { accountsVerdict, withSigning } from './account-signing.ts';
 import { headline, type TokenStep } from './decide.ts';
@@ -65,11 +65,11 @@ function databaseVerdict({ signer, postgres }: SignerObservation): Verdict | und
   const { pod } = postgres;
   if (pod && podIsReady(pod) && !pod.metadata.deletionTimestamp) return undefined;
   const crash = pod && !pod.metadata.deletionTimestamp ? crashOf(pod) : undefined;
-  const trouble = pod && podTrouble(pod);
-  const problem = trouble ?? crash;
+  const failure = pod && podProblem(pod);
+  const problem = failure ?? crash;
   if (!pod || !problem) return progressing(reasons.DatabaseStarting, `The database ${name} is starting.`);
   const message = `Pod ${pod.metadata.name}: ${problem.message}`;
-  return trouble || crash?.repeats
+  return failure || crash?.repeats
     ? failing(reasons.DatabaseFailing, message)
     : progressing(reasons.DatabaseStarting, message);
 }
@@ -120,7 +120,7 @@ export function status(
     ...tokenStatus(observation, findings),
     ...optional('database', database),
     ...optional('policies', policies ?? previous?.policies),
-    ...certificateStatuses(observation.certificates, previous?.certificates, givenOf(observation)),
+    ...certificateStatuses(observation.certificates, previous?.certificates, userCertificatesOf(observation)),
   };
 }
 
@@ -139,10 +139,10 @@ export function tokenStatus(
     };
   }
   const { label, serial, keys } = token.file;
-  const wanted = keys.filter((key) => signer.spec.keys.some(({ name }) => name === key.name));
+  const declared = keys.filter((key) => signer.spec.keys.some(({ name }) => name === key.name));
   return {
     token: { label, serial },
-    accounts: wanted.map((key) => withSigning(accountStatus(signer, key), signer, gateways)),
+    accounts: declared.map((key) => withSigning(accountStatus(signer, key), signer, gateways)),
     ...optional('service', serviceStatus(token.file)),
     ...optional('replacement', token.file.replacement ?? previous?.replacement),
   };
@@ -151,18 +151,18 @@ export function tokenStatus(
 function certificateCondition(observation: SignerObservation, now: Date): Domain[] {
   const { signer, certificates, certificateProblem: problem } = observation;
   const known = signer.status?.certificates;
-  const given = givenOf(observation);
+  const given = userCertificatesOf(observation);
   if (!certificates && !problem && !known && !given) return [];
   return [certificatesValid({ owner: signer, now, certificates, known, given, problem })];
 }
 
-function givenOf({ givenCertificate }: SignerObservation): UserCertificate[] | undefined {
-  return givenCertificate && [givenCertificate];
+function userCertificatesOf({ userCertificate }: SignerObservation): UserCertificate[] | undefined {
+  return userCertificate && [userCertificate];
 }
 
 function accountStatus(signer: HsmSigner, key: TokenKey): NonNullable<HsmSignerStatus['accounts']>[number] {
   const { name, address, publicKey, id, attributes, restored } = key;
-  const { retired, imported } = signer.spec.keys.find((wanted) => wanted.name === name) ?? {};
+  const { retired, imported } = signer.spec.keys.find((declared) => declared.name === name) ?? {};
   return {
     name,
     address,
@@ -179,14 +179,16 @@ function serviceStatus({ service }: TokenFile): HsmSignerStatus['service'] {
   const [key] = service.keys;
   const { label, serial, sealing } = service;
   if (key === undefined) return undefined;
-  const made = sealing?.kind === 'made' ? sealing : undefined;
+  const sealingKey = sealing?.kind === 'made' ? sealing : undefined;
   return {
     label,
     serial,
     address: key.address,
     publicKey: key.publicKey,
     keyId: key.id,
-    ...(made ? { sealingKey: made.publicKey, sealingKeyId: made.id, sealingKeyAttributes: made.attributes } : {}),
+    ...(sealingKey
+      ? { sealingKey: sealingKey.publicKey, sealingKeyId: sealingKey.id, sealingKeyAttributes: sealingKey.attributes }
+      : {}),
     ...(sealing?.kind === 'refused' ? { sealingKeyProblem: sealing.message.slice(0, 1024) } : {}),
   };
 }
@@ -211,17 +213,17 @@ function domainConditions(observation: SignerObservation, findings: readonly Fin
   const conditions: Domain[] = [];
   const add = (
     type: string,
-    trouble: { reason?: string; message: string } | undefined,
+    failure: { reason?: string; message: string } | undefined,
     reason: Reason,
     message: string,
   ) =>
     conditions.push(
-      trouble
-        ? { type, status: 'False', reason: trouble.reason ?? reason, message: trouble.message }
+      failure
+        ? { type, status: 'False', reason: failure.reason ?? reason, message: failure.message }
         : { type, status: 'True', reason, message },
     );
-  const blocking = (what: Finding['blocks']) =>
-    findings.find((finding) => finding.blocks === what || finding.blocks === 'children');
+  const blocking = (scope: Finding['blocks']) =>
+    findings.find((finding) => finding.blocks === scope || finding.blocks === 'children');
   const serial = observation.token.kind === 'made' ? observation.token.file.serial : '';
   add(
     'TokenPresent',

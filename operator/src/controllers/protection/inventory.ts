@@ -27,14 +27,14 @@ export interface NamespaceContents {
 /** Lists the names of key Secrets that a resource uses or a deleted one left behind. Some may not exist. */
 export function keySecrets(contents: NamespaceContents): string[] {
   const { nodes, signers, tesseras, secrets, jobs } = contents;
-  const held = signers.filter((signer) => !isTokenSettled(signer, jobs)).flatMap(signerSecrets);
+  const deferred = signers.filter((signer) => !isTokenSettled(signer, jobs)).flatMap(signerSecrets);
   return unique([
     ...consortiumSecrets(contents),
     ...nodes.map(({ metadata }) => objectNames.nodeKey(metadata.name)),
     ...signers.flatMap(signerSecrets),
     ...tesseras.flatMap(tesseraSecrets),
     ...secrets.filter(holdsKey).map(({ metadata }) => metadata.name),
-  ]).filter((name) => !held.includes(name));
+  ]).filter((name) => !deferred.includes(name));
 }
 
 /** Lists the names of PVCs with chain data, databases or backups. Some may not exist. */

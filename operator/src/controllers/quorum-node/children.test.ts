@@ -11,7 +11,7 @@ import type { NodeObservation } from './observation.ts';
  * was built from, and `live` is the node on the API server.
  */
 async function written(
-  madeFrom: number,
+  builtFrom: number,
   live: { uid?: string; generation: number },
   observation: NodeObservation = observe(),
 ): Promise<BuiltIn[]> {
@@ -27,7 +27,7 @@ async function written(
     informers: { of: () => ({ get: () => undefined }) },
   } as unknown as ControllerDeps;
   const existing = statefulSet('one');
-  existing.metadata.annotations = { [GENERATION_ANNOTATION]: String(madeFrom) };
+  existing.metadata.annotations = { [GENERATION_ANNOTATION]: String(builtFrom) };
   await applyWorkload(deps, { ...observation, statefulSet: existing });
   return manifests;
 }
@@ -38,8 +38,8 @@ describe('a StatefulSet', () => {
     ['built by another operator from a newer generation is not overwritten', 2, { generation: 2 }, false],
     ['annotated with a generation that does not exist is applied', 99, { generation: 2 }, true],
     ['built for another node with the same name is applied', 2, { uid: 'another', generation: 5 }, true],
-  ] as const)('%s', async (_, madeFrom, live, isWritten) => {
-    const kinds = (await written(madeFrom, live)).map(({ kind }) => kind);
+  ] as const)('%s', async (_, builtFrom, live, isWritten) => {
+    const kinds = (await written(builtFrom, live)).map(({ kind }) => kind);
     expect(kinds.includes('StatefulSet')).toBe(isWritten);
   });
 

@@ -79,8 +79,8 @@ async function applyExternalService(deps: ChildDeps, observation: NodeObservatio
     return;
   }
   const { externalService } = observation;
-  const ours = externalService?.metadata.ownerReferences?.some(({ uid }) => uid === frame.owner.metadata.uid);
-  if (!ours) return;
+  const isOwned = externalService?.metadata.ownerReferences?.some(({ uid }) => uid === frame.owner.metadata.uid);
+  if (!isOwned) return;
   const { name, namespace, uid } = externalService!.metadata;
   await deps.client.delete(SERVICES, { name, namespace: namespace! }, { uid: uid! });
 }
@@ -243,10 +243,10 @@ function withKept({ metadata, spec, ...rest }: StatefulSet, { template, images }
  * cause an extra restart. Anyone can write the annotation, so the API server must confirm the generation.
  */
 async function isOfLaterSpec(deps: ChildDeps, { metadata }: StatefulSet, node: KubeObject): Promise<boolean> {
-  const madeFrom = Number(metadata.annotations?.[GENERATION_ANNOTATION]);
-  if (!(madeFrom > (node.metadata.generation ?? 0))) return false;
+  const builtFrom = Number(metadata.annotations?.[GENERATION_ANNOTATION]);
+  if (!(builtFrom > (node.metadata.generation ?? 0))) return false;
   const now = await deps.client.get(QUORUMNODES, keyOf(node));
-  return now?.metadata.uid === node.metadata.uid && (now?.metadata.generation ?? 0) >= madeFrom;
+  return now?.metadata.uid === node.metadata.uid && (now?.metadata.generation ?? 0) >= builtFrom;
 }
 
 async function createDatabaseClaim(deps: ChildDeps, frame: NodeFrame): Promise<void> {

@@ -44,10 +44,10 @@ export const adoptedDataValid: Policy = (observation) => {
 export const genesisFinal: Policy = ({ consortium, genesisUnconfirmed, statefulSet }) => {
   if (!consortium || !genesisUnconfirmed || statefulSet) return undefined;
   const ready = getCondition(consortium.status?.conditions, 'GenesisReady');
-  const why = ready?.status === 'False' ? ` ${ready.message}` : '';
+  const detail = ready?.status === 'False' ? ` ${ready.message}` : '';
   return waiting(
     reasons.GenesisNotReady,
-    `Consortium ${consortium.metadata.name} has not confirmed its imported genesis.${why}`,
+    `Consortium ${consortium.metadata.name} has not confirmed its imported genesis.${detail}`,
     'start',
   );
 };

@@ -16,7 +16,7 @@ import { tesseraIn } from './tessera-connection.ts';
 export type { Finding, Policy };
 export { adoptedDataValid, genesisExists };
 
-export const membershipHolds: Policy = ({ node, consortium }) => {
+export const membershipValid: Policy = ({ node, consortium }) => {
   const finding = membershipFinding(node, consortium);
   return finding && { ...finding, blocks: 'children' };
 };
@@ -98,16 +98,16 @@ export const keyExists: Policy = (observation) => {
       `Secret ${observation.node.metadata.name}-nodekey does not exist. An adopted node (spec.adopt) must keep its existing node key. Create the Secret and store that key under nodekey, as 64 hex digits.`,
     );
   }
-  const maker = isDeclaredValidator(observation)
+  const progress = isDeclaredValidator(observation)
     ? 'Waiting for the Consortium controller to create it'
     : 'It is being created';
   return waiting(
     reasons.NodeKeyNotReady,
-    `Secret ${observation.node.metadata.name}-nodekey does not exist yet. ${maker}.`,
+    `Secret ${observation.node.metadata.name}-nodekey does not exist yet. ${progress}.`,
   );
 };
 
-export const directoryLists: Policy = ({ node, consortium, directory, identity }) => {
+export const listedInDirectory: Policy = ({ node, consortium, directory, identity }) => {
   if (!consortium || !identity) return undefined;
   if (directory && allNodes(directory).some((entry) => entry.publicKey === identity.publicKey)) return undefined;
   return waiting(
@@ -177,12 +177,12 @@ export const tesseraUsable: Policy = ({ node, consortium, tessera, signer, state
   // If this node's gateway unseals Tessera's keys, Tessera cannot be Ready before the gateway runs. geth restarts until
   // then.
   const signerName = node.spec.signerRef?.name;
-  const opened = tessera.spec.keys.some(({ hsmSealed }) => hsmSealed && hsmSealed.signerRef.name === signerName);
+  const unsealsKeys = tessera.spec.keys.some(({ hsmSealed }) => hsmSealed && hsmSealed.signerRef.name === signerName);
   const template = statefulSet?.spec?.template;
-  const opens =
+  const gatewayHasSigner =
     template !== undefined &&
     (signer?.spec.placement === 'Deployment' || template.metadata?.labels?.[labels.signer] === signerName);
-  if (opened && !opens) return undefined;
+  if (unsealsKeys && !gatewayHasSigner) return undefined;
   if (servesReads(tessera)) return undefined;
   if (statefulSet) {
     // A temporary outage of the Tessera that the node already uses must not block template changes.
@@ -206,7 +206,7 @@ export const issuersKnown: Policy = ({ consortium, issuers }) => {
 
 /** Ordered by how relevant a finding is to the user. */
 const policies: readonly Policy[] = [
-  membershipHolds,
+  membershipValid,
   archivesAsValidator,
   tracesAsMemberOnly,
   imageKnown,
@@ -217,7 +217,7 @@ const policies: readonly Policy[] = [
   genesisExists,
   genesisRunnable,
   adoptedDataValid,
-  directoryLists,
+  listedInDirectory,
   reachableFromOutside,
   signerUsable,
   tesseraUsable,

@@ -32,7 +32,7 @@ const nodeKey = () => client.get(SECRETS, { namespace, name: `${NAME}-nodekey` }
 const annotate = (value: string) =>
   client.patch(QUORUMNODES, key, { metadata: { annotations: { 'quorum-operator.io/confirm-removal': value } } });
 
-const guarded = () =>
+const waitForFinalizer = () =>
   eventually(async () => {
     const node = await live();
     return node?.metadata.finalizers?.includes(VOTE_OUT_FINALIZER) && node.status?.address ? node : undefined;
@@ -79,7 +79,7 @@ describe('a deleted QuorumNode', () => {
 
   it('is removed immediately if it never ran, and its key remains', async () => {
     await client.create(QUORUMNODES, validator());
-    await guarded();
+    await waitForFinalizer();
     const before = await nodeKey();
     await client.delete(QUORUMNODES, key);
     await gone();
@@ -88,7 +88,7 @@ describe('a deleted QuorumNode', () => {
 
   it('waits for voters across an operator restart, and can be forced with a warning', async () => {
     await client.create(QUORUMNODES, validator());
-    const { address } = (await guarded()).status!;
+    const { address } = (await waitForFinalizer()).status!;
     await markAsRun();
     await client.delete(QUORUMNODES, key);
     const waits = () =>
@@ -112,13 +112,13 @@ describe('a deleted QuorumNode', () => {
 
   it("keeps a declared validator's key despite deletionPolicy Delete, until the Consortium is deleted", async () => {
     await client.create(QUORUMNODES, validator({ deletionPolicy: 'Delete' }));
-    await guarded();
+    await waitForFinalizer();
     await client.delete(QUORUMNODES, key);
     await gone();
     expect(await nodeKey()).toBeDefined();
 
     await client.create(QUORUMNODES, validator({ deletionPolicy: 'Delete' }));
-    await guarded();
+    await waitForFinalizer();
     await markAsRun();
     await client.delete(QUORUMNODES, key);
     await eventually(async () => (await live())?.metadata.deletionTimestamp, 'the QuorumNode is being deleted');

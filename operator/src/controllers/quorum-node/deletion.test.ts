@@ -79,11 +79,11 @@ it('restarts a deleted validator that was stopped for a copy once the copy is do
 });
 
 it('does not release a deleted validator based on the validator set of a syncing node', async () => {
-  const answers = new Map<ResourceType, unknown>([
+  const cached = new Map<ResourceType, unknown>([
     [PODS, pod()],
     [CONFIGMAPS, { data: { 'ca.crt': 'PEM' } }],
   ]);
-  expect(await written(answers, 'Restart', 5)).toEqual([]);
+  expect(await written(cached, 'Restart', 5)).toEqual([]);
 });
 
 it.each<[string, Pod | undefined, string, number, unknown[]]>([

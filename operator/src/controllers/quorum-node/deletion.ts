@@ -36,7 +36,7 @@ export class Deletion {
     this.#lock = lock;
   }
 
-  async guard(node: QuorumNode): Promise<void> {
+  async addFinalizer(node: QuorumNode): Promise<void> {
     const { finalizers = [] } = node.metadata;
     if (finalizers.includes(VOTE_OUT_FINALIZER) || !mayValidate(node, this.#consortium(node))) return;
     await this.#setFinalizers(node, [...finalizers, VOTE_OUT_FINALIZER]);
@@ -150,10 +150,16 @@ export class Deletion {
     const inSet = ballot && 'set' in ballot ? ballot.set.includes(address) : undefined;
     let conditions = previous ?? [];
     if (inSet !== undefined) {
-      const [status, why, text] = inSet
+      const [status, conditionReason, text] = inSet
         ? (['True', reasons.InSet, 'This node is in the validator set.'] as const)
         : (['False', reasons.NotInSet, 'This node is not in the validator set.'] as const);
-      const condition = { type: 'InValidatorSet', status, reason: why, message: text, observedGeneration: generation };
+      const condition = {
+        type: 'InValidatorSet',
+        status,
+        reason: conditionReason,
+        message: text,
+        observedGeneration: generation,
+      };
       conditions = setCondition(conditions, condition, now);
     }
     const verdict = { kind: kind === 'stalled' ? 'stalled' : 'progressing', reason, message } as const;

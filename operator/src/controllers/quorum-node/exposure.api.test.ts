@@ -44,8 +44,12 @@ beforeAll(async () => {
   const operatorNamespace = `ex-operator-${unique}`;
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController]);
-  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  const namespaceLabels = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: namespace, labels: namespaceLabels },
+  });
   const { spec, ...rest } = testConsortium(consortium);
   const echo = { name: 'echo', hosted: false, remote };
   await client.create<UntypedObject>(CONSORTIUMS, {

@@ -134,9 +134,9 @@ export function copyRequest(
 
 /** Undefined while declared transitions are undecided: a node that had a transition cannot start without one. */
 function chainConfigMapName(consortium: Consortium | undefined, name: string): string | undefined {
-  const given = consortium?.status?.chainConfiguration?.configMap;
-  const undecided = given === undefined && (consortium?.spec.transitions?.length ?? 0) > 0;
-  return undecided ? undefined : (given ?? objectNames.genesis(name));
+  const configured = consortium?.status?.chainConfiguration?.configMap;
+  const undecided = configured === undefined && (consortium?.spec.transitions?.length ?? 0) > 0;
+  return undecided ? undefined : (configured ?? objectNames.genesis(name));
 }
 
 /**

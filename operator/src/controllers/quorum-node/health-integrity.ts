@@ -25,7 +25,7 @@ interface ProcessState {
   differences?: readonly string[];
   configHash?: string;
   reorganizations?: number;
-  askedAt: number;
+  queriedAt: number;
   /** Time at which each unlisted peer was first seen, in epoch milliseconds. */
   readonly unknownPeers: Map<string, number>;
 }
@@ -53,8 +53,8 @@ export class IntegrityWatch {
       const found = await this.#compare(observation, target);
       if (found) Object.assign(known, found);
     }
-    if (now - known.askedAt >= REORGANIZATIONS_MS) {
-      known.askedAt = now;
+    if (now - known.queriedAt >= REORGANIZATIONS_MS) {
+      known.queriedAt = now;
       const reorganizations = await this.#reorganizations(target);
       if (reorganizations !== undefined) known.reorganizations = reorganizations;
     }
@@ -64,7 +64,7 @@ export class IntegrityWatch {
   #stateOf(id: string, process: string): ProcessState {
     const before = this.#known.get(id);
     if (before?.process === process) return before;
-    const known = { process, askedAt: 0, unknownPeers: before?.unknownPeers ?? new Map() };
+    const known = { process, queriedAt: 0, unknownPeers: before?.unknownPeers ?? new Map() };
     this.#known.set(id, known);
     return known;
   }

@@ -4,7 +4,7 @@ import { expectedPeers } from './health.ts';
 import type { NodeObservation } from './observation.ts';
 
 /** Minimum interval between reconnects for one node. geth itself dials static peers about every 30 s. */
-const EVERY_MS = 15_000;
+const MIN_INTERVAL_MS = 15_000;
 
 /**
  * Connects a node to members that it is missing. geth reads its static peers only at startup, so it would not dial
@@ -28,7 +28,7 @@ export class PeerConnector {
     const connected = new Set(status.peerIds);
     const missing = expectedPeers(observation).filter((peer) => !connected.has(peer.publicKey));
     const now = this.#now().getTime();
-    if (missing.length === 0 || now - (this.#last.get(node) ?? 0) < EVERY_MS) return;
+    if (missing.length === 0 || now - (this.#last.get(node) ?? 0) < MIN_INTERVAL_MS) return;
     this.#last.set(node, now);
     const added = this.#added.get(node) ?? new Map<string, string>();
     this.#added.set(node, added);

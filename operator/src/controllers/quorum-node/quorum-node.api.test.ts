@@ -74,7 +74,7 @@ let operator: TestOperator;
 const node = (name: string, spec: object) => testMember(consortium, 'QuorumNode', name, spec);
 const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
 const ready = async (name: string) => getCondition((await get(QUORUMNODES, name))?.status?.conditions, 'Ready');
-const becomes = (name: string, reason: string) =>
+const waitForReason = (name: string, reason: string) =>
   eventually(async () => {
     const condition = await ready(name);
     return condition?.reason === reason ? condition : undefined;
@@ -116,7 +116,7 @@ async function recordedWrites(): Promise<string[]> {
     .map(({ verb, resource, name }) => `${verb} ${resource} ${name}`);
 }
 
-async function quiet(): Promise<number> {
+async function waitForNoWrites(): Promise<number> {
   for (let last = -1, attempt = 0; attempt < 15; attempt++) {
     const { length } = await recordedWrites();
     if (length === last) return length;
@@ -132,8 +132,12 @@ const startController = () =>
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await startController();
-  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  const objectLabels = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
+  await client.create(NAMESPACES, {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name: namespace, labels: objectLabels },
+  });
 });
 
 afterAll(async () => {
@@ -144,7 +148,7 @@ afterAll(async () => {
 describe('a QuorumNode created before its dependencies', () => {
   it('names the missing Consortium and is not stalled', async () => {
     await client.create(QUORUMNODES, node('alpha-validator', { role: 'Validator' }));
-    const condition = await becomes('alpha-validator', 'ConsortiumNotFound');
+    const condition = await waitForReason('alpha-validator', 'ConsortiumNotFound');
     expect(condition.message).toContain(`Consortium ${consortium}`);
     const conditions = (await get(QUORUMNODES, 'alpha-validator'))!.status!.conditions;
     expect(getCondition(conditions, 'Stalled')).toBeUndefined();
@@ -166,7 +170,7 @@ describe('a QuorumNode created before its dependencies', () => {
     }
     const { status } = (await get(QUORUMNODES, 'alpha-validator'))!;
     expect(status?.enode).toMatch(/^enode:\/\/[0-9a-f]{128}@\d+\.\d+\.\d+\.\d+:30303\?discport=0$/);
-    await becomes('alpha-validator', 'PodStarting');
+    await waitForReason('alpha-validator', 'PodStarting');
   });
 
   it('owns its StatefulSet, but not its key or peer Service', async () => {
@@ -187,11 +191,11 @@ describe('a member with a signer, Tessera and a token issuer', () => {
       rpc: { issuers: [{ issuer: 'https://login.example', jwksConfigMapRef: { name: 'users-jwks' } }] },
     };
     await client.create(QUORUMNODES, node('alpha-member', spec));
-    expect((await becomes('alpha-member', 'SignerNotFound')).message).toContain('HsmSigner pen');
+    expect((await waitForReason('alpha-member', 'SignerNotFound')).message).toContain('HsmSigner pen');
     await exists(SECRETS, 'alpha-member-nodekey');
 
     await client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', 'pen', { database: { provision: {} } }));
-    await becomes('alpha-member', 'SignerNotReady');
+    await waitForReason('alpha-member', 'SignerNotReady');
     const account = {
       name: 'default',
       address: `0x${'ab'.repeat(20)}`,
@@ -200,12 +204,12 @@ describe('a member with a signer, Tessera and a token issuer', () => {
     };
     await setStatus(HSMSIGNERS, 'pen', { token: { label: 'pen', serial: '0123456789abcdef' }, accounts: [account] });
 
-    expect((await becomes('alpha-member', 'TesseraNotFound')).message).toContain('TesseraNode box');
+    expect((await waitForReason('alpha-member', 'TesseraNotFound')).message).toContain('TesseraNode box');
     await createTessera('box');
-    await becomes('alpha-member', 'TesseraNotReady');
+    await waitForReason('alpha-member', 'TesseraNotReady');
     const ca = await markTesseraReady('box');
 
-    const users = await becomes('alpha-member', 'JwksNotFound');
+    const users = await waitForReason('alpha-member', 'JwksNotFound');
     expect(users.message).toContain('ConfigMap users-jwks');
     const data = { 'jwks.json': JSON.stringify(jwks) };
     await client.create(CONFIGMAPS, {
@@ -275,12 +279,12 @@ describe('a manually edited or deleted child', () => {
   it('is not regenerated if it is the node key', async () => {
     const key = (await get(SECRETS, 'alpha-member-nodekey'))!;
     await client.delete(SECRETS, { namespace, name: 'alpha-member-nodekey' });
-    const condition = await becomes('alpha-member', 'KeyLost');
+    const condition = await waitForReason('alpha-member', 'KeyLost');
     expect(condition.message).toMatch(/Secret alpha-member-nodekey.*backup/);
     expect(await get(SECRETS, 'alpha-member-nodekey')).toBeUndefined();
-    const { name, labels: held } = key.metadata;
-    await client.create(SECRETS, { ...key, metadata: { name, namespace, labels: held! } });
-    await becomes('alpha-member', 'PodStarting');
+    const { name, labels: objectLabels } = key.metadata;
+    await client.create(SECRETS, { ...key, metadata: { name, namespace, labels: objectLabels! } });
+    await waitForReason('alpha-member', 'PodStarting');
   });
 });
 
@@ -304,7 +308,7 @@ describe('a validator with a running pod', () => {
 
   it("is Ready based on its gateway's status, and is connected to missing peers", async () => {
     pod = await runPod('alpha-validator', 'one');
-    expect((await becomes('alpha-validator', 'Serving')).status).toBe('True');
+    expect((await waitForReason('alpha-validator', 'Serving')).status).toBe('True');
     const { status } = (await get(QUORUMNODES, 'alpha-validator'))!;
     expect(status).toMatchObject({ peers: 3, validator: true, lastBlock: { number: 1000 } });
     await eventually(() => calls.some((call) => /^admin_addPeer enode:/.test(call)), 'a missing peer is added');
@@ -318,7 +322,7 @@ describe('a validator with a running pod', () => {
     await eventually(async () => (await template()) !== before, 'the template names another configuration');
     fewValidators = true;
     await revision('two');
-    const condition = await becomes('alpha-validator', 'RolloutWaiting');
+    const condition = await waitForReason('alpha-validator', 'RolloutWaiting');
     expect(condition.message).toContain('quorum-operator.io/allow-halt');
     expect((await get(PODS, 'alpha-validator-0'))?.metadata.uid).toBe(pod.metadata.uid);
 
@@ -344,11 +348,11 @@ describe('a member that switches to another Tessera', () => {
     await exists(STATEFULSETS, name);
     const old = (await mounted())!;
     await runPod(name, 'one');
-    await becomes(name, 'Serving');
+    await waitForReason(name, 'Serving');
 
     await createTessera('trunk');
     await client.patch(QUORUMNODES, { namespace, name }, { spec: { tesseraRef: { name: 'trunk' } } });
-    await becomes(name, 'TesseraNotReady');
+    await waitForReason(name, 'TesseraNotReady');
     const after = await markTesseraReady('trunk');
     const next = await eventually(async () => {
       const now = await mounted();
@@ -368,7 +372,7 @@ describe('a signer with an embedded database', () => {
     await client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', 'ink', { database: { embedded: {} } }));
     for (const name of ['ink-one', 'ink-two']) {
       await client.create(QUORUMNODES, node(name, { role: 'Member', signerRef: { name: 'ink' } }));
-      await becomes(name, name === 'ink-one' ? 'SignerNotReady' : 'SignerMismatch');
+      await waitForReason(name, name === 'ink-one' ? 'SignerNotReady' : 'SignerMismatch');
     }
     expect((await ready('ink-two'))?.message).toContain('QuorumNode ink-one');
   });
@@ -376,12 +380,12 @@ describe('a signer with an embedded database', () => {
 
 describe('a restarted operator', () => {
   it('writes nothing', async () => {
-    await quiet();
+    await waitForNoWrites();
     await operator.stop();
     const before = await recordedWrites();
     operator = await startController();
     await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is watched');
-    await quiet();
+    await waitForNoWrites();
     expect((await recordedWrites()).slice(before.length)).toEqual([]);
   });
 });

@@ -117,7 +117,7 @@ export class QuorumNodeReconciler {
       return { kind: 'done' };
     }
 
-    await rejections.attempt(() => this.#deletion.guard(node));
+    await rejections.attempt(() => this.#deletion.addFinalizer(node));
     const prepared = await followNamespace(this.#deps, node.metadata.namespace!);
     let observation = await gather(this.#deps, node, { gateway: await this.#readGateway(node), prepared });
     observation = {
@@ -179,7 +179,7 @@ export class QuorumNodeReconciler {
     try {
       const statefulSet = this.#deps.informers.of(STATEFULSETS).get(keyOf(node));
       if (copyRequest(this.#deps, node) === undefined) await this.#scaleUp(statefulSet);
-      await this.#rollouts.leave(node);
+      await this.#rollouts.releaseForDeletion(node);
     } catch (error) {
       rejection = rejectionOf(error);
       if (!rejection) throw error;
@@ -293,11 +293,11 @@ export class QuorumNodeReconciler {
     const next = status(observation, result, this.#deps.now(), decision, serves, rejections.first !== undefined);
     // The next reconcile reads the state of a vote from the reason of Ready, so a rejection must not replace that reason.
     const isVoting = result !== serves && result.kind === 'progressing';
-    const shown = await rejections.report(next, isVoting ? { ...result, kind: 'failing' } : result);
+    const reported = await rejections.report(next, isVoting ? { ...result, kind: 'failing' } : result);
     const reason = result.reason ?? reasons.Serving;
     const changed = before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready');
     // Kubernetes emits its own events for the creation of the first pod.
-    if (shown && changed && !(before === undefined && reason === reasons.PodStarting)) {
+    if (reported && changed && !(before === undefined && reason === reasons.PodStarting)) {
       const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
       this.#deps.events.event(node, { type, reason, message: result.message });
     }

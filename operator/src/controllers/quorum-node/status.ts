@@ -9,7 +9,7 @@ import type { Rollout } from '../../domain/rollout/rules.ts';
 import { crashOf } from '../../domain/workload/crash.ts';
 import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/dns.ts';
 import { withClassCondition } from '../../domain/workload/external-service.ts';
-import { podIsReady, podTrouble, runningImage } from '../../domain/workload/pod.ts';
+import { podIsReady, podProblem, runningImage } from '../../domain/workload/pod.ts';
 import { isTrue, type NewCondition, readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { type Finding, headline, requestedGenesis } from './decide.ts';
 import { externalEndpoint } from './exposure.ts';
@@ -77,12 +77,12 @@ function podVerdict({ node, pod, gateway }: NodeObservation): Verdict | undefine
       `Pod ${pod.metadata.name} is stopping. geth has up to three minutes to save its state.`,
     );
   }
-  const trouble = podTrouble(pod);
-  if (trouble?.kind === 'unschedulable') {
-    return failing(reasons.PodUnschedulable, `Pod ${pod.metadata.name} cannot be scheduled: ${trouble.message}`);
+  const problem = podProblem(pod);
+  if (problem?.kind === 'unschedulable') {
+    return failing(reasons.PodUnschedulable, `Pod ${pod.metadata.name} cannot be scheduled: ${problem.message}`);
   }
   const crash = crashOf(pod, gateway?.status ? { door: true, geth: gateway.status.reachable } : {});
-  const fault = trouble ?? (crash?.repeats ? crash : undefined);
+  const fault = problem ?? (crash?.repeats ? crash : undefined);
   if (fault?.container === 'geth' && fault.exitCode === TESSERA_LOST) {
     return failing(
       reasons.TransactionManagerLost,

@@ -17,8 +17,8 @@ export function tesseraIn(
   { node, consortium }: Pick<NodeObservation, 'node' | 'consortium'>,
 ): TesseraRef | undefined {
   const tessera = tesseraInPod(pods);
-  const places = [node.metadata.namespace, tesseraNamespaceOf(consortium, organizationOf(node, consortium))];
-  return tessera && places.includes(tessera.namespace) ? tessera : undefined;
+  const namespaces = [node.metadata.namespace, tesseraNamespaceOf(consortium, organizationOf(node, consortium))];
+  return tessera && namespaces.includes(tessera.namespace) ? tessera : undefined;
 }
 
 export function tesserasInUse(observation: NodeObservation): TesseraRef[] {

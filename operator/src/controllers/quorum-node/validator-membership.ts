@@ -19,7 +19,7 @@ export function voteRequeueSeconds({ kind }: Verdict): number {
 }
 
 /** Ready reasons of a vote in progress. They show a restarted operator that there are proposals to discard. */
-const UNDER_WAY: readonly string[] = [
+const VOTING_REASONS: readonly string[] = [
   reasons.VotingIn,
   reasons.VotesMissing,
   reasons.VotersUnreachable,
@@ -33,10 +33,10 @@ export function membershipGoal(
   const inSet = gateway?.status?.isValidator;
   if (inSet === undefined || !node.status?.address) return undefined;
   const before = getCondition(node.status.conditions, 'Ready')?.reason;
-  const underWay = UNDER_WAY.includes(before ?? '');
+  const inProgress = VOTING_REASONS.includes(before ?? '');
   const declared = isDeclaredValidator(observation) && node.spec.role === 'Validator';
-  if (declared && (!inSet || underWay)) return 'in';
-  return underWay ? 'withdrawn' : undefined;
+  if (declared && (!inSet || inProgress)) return 'in';
+  return inProgress ? 'withdrawn' : undefined;
 }
 
 export function membershipVerdict(
@@ -57,8 +57,8 @@ export function membershipVerdict(
     return { kind: 'stalled', reason: reasons.JoiningNeedsConfirmation, message };
   }
   if (decision.kind !== 'vote') {
-    const what = goal === 'in' ? 'The node was voted in' : 'The node is no longer declared as a validator';
-    return progressing(reasons.VotingIn, `${what}. Discarding the proposals.`);
+    const state = goal === 'in' ? 'The node was voted in' : 'The node is no longer declared as a validator';
+    return progressing(reasons.VotingIn, `${state}. Discarding the proposals.`);
   }
   const progress = progressText(decision.progress, organizations);
   return decision.progress.given.length >= decision.progress.needed

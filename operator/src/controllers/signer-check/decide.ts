@@ -9,7 +9,7 @@ import {
   type PinOutcome,
 } from '@quorum-operator/common/contracts/signer-check.ts';
 import type { ContainerStatus, Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { podTrouble } from '../../domain/workload/pod.ts';
+import { podProblem } from '../../domain/workload/pod.ts';
 
 /** An image pull or an autoscaler may recover within this time. */
 const START_GRACE_SECONDS = 90;
@@ -30,10 +30,11 @@ export function podFailure(pins: PinOutcome, message: string, advice: string): C
 
 /** @returns the check's result, or undefined while it runs */
 export function checkOutcome(job: Job | undefined, pod: Pod | undefined, now: Date): CheckOutcome | undefined {
-  const again = 'Run the check again.';
-  if (!job) return podFailure('unknown', 'The Job was deleted before its report was read.', again);
+  const rerunAdvice = 'Run the check again.';
+  if (!job) return podFailure('unknown', 'The Job was deleted before its report was read.', rerunAdvice);
   const state = pod?.status?.containerStatuses?.[0]?.state;
-  if (state?.terminated && state.terminated.reason !== 'ContainerStatusUnknown') return reported(state.terminated);
+  if (state?.terminated && state.terminated.reason !== 'ContainerStatusUnknown')
+    return outcomeFromTermination(state.terminated);
   const copy = pod?.status?.initContainerStatuses?.[0]?.state?.terminated;
   if (copy?.exitCode) {
     return podFailure(
@@ -43,24 +44,24 @@ export function checkOutcome(job: Job | undefined, pod: Pod | undefined, now: Da
     );
   }
   const failed = job.status?.conditions?.find(({ type, status }) => type === 'Failed' && status === 'True');
-  if (failed) return podFailure('unknown', `The Job failed without a report: ${failed.message}.`, again);
+  if (failed) return podFailure('unknown', `The Job failed without a report: ${failed.message}.`, rerunAdvice);
   const age = (now.getTime() - Date.parse(job.metadata.creationTimestamp ?? '')) / 1000;
   return pod && !state?.running ? stuck(pod, age) : undefined;
 }
 
 function stuck(pod: Pod, ageSeconds: number): CheckOutcome | undefined {
-  const trouble = podTrouble(pod);
+  const problem = podProblem(pod);
   // A volume that cannot be mounted shows only in events, and looks like a slow image pull.
-  if (ageSeconds < (trouble ? START_GRACE_SECONDS : 3 * START_GRACE_SECONDS)) return undefined;
+  if (ageSeconds < (problem ? START_GRACE_SECONDS : 3 * START_GRACE_SECONDS)) return undefined;
   const advice =
-    trouble?.kind === 'failing' && trouble.container === HSM_DAEMON
+    problem?.kind === 'failing' && problem.container === HSM_DAEMON
       ? 'Check spec.module.daemon. Its image needs /bin/sh, and the daemon must run in the foreground, without root, on a read-only file system.'
       : 'Check the images, spec.pod (imagePullSecrets, nodeSelector, tolerations), and the objects in spec.module.config.';
-  const message = `The pod does not start: ${trouble?.message ?? 'it is waiting for an image or a volume'}.`;
+  const message = `The pod does not start: ${problem?.message ?? 'it is waiting for an image or a volume'}.`;
   return { ...podFailure('untried', message, advice), stop: true };
 }
 
-function reported({ message = '', reason, exitCode }: Terminated): CheckOutcome {
+function outcomeFromTermination({ message = '', reason, exitCode }: Terminated): CheckOutcome {
   const interrupted = podFailure(
     'unknown',
     `The check was interrupted (${reason ?? 'no reason given'}, exit code ${exitCode}).`,

@@ -43,10 +43,10 @@ export async function reconcileCheck(deps: ControllerDeps, key: Key): Promise<Ou
     deps.informers.of(type).get({ ...key, name });
   const request = cached(CONFIGMAPS, checkNames.request(key.name))?.data?.request?.slice(0, 64);
   if (!signer || signer.metadata.deletionTimestamp || !request) return DONE;
-  const answered = (report: ConfigMap | undefined): boolean => report?.data?.request === request;
+  const isReported = (report: ConfigMap | undefined): boolean => report?.data?.request === request;
   const running = (secret: Secret | undefined): boolean => memoryOf(secret).run !== undefined;
   if (
-    answered(cached(CONFIGMAPS, checkNames.report(key.name))) &&
+    isReported(cached(CONFIGMAPS, checkNames.report(key.name))) &&
     !running(cached(SECRETS, checkNames.memory(key.name)))
   ) {
     return DONE;
@@ -55,10 +55,10 @@ export async function reconcileCheck(deps: ControllerDeps, key: Key): Promise<Ou
   const memory = memoryOf(await check.read(SECRETS, checkNames.memory(key.name)));
   const job = await check.read(JOBS, checkNames.job(key.name));
   if (memory.run) {
-    await follow(check, memory, memory.run, job);
+    await pollRun(check, memory, memory.run, job);
     return REQUEUE;
   }
-  if (answered(await check.read(CONFIGMAPS, checkNames.report(key.name)))) return DONE;
+  if (isReported(await check.read(CONFIGMAPS, checkNames.report(key.name)))) return DONE;
   if (job) await deleteJob(deps, job);
   else await start(check, memory, request);
   return REQUEUE;
@@ -134,7 +134,7 @@ async function missingInput({ deps, signer, read }: Check): Promise<CheckOutcome
   return undefined;
 }
 
-async function follow(check: Check, memory: PinMemory, run: CheckRun, found: Job | undefined): Promise<void> {
+async function pollRun(check: Check, memory: PinMemory, run: CheckRun, found: Job | undefined): Promise<void> {
   const { deps } = check;
   const job = found?.metadata.annotations?.[REQUEST_ANNOTATION] === run.request ? found : undefined;
   const pod = job && (await podOf(deps, job));

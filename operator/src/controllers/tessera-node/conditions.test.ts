@@ -197,8 +197,8 @@ describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
     });
     const found = condition(statusOf(served('2026-02-28T00:00:00Z')), 'CertificatesValid');
     expect(found).toMatchObject({ status: 'False', reason: 'CertificateExpired' });
-    for (const word of ['alpha-tessera-1 since 2026-02-28', 'demo-alpha/alpha-tessera-tls'])
-      expect(found?.message).toContain(word);
+    for (const fragment of ['alpha-tessera-1 since 2026-02-28', 'demo-alpha/alpha-tessera-tls'])
+      expect(found?.message).toContain(fragment);
     expect(condition(statusOf(served('2026-03-02T00:00:00Z')), 'CertificatesValid')).toMatchObject({ status: 'True' });
   });
 

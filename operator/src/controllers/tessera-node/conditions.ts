@@ -105,12 +105,12 @@ function keysContainerFailure({ pods }: TesseraObservation): string | undefined 
  * vault's response. That response names neither path nor role, so this message adds them.
  */
 function vaultFailure(observation: TesseraObservation): string | undefined {
-  const places = observation.tessera.spec.keys.flatMap(({ name, vault }) =>
+  const locations = observation.tessera.spec.keys.flatMap(({ name, vault }) =>
     vault ? [`${name} (${vaultAddress(vault)})`] : [],
   );
-  const failure = places.length > 0 ? startFailure(observation) : undefined;
+  const failure = locations.length > 0 ? startFailure(observation) : undefined;
   if (!failure || failure.isDatabaseError) return undefined;
-  return `Tessera in pod ${failure.pod} exited before loading vault ${places.length === 1 ? 'key' : 'keys'} ${places.join(', ')}: ${failure.message}`;
+  return `Tessera in pod ${failure.pod} exited before loading vault ${locations.length === 1 ? 'key' : 'keys'} ${locations.join(', ')}: ${failure.message}`;
 }
 
 /** Reasons reported by DatabaseReachable. Problems with an existing certificate belong to CertificatesValid. */
@@ -125,30 +125,31 @@ export function databaseReachable(observation: TesseraObservation): TesseraCondi
     status.database.state === 'unreachable' ? [`from ${pod}: ${status.database.message}`] : [],
   );
   const { database } = observation;
-  const what = database.kind === 'postgres' ? `Database ${database.name} at ${database.host}` : 'The embedded database';
+  const subject =
+    database.kind === 'postgres' ? `Database ${database.name} at ${database.host}` : 'The embedded database';
   if (lost.length > 0) {
     const reason = reasons.DatabaseUnreachable;
     return condition(
       type,
       'False',
       reason,
-      `${what} is unreachable ${lost.join('; ')}. No data is lost, and the connection is retried.`,
+      `${subject} is unreachable ${lost.join('; ')}. No data is lost, and the connection is retried.`,
     );
   }
   const full = all.flatMap(({ pod, status }) =>
     status.database.state === 'readOnly' ? [`from ${pod}: ${status.database.message}`] : [],
   );
   if (full.length > 0) {
-    const message = `${what} is readable but rejects writes (${full.join('; ')}). Check whether its disk is full. Existing data is kept, but private transactions are rejected.`;
+    const message = `${subject} is readable but rejects writes (${full.join('; ')}). Check whether its disk is full. Existing data is kept, but private transactions are rejected.`;
     return condition(type, 'False', reasons.DatabaseUnreachable, message);
   }
   const failure = startFailure(observation);
   if (failure?.isDatabaseError) {
-    const message = `${what} cannot be used by Tessera in pod ${failure.pod}, which exits at startup: ${failure.message}`;
+    const message = `${subject} cannot be used by Tessera in pod ${failure.pod}, which exits at startup: ${failure.message}`;
     return condition(type, 'False', reasons.DatabaseUnreachable, message);
   }
   if (all.some(({ status }) => status.database.state === 'reachable'))
-    return condition(type, 'True', reasons.DatabaseReachable, `${what} is reachable.`);
+    return condition(type, 'True', reasons.DatabaseReachable, `${subject} is reachable.`);
   return condition(type, 'Unknown', reasons.NotObserved, noResponseMessage(observation));
 }
 

@@ -49,17 +49,17 @@ function keyFinding(observation: TesseraObservation, key: KeyReading, field: str
   }
   const { secretName, name } = key;
   if (key.source === 'vault') {
-    const what = key.kind === 'missing' ? 'does not exist' : `cannot be used: ${key.problem}`;
+    const description = key.kind === 'missing' ? 'does not exist' : `cannot be used: ${key.problem}`;
     return waiting(
       reasons.VaultCredentialsNotFound,
-      `Secret ${secretName}, named by ${field} (${name}) for its vault, ${what}.`,
+      `Secret ${secretName}, named by ${field} (${name}) for its vault, ${description}.`,
     );
   }
   if (key.kind === 'invalid') {
-    const what = key.source === 'hsmSealed' ? 'a usable sealed key' : 'a valid key pair';
+    const description = key.source === 'hsmSealed' ? 'a usable sealed key' : 'a valid key pair';
     return stalled(
       reasons.KeyInvalid,
-      `Secret ${secretName}, used by ${field} (${name}), does not contain ${what}: ${key.problem}.`,
+      `Secret ${secretName}, used by ${field} (${name}), does not contain ${description}: ${key.problem}.`,
     );
   }
   if (needsGenerating(observation, key)) return undefined;
@@ -197,8 +197,8 @@ export const signersUsable: Policy = (observation) => {
         `HsmSigner ${signer}, named by spec.keys (${name}), belongs to organization ${reading.organization}. Use an HsmSigner of the organization that owns this TesseraNode.`,
       );
     }
-    const made = observation.keys.some((key) => key.lineage === name && !needsGenerating(observation, key));
-    if (made || reading?.kind === 'ok') continue;
+    const exists = observation.keys.some((key) => key.lineage === name && !needsGenerating(observation, key));
+    if (exists || reading?.kind === 'ok') continue;
     const why =
       reading?.kind === 'noSealingKey'
         ? `has no sealing key yet${reading.problem ? `: ${reading.problem}` : ': its token is being initialized'}.`
@@ -217,10 +217,10 @@ export function rotationProblem(observation: TesseraObservation): string | undef
   if (!request) return undefined;
   const handled = keys.some((key) => key.kind === 'ok' && key.rotatedFor === request.value);
   if (handled) return undefined;
-  const wanted = tessera.spec.keys.filter(({ name }) => request.keys.includes(name));
-  if (wanted.length === 0) return `spec.keys has no key named ${request.keys.join(', ')}`;
-  if (!wanted.some(isRotatable)) {
-    return `the operator does not rotate keys from a vault or a user-provided Secret (${wanted.map(({ name }) => name).join(', ')}). Create the new key there, and list it in spec.keys before the old one`;
+  const requested = tessera.spec.keys.filter(({ name }) => request.keys.includes(name));
+  if (requested.length === 0) return `spec.keys has no key named ${request.keys.join(', ')}`;
+  if (!requested.some(isRotatable)) {
+    return `the operator does not rotate keys from a vault or a user-provided Secret (${requested.map(({ name }) => name).join(', ')}). Create the new key there, and list it in spec.keys before the old one`;
   }
   return keys.length >= MAX_KEYS
     ? `this TesseraNode has ${keys.length} keys, and at most ${MAX_KEYS} can be loaded at startup`

@@ -20,17 +20,17 @@ export function drain(observation: TesseraObservation): Drain {
   if (!pod) return { kind: 'none' };
   const subject = `Kubernetes node ${pod.spec.nodeName} is cordoned or being removed, and pod ${pod.metadata.name}`;
   const held = (why: string): Drain => ({ kind: 'held', message: `${subject} cannot be evicted ${why}` });
-  const waiting = (what: string): Drain => ({
+  const waiting = (condition: string): Drain => ({
     kind: 'waiting',
-    message: `${subject} cannot be evicted until ${what}.`,
+    message: `${subject} cannot be evicted until ${condition}.`,
   });
 
   if (tessera.spec.replicas > 1) {
     const redundant = pods.filter(isServing).length > 1;
     return redundant ? { kind: 'none' } : held('until the other replica is Ready. Repair it or make room for it.');
   }
-  const twin = pods.find((other) => other !== pod);
-  if (surgeSince(statefulSet) && !(twin && isStranded(twin, now)))
+  const otherPod = pods.find((other) => other !== pod);
+  if (surgeSince(statefulSet) && !(otherPod && isStranded(otherPod, now)))
     return held('until the restart with a second pod has finished. If a pod fails, correct or revert the change.');
   if (suspectImage(observation, pod)) return held('while its replacement would get an image that has failed.');
   if (restartingElsewhere) return waiting(`TesseraNode ${restartingElsewhere} has restarted`);

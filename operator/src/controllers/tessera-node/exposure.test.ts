@@ -66,8 +66,8 @@ describe('the external Service of a Tessera', () => {
   it("uses the URL's port and keeps its allocated node port", () => {
     const exposure = { type: 'NodePort', address: 'tm.example' };
     expect(portOf(exposed(exposure))).toMatchObject({ port: 9000, targetPort: 9000 });
-    const given = exposed(exposure, externalService('NodePort', { nodePort: 31900 }));
-    expect(portOf(given)).toMatchObject({ port: 31900, nodePort: 31900, targetPort: 9000 });
+    const allocated = exposed(exposure, externalService('NodePort', { nodePort: 31900 }));
+    expect(portOf(allocated)).toMatchObject({ port: 31900, nodePort: 31900, targetPort: 9000 });
     expect(externalServiceOf(exposed({ type: 'Address', address: 'tm.example:443' }))!.spec).toMatchObject({
       type: 'ClusterIP',
       ports: [{ port: 443, targetPort: 9000 }],

@@ -16,8 +16,8 @@ export async function applyExternalService(
     await deps.applier.apply(SERVICES, manifest, externalService ?? null);
     return;
   }
-  const ours = externalService?.metadata.ownerReferences?.some(({ uid }) => uid === tessera.metadata.uid);
-  if (!ours) return;
+  const isOwned = externalService?.metadata.ownerReferences?.some(({ uid }) => uid === tessera.metadata.uid);
+  if (!isOwned) return;
   const { name, namespace, uid } = externalService!.metadata;
   await deps.client.delete(SERVICES, { name, namespace: namespace! }, { uid: uid! });
 }

@@ -1,6 +1,6 @@
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { containerStatuses, containersOf, hasFailed } from '../../domain/tessera/pod-state.ts';
-import { podIsReady, podTrouble } from '../../domain/workload/pod.ts';
+import { podIsReady, podProblem } from '../../domain/workload/pod.ts';
 import type { Baseline } from './baseline.ts';
 import type { TesseraObservation } from './observation.ts';
 
@@ -67,9 +67,9 @@ function failuresOf(
   const { name, baseline } = tessera;
   if (baseline?.healthy === false) return [];
   const changed = containersOf(pod.spec).filter(({ image }) => !baseline?.images.includes(image));
-  const trouble = podTrouble(pod);
-  const culprit = changed.find((container) => container.name === trouble?.container);
-  if (trouble && NOT_PULLED.test(trouble.message)) {
+  const problem = podProblem(pod);
+  const culprit = changed.find((container) => container.name === problem?.container);
+  if (problem && NOT_PULLED.test(problem.message)) {
     // A single Kubernetes node may have had the image in its cache; two show that it can be pulled.
     const pullable = !culprit || (served.has(culprit.image) && nodesRunning(culprit.image) > 1);
     return pullable ? [] : [{ name, image: culprit.image, explained: false }];

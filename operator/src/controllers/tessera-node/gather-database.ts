@@ -27,8 +27,8 @@ async function readPostgres(
   postgres: NonNullable<Database['postgres']>,
 ): Promise<PostgresReading> {
   const { host, port = ports.postgres, name, user, certificate, passwordSecretRef } = postgres;
-  const given = certificate?.secretRef?.name;
-  const secretName = passwordSecretRef?.name ?? given ?? objectNames.databaseTls(of.name);
+  const userSecretName = certificate?.secretRef?.name;
+  const secretName = passwordSecretRef?.name ?? userSecretName ?? objectNames.databaseTls(of.name);
   const secret = await readSecret(deps, of.namespace, secretName);
   const ca = postgres.caConfigMapRef ?? { name: objectNames.organizationCa, key: 'ca.crt' };
   const key = { namespace: of.namespace, name: ca.name };
@@ -43,7 +43,7 @@ async function readPostgres(
     secretName,
     authentication: passwordSecretRef
       ? withPassword(secret, passwordSecretRef.key)
-      : withCertificate(secret, secretName, given === undefined, deps.now()),
+      : withCertificate(secret, secretName, userSecretName === undefined, deps.now()),
     caBundle: configMap?.data?.[ca.key],
     caSource: `ConfigMap ${ca.name}, key ${ca.key}`,
   };

@@ -60,7 +60,7 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
   const statefulSet = cached(STATEFULSETS, tessera.metadata.name);
   const pods = podsOf(deps, keyOf(tessera));
   const organizationNamespace = organizationNamespaceOf({ tessera, consortium });
-  const nodesCa = readNodesCa(deps, nodesSecret, { statefulSet, pods, home: organizationNamespace });
+  const nodesCa = readNodesCa(deps, nodesSecret, { statefulSet, pods, organizationNamespace });
   const others = tesseras
     .filter(({ metadata }) => metadata.uid !== tessera.metadata.uid)
     .map((other) => workloadOf(deps, other));

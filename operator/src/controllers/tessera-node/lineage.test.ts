@@ -43,9 +43,9 @@ describe('key rotation', () => {
       ['default', 2],
       ['second', 2],
     ]);
-    const made = reading({ name: 'default-g2', generation: 2, rotatedFor: 'now' });
-    expect(due(rotating([reading(), made, other], { requested: 'now' }))).toEqual([['second', 2]]);
-    expect(due(rotating([reading(), made, other], { requested: 'again' }))).toEqual([
+    const rotatedKey = reading({ name: 'default-g2', generation: 2, rotatedFor: 'now' });
+    expect(due(rotating([reading(), rotatedKey, other], { requested: 'now' }))).toEqual([['second', 2]]);
+    expect(due(rotating([reading(), rotatedKey, other], { requested: 'again' }))).toEqual([
       ['default', 3],
       ['second', 2],
     ]);

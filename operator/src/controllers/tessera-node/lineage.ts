@@ -94,8 +94,8 @@ export function rotationsDue(observation: Pick<TesseraObservation, 'tessera' | '
     const generation = newest.generation + 1;
     const requested = request?.keys.includes(name) && !own.some((key) => isOk(key) && key.rotatedFor === request.value);
     if (requested) return [{ lineage: name, generation, why: 'a rotation was requested', request: request!.value }];
-    const made = newest.kind === 'ok' ? Date.parse(newest.createdAt ?? '') : Number.NaN;
-    if (days === undefined || !(now.getTime() - made >= days * DAY_MS)) return [];
+    const createdAtMs = newest.kind === 'ok' ? Date.parse(newest.createdAt ?? '') : Number.NaN;
+    if (days === undefined || !(now.getTime() - createdAtMs >= days * DAY_MS)) return [];
     return [{ lineage: name, generation, why: `the current key is older than ${days} days` }];
   });
   return due.slice(0, Math.max(0, room));

@@ -17,7 +17,7 @@ import { nodesCaSecret } from '../../domain/tessera/secrets.ts';
 import { decide } from './decide.ts';
 import { readNodesCa, rotateNodesCa } from './nodes-ca.ts';
 import { frameOf } from './plan.ts';
-import { configurationOf } from './rollout.ts';
+import { configSecretNameOf } from './rollout.ts';
 import { status } from './status.ts';
 
 const MINUTE = 60_000;
@@ -89,7 +89,7 @@ class Network {
     const nodesCa = readNodesCa(this.deps, this.secret('alpha-tessera-nodes-ca'), {
       statefulSet,
       pods,
-      home,
+      organizationNamespace: home,
     });
     return observe({ now: this.time, nodesCa, statefulSet, pods, certificates: [] });
   }
@@ -99,7 +99,7 @@ class Network {
     await rotateNodesCa(this.deps, observation);
     if (observation.nodesCa?.kind !== 'usable') throw new Error('no authority');
     const trusted = stableTrustBundle(observation.nodesCa.rotation.state);
-    const current = configurationOf(this.statefulSet?.spec.template) ?? '';
+    const current = configSecretNameOf(this.statefulSet?.spec.template) ?? '';
     if (secretText(this.secret(current), 'nodes-ca.crt') !== trusted) {
       this.#configurations += 1;
       const secretName = `config-${this.#configurations}`;
@@ -143,7 +143,7 @@ class Network {
   }
 
   trusted(): string[] {
-    const secretName = configurationOf(this.tesseraPod)!;
+    const secretName = configSecretNameOf(this.tesseraPod)!;
     return certificatesOf(secretText(this.secret(secretName), 'nodes-ca.crt')!);
   }
 
@@ -152,7 +152,7 @@ class Network {
     const certificates = { geth: this.gethCertificate, door: secretText(this.secret('box-ptm-tls'), 'tls.crt')! };
     return Object.entries(certificates)
       .filter(([, pem]) => !this.trusted().some((ca) => issuedBy(pem, ca)))
-      .map(([who]) => who);
+      .map(([client]) => client);
   }
 }
 

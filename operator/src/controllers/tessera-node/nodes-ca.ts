@@ -14,7 +14,7 @@ import { readSecret } from '../../domain/tessera/gather-keys.ts';
 import { nodesCaName } from '../../domain/tessera/secrets.ts';
 import { NODES_CA_FILE } from './build/tessera-config.ts';
 import type { NodesCaReading, TesseraObservation } from './observation.ts';
-import { configurationOf } from './rollout.ts';
+import { configSecretNameOf } from './rollout.ts';
 
 // Rotation of the nodes' CA in Secret `<tessera>-nodes-ca`, by the same steps as an organization's CA (see
 // `decideRotation`). Tessera trusts the new CA before it issues certificates, and the old CA until no node presents one
@@ -25,7 +25,7 @@ type ReadDeps = Pick<ControllerDeps, 'informers' | 'config' | 'now'>;
 export function readNodesCa(
   deps: ReadDeps,
   secret: Secret | undefined,
-  workload: Pick<TesseraObservation, 'statefulSet' | 'pods'> & { readonly home: string },
+  workload: Pick<TesseraObservation, 'statefulSet' | 'pods'> & { readonly organizationNamespace: string },
 ): NodesCaReading | undefined {
   if (!secret) return undefined;
   try {
@@ -36,7 +36,7 @@ export function readNodesCa(
       now: deps.now(),
       spreadMs: deps.config.trustSpreadSeconds * 1000,
       untrusting: state.next === undefined ? [] : untrusting(deps, state.next, workload),
-      holding: state.previous === undefined ? [] : nodesUsingCa(deps, state.previous, workload.home),
+      holding: state.previous === undefined ? [] : nodesUsingCa(deps, state.previous, workload.organizationNamespace),
       awaited: [],
     };
     return { kind: 'usable', rotation, untrusting: untrusting(deps, state.current, workload) };
@@ -51,24 +51,26 @@ function untrusting(
   ca: string,
   { statefulSet, pods }: Pick<TesseraObservation, 'statefulSet' | 'pods'>,
 ): string[] {
-  const [wanted] = certificatesOf(ca);
-  const lacks = (namespace: string | undefined, of: PodTemplateSpec | undefined) => {
-    const name = configurationOf(of);
+  const [caCertificate] = certificatesOf(ca);
+  const isMissingCa = (namespace: string | undefined, of: PodTemplateSpec | undefined) => {
+    const name = configSecretNameOf(of);
     const secret = name && informers.of(SECRETS).get({ namespace: namespace!, name });
-    return !certificatesOf(secretText(secret || undefined, NODES_CA_FILE) ?? '').includes(wanted!);
+    return !certificatesOf(secretText(secret || undefined, NODES_CA_FILE) ?? '').includes(caCertificate!);
   };
   const named = (kind: string, { metadata }: KubeObject) => `${kind} ${metadata.namespace}/${metadata.name}`;
   return [
-    ...(statefulSet && lacks(statefulSet.metadata.namespace, statefulSet.spec?.template)
+    ...(statefulSet && isMissingCa(statefulSet.metadata.namespace, statefulSet.spec?.template)
       ? [named('StatefulSet', statefulSet)]
       : []),
-    ...pods.filter((pod) => lacks(pod.metadata.namespace, pod)).map((pod) => named('Pod', pod)),
+    ...pods.filter((pod) => isMissingCa(pod.metadata.namespace, pod)).map((pod) => named('Pod', pod)),
   ];
 }
 
 /** If the nodes' namespace is not cached, assumes that some still use the previous CA, so that it stays trusted. */
-function nodesUsingCa(deps: ReadDeps, previous: string, home: string): string[] {
-  return deps.informers.isFollowing(home) ? objectsUsingCa(deps, previous, [home]) : [`any nodes in namespace ${home}`];
+function nodesUsingCa(deps: ReadDeps, previous: string, organizationNamespace: string): string[] {
+  return deps.informers.isFollowing(organizationNamespace)
+    ? objectsUsingCa(deps, previous, [organizationNamespace])
+    : [`any nodes in namespace ${organizationNamespace}`];
 }
 
 /** Takes the next rotation step, if any. The step writes the Secret, which triggers the next reconcile. */
@@ -110,6 +112,6 @@ export function nodesCaRecreatedMessage({ tessera, nodesCa: ca }: TesseraObserva
 export function nodesCaRotationMessage({ tessera, nodesCa: ca }: TesseraObservation): string | undefined {
   if (ca?.kind !== 'usable') return undefined;
   const { name, namespace } = tessera.metadata;
-  const what = `Rotating the CA for the nodes that use this Tessera (Secret ${namespace}/${nodesCaName(name)})`;
-  return rotationSentence(what, decideRotation(ca.rotation));
+  const description = `Rotating the CA for the nodes that use this Tessera (Secret ${namespace}/${nodesCaName(name)})`;
+  return rotationSentence(description, decideRotation(ca.rotation));
 }

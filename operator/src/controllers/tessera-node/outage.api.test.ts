@@ -34,7 +34,7 @@ import { HOLD_FILE } from '../quorum-node/build/geth-containers.ts';
 import { quorumNodeController } from '../quorum-node/controller.ts';
 import { tesseraNodeController } from './controller.ts';
 import { FORGET_KEY_ANNOTATION } from './decide-keys.ts';
-import { configurationOf } from './rollout.ts';
+import { configSecretNameOf } from './rollout.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `to${unique}`;
@@ -212,7 +212,7 @@ it('gives gateways the new default sender, and relays Q2T, when a key is forgott
   });
   await eventually(async () => (await sender()) !== old, 'the sender changes');
   expect(await sender()).toBe(secretText(await get(SECRETS, 'second-key'), 'publicKey'));
-  const configuration = await get(SECRETS, configurationOf((await get(STATEFULSETS, 'box'))!.spec.template)!);
+  const configuration = await get(SECRETS, configSecretNameOf((await get(STATEFULSETS, 'box'))!.spec.template)!);
   const { q2tRelay } = JSON.parse(secretText(configuration, 'companion.json')!);
   expect(q2tRelay).toMatchObject({ listen: { port: 9101 }, forgottenKeys: [old] });
   const { serverConfigs } = JSON.parse(secretText(configuration, 'config.json')!);

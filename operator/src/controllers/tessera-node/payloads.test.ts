@@ -61,9 +61,9 @@ class Cluster {
     const { replicas = 0, template } = this.#set?.spec ?? {};
     this.#pods = Array.from({ length: replicas }, (_, ordinal) => {
       const name = `alpha-validator-${ordinal}`;
-      const made = pod({ ready: false, revision: this.#set!.status!.updateRevision });
-      const metadata = { ...made.metadata, ...template?.metadata, name };
-      return this.#pods.find((one) => one.metadata.name === name) ?? { ...made, metadata };
+      const created = pod({ ready: false, revision: this.#set!.status!.updateRevision });
+      const metadata = { ...created.metadata, ...template?.metadata, name };
+      return this.#pods.find((one) => one.metadata.name === name) ?? { ...created, metadata };
     });
   };
 

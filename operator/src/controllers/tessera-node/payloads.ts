@@ -30,8 +30,8 @@ export function payloadAccess(of: Pick<PodTemplateSpec, 'metadata'> | undefined)
 
 /** Whether a pod may serve alongside pods of the template. Undefined if that is unknown or the database is embedded. */
 export function mayServeBeside(pod: Pod, template: PodTemplateSpec | undefined): boolean | undefined {
-  const [runs, wanted] = [payloadAccess(pod), payloadAccess(template)];
-  if (!runs?.database || !wanted?.database) return undefined;
+  const [running, desired] = [payloadAccess(pod), payloadAccess(template)];
+  if (!running?.database || !desired?.database) return undefined;
   const reads = (one: PayloadAccess, other: PayloadAccess) => one.keys.includes(other.keys[0]!);
-  return runs.database === wanted.database && reads(runs, wanted) && reads(wanted, runs);
+  return running.database === desired.database && reads(running, desired) && reads(desired, running);
 }

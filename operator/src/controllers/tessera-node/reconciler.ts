@@ -47,7 +47,7 @@ import { rotateNodesCa } from './nodes-ca.ts';
 import type { TesseraObservation } from './observation.ts';
 import { organizationNamespaceOf } from './organization-namespace.ts';
 import { accessOf, frameOf, planOf, podPlanOf } from './plan.ts';
-import { endsService, type Restart, type Rollout, rollout, stepTaken, turnIsOver } from './rollout.ts';
+import { endsService, type Restart, type Rollout, rollout, rolloutEventMessage, turnIsOver } from './rollout.ts';
 import { status, verdict } from './status.ts';
 import { SIDECAR_POLL_SECONDS, TesseraSidecarWatch } from './watch.ts';
 
@@ -348,13 +348,13 @@ export class TesseraNodeReconciler {
   ): Promise<void> {
     const { tessera } = observation;
     const before = getCondition(tessera.status?.conditions, 'Ready');
-    const shown = await rejections.report(status(observation, result, this.#deps.now()), result);
+    const reported = await rejections.report(status(observation, result, this.#deps.now()), result);
     const reason = result.reason ?? reasons.Serving;
-    if (shown && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {
+    if (reported && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {
       const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
       this.#deps.events.event(tessera, { type, reason, message: result.message });
     }
-    const message = stepTaken(decision);
+    const message = rolloutEventMessage(decision);
     if (message)
       this.#deps.events.event(tessera, { type: 'Normal', reason: reasons.RolloutUnderway, message, action: 'Restart' });
   }

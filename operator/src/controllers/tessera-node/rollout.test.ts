@@ -6,12 +6,12 @@ import { observe } from '../../../test/tessera-node/testing.ts';
 import { withSurge } from './build/stateful-set.ts';
 import type { TesseraObservation } from './observation.ts';
 import { payloadAnnotations } from './payloads.ts';
-import { endsService, isSurging, rollout, stepTaken, turnIsOver } from './rollout.ts';
+import { endsService, isSurging, rollout, rolloutEventMessage, turnIsOver } from './rollout.ts';
 import { verdict } from './status.ts';
 
 /** These tests restart a single-replica Tessera with a shared database. Revision `two` is the desired one. */
-const WANTED = ['new', 'old'];
-const reading = (keys = WANTED, database = 'shared') => ({ annotations: payloadAnnotations({ database, keys }) });
+const DESIRED_KEYS = ['new', 'old'];
+const reading = (keys = DESIRED_KEYS, database = 'shared') => ({ annotations: payloadAnnotations({ database, keys }) });
 const ago = (seconds: number) => new Date(NOW.getTime() - seconds * 1000);
 
 type Change = NonNullable<Parameters<typeof pod>[0]> & { keys?: string[]; database?: string; unschedulable?: boolean };
@@ -47,7 +47,7 @@ describe('a single outdated pod that is serving', () => {
   it('gets a second pod, and the event names both pods', () => {
     const decision = step(one, [old()]);
     expect(decision.kind).toBe('surge');
-    expect(stepTaken(decision)).toMatch(/^Starting.*alpha-validator-1.*alpha-validator-0.*template/);
+    expect(rolloutEventMessage(decision)).toMatch(/^Starting.*alpha-validator-1.*alpha-validator-0.*template/);
   });
 
   it('restarts without a second pod, and keeps its turn, once its nodes are being stopped', () => {
@@ -137,7 +137,7 @@ describe('a restart with a second pod', () => {
         alone: true,
         pod: { metadata: { name: 'alpha-validator-0' } },
       });
-      expect(stepTaken(decision)).toMatch(/^Restarting.*alpha-validator-0.*scheduled/);
+      expect(rolloutEventMessage(decision)).toMatch(/^Restarting.*alpha-validator-0.*scheduled/);
     }
     const underway = step(surging(5), [old(), second({ unschedulable: true })]);
     const observation = observe({ statefulSet: surging(5), pods: [old(), second({ unschedulable: true })] });
@@ -168,7 +168,7 @@ describe('the restart of two replicas', () => {
     const pods = [old(other), second(other)];
     const decision = step(two, pods);
     expect(names(decision)).toEqual(['alpha-validator-0', 'alpha-validator-1']);
-    expect(stepTaken(decision)).toMatch(/^Restarting.*alpha-validator-0.*alpha-validator-1.*payloads/);
+    expect(rolloutEventMessage(decision)).toMatch(/^Restarting.*alpha-validator-0.*alpha-validator-1.*payloads/);
     expect(step(two, pods, { restartingElsewhere: 'bravo-tessera' }).kind).toBe('wait');
     const down = [old({ ...other, ready: false }), second({ ...other, ready: false })];
     expect(names(step(two, down, { restartingElsewhere: 'bravo-tessera' }))).toHaveLength(2);

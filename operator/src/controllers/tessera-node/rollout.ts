@@ -1,7 +1,7 @@
 import type { Pod, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { hasFailed, isStranded, POD_WAIT_MS } from '../../domain/tessera/pod-state.ts';
-import { podIsReady, podName, podRevision, podTrouble, readySince } from '../../domain/workload/pod.ts';
+import { podIsReady, podName, podProblem, podRevision, readySince } from '../../domain/workload/pod.ts';
 import { isStillDown } from './baseline.ts';
 import { PASSWORD_ANNOTATION, surgeSince } from './build/stateful-set.ts';
 import { suspectImage } from './failed-images.ts';
@@ -101,7 +101,7 @@ export function endsService({ pod, twin, alone, atOnce }: Restart, pods: readonl
   return !alone && !atOnce && serving.length > 0 && serving.every((one) => one === pod || one === twin);
 }
 
-export function stepTaken(decision: Rollout): string | undefined {
+export function rolloutEventMessage(decision: Rollout): string | undefined {
   if (decision.kind === 'restart') {
     const { pod, twin, why } = decision;
     return `Restarting pod ${pod.metadata.name}${twin ? ` and pod ${twin.metadata.name} at the same time` : ''} to apply ${why}.`;
@@ -154,7 +154,7 @@ function surging(
   if (ready && second?.revision === 'outdated') return settle('Its pod template is outdated');
   if (revision === 'current') return { kind: 'underway' };
   if (!ready) return restart(pod, statefulSet, 'The pod is not Ready, so the restart interrupts nothing');
-  const unscheduled = !second || podTrouble(second.pod)?.kind === 'unschedulable';
+  const unscheduled = !second || podProblem(second.pod)?.kind === 'unschedulable';
   if (!second?.ready && !(unscheduled && age > SCHEDULE_TIMEOUT_MS)) return { kind: 'underway' };
   if (unscheduled && age > RESCHEDULE_AFTER_MS) return surge(pod, statefulSet);
   if (lockedBy) return waitFor(lockedBy);
@@ -218,13 +218,13 @@ function changed(pod: Pod, statefulSet: StatefulSet): string[] {
     ...(differs(annotation(CERTIFICATE_ANNOTATION)) ? ['a new certificate'] : []),
     ...(differs(annotation(TRUSTS_ANNOTATION)) ? ['updated member CAs'] : []),
     ...(differs(annotation(PASSWORD_ANNOTATION)) ? ['a new database password'] : []),
-    ...(differs(configurationOf) ? ['a new configuration (members, keys, database or node CA)'] : []),
+    ...(differs(configSecretNameOf) ? ['a new configuration (members, keys, database or node CA)'] : []),
     ...(differs(image) ? ['a new image'] : []),
   ];
   return changes.length > 0 ? changes : ['a new pod template'];
 }
 
-export function configurationOf(of: PodTemplateSpec | undefined): string | undefined {
+export function configSecretNameOf(of: PodTemplateSpec | undefined): string | undefined {
   const volumes = of?.spec?.volumes ?? [];
   return volumes.find(({ name }) => name === 'config')?.secret?.secretName;
 }

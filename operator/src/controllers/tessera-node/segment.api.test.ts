@@ -37,8 +37,8 @@ import { tesseraNodeController } from './controller.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `ts${unique}`;
-const home = `${consortium}-alpha`;
-const segment = `${home}-tessera`;
+const organizationNamespace = `${consortium}-alpha`;
+const segment = `${organizationNamespace}-tessera`;
 const operatorNamespace = `ts-operator-${unique}`;
 
 let client: KubeClient;
@@ -87,7 +87,7 @@ describe('a dedicated Tessera namespace', () => {
       [labels.environment]: 'Development',
       'pod-security.kubernetes.io/enforce': 'restricted',
     });
-    const wanted: [ResourceType, string][] = [
+    const expected: [ResourceType, string][] = [
       [ROLEBINDINGS, 'quorum-operator'],
       [NETWORKPOLICIES, 'default-deny'],
       [NETWORKPOLICIES, 'allow-dns'],
@@ -97,7 +97,7 @@ describe('a dedicated Tessera namespace', () => {
       [CONFIGMAPS, 'organization-ca'],
       [CONFIGMAPS, 'members-ca'],
     ];
-    for (const [type, name] of wanted) await exists(type, name);
+    for (const [type, name] of expected) await exists(type, name);
     expect(await get(SECRETS, 'organization-ca')).toBeUndefined();
     expect(await client.get(NAMESPACES, { name: `${consortium}-bravo-tessera` })).toBeUndefined();
   });
@@ -119,19 +119,19 @@ describe('a TesseraNode in a dedicated namespace', () => {
       exists(SECRETS, 'box-nodes-ca'),
     ]);
     const certificate = new X509Certificate(secretText((await exists(SECRETS, 'box-tls'))!, 'tls.crt')!);
-    const ca = secretText((await exists(SECRETS, 'organization-ca', home))!, 'tls.crt')!;
+    const ca = secretText((await exists(SECRETS, 'organization-ca', organizationNamespace))!, 'tls.crt')!;
     expect(certificate.verify(new X509Certificate(ca).publicKey)).toBe(true);
     expect(certificate.subjectAltName).toContain(`DNS:box.${segment}.svc.cluster.local`);
     expect(certificate.subjectAltName).toContain(`quorum-operator://${consortium}/alpha/tessera/box`);
     const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace: segment, name: 'default' } };
     await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
     await client.apply(PODS, podOf(statefulSet!), { fieldManager: 'test', dryRun: true });
-    expect(await get(STATEFULSETS, 'box', home)).toBeUndefined();
+    expect(await get(STATEFULSETS, 'box', organizationNamespace)).toBeUndefined();
   });
 
   it('is listed with its URL in the member directory of every namespace', async () => {
     const url = `https://box.${segment}.svc.cluster.local:9000/`;
-    for (const namespace of [home, segment, `${consortium}-bravo`])
+    for (const namespace of [organizationNamespace, segment, `${consortium}-bravo`])
       await eventually(async () => {
         const found = await get(CONFIGMAPS, `${consortium}-members`, namespace);
         return String(found?.data?.['members.json']).includes(url);
@@ -141,18 +141,22 @@ describe('a TesseraNode in a dedicated namespace', () => {
   it("can be used by a node in the organization's namespace", async () => {
     const tesseraRef = { name: 'box', namespace: segment };
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'mem', { role: 'Member', tesseraRef }));
-    const ptm = await exists(SECRETS, 'mem-ptm-tls', home);
+    const ptm = await exists(SECRETS, 'mem-ptm-tls', organizationNamespace);
     const nodes = secretText((await get(SECRETS, 'box-nodes-ca'))!, 'tls.crt')!;
     const certificate = new X509Certificate(secretText(ptm!, 'tls.crt')!);
     expect(certificate.verify(new X509Certificate(nodes).publicKey)).toBe(true);
-    const policy = (await exists(NETWORKPOLICIES, 'mem', home))!;
+    const policy = (await exists(NETWORKPOLICIES, 'mem', organizationNamespace))!;
     const out = policy.spec.egress!.find((rule) => rule.ports![0]?.port === 9101);
     expect(out!.to![0]!.namespaceSelector!.matchLabels).toEqual({ 'kubernetes.io/metadata.name': segment });
     const into = (await get(NETWORKPOLICIES, 'box'))!.spec.ingress;
     const q2t = into!.find((rule) => rule.ports![0]?.port === 9101);
-    expect(q2t!.from![0]!.namespaceSelector!.matchLabels).toEqual({ 'kubernetes.io/metadata.name': home });
+    expect(q2t!.from![0]!.namespaceSelector!.matchLabels).toEqual({
+      'kubernetes.io/metadata.name': organizationNamespace,
+    });
     // The node reports the Tessera as not Ready, not as missing.
-    expect((await becomes(QUORUMNODES, 'mem', 'TesseraNotReady', home)).message).toContain('TesseraNode box');
+    expect((await becomes(QUORUMNODES, 'mem', 'TesseraNotReady', organizationNamespace)).message).toContain(
+      'TesseraNode box',
+    );
   });
 
   it("cannot be used by another organization's node", async () => {
@@ -169,17 +173,21 @@ describe('a TesseraNode in a dedicated namespace', () => {
 
   it('blocks a later TesseraNode of the same name in the organization', async () => {
     // creationTimestamp, which decides which is older, has a resolution of one second.
-    const made = Date.parse((await get(TESSERANODES, 'box'))!.metadata.creationTimestamp!);
-    await eventually(() => Date.now() - made > 1_000, 'a second later');
-    await client.create(TESSERANODES, tesseraNode('box', home, 'Shared'));
-    expect((await becomes(TESSERANODES, 'box', 'NameTaken', home)).message).toContain(`${segment}/box`);
-    expect(await get(SECRETS, 'box-tls', home)).toBeUndefined();
-    await client.delete(TESSERANODES, { namespace: home, name: 'box' });
+    const createdAt = Date.parse((await get(TESSERANODES, 'box'))!.metadata.creationTimestamp!);
+    await eventually(() => Date.now() - createdAt > 1_000, 'a second later');
+    await client.create(TESSERANODES, tesseraNode('box', organizationNamespace, 'Shared'));
+    expect((await becomes(TESSERANODES, 'box', 'NameTaken', organizationNamespace)).message).toContain(
+      `${segment}/box`,
+    );
+    expect(await get(SECRETS, 'box-tls', organizationNamespace)).toBeUndefined();
+    await client.delete(TESSERANODES, { namespace: organizationNamespace, name: 'box' });
   });
 
   it('names the correct namespace when spec.segment does not match', async () => {
     await client.create(TESSERANODES, tesseraNode('stray', segment, 'Shared'));
-    expect((await becomes(TESSERANODES, 'stray', 'NamespaceMismatch')).message).toContain(`namespace ${home}.`);
+    expect((await becomes(TESSERANODES, 'stray', 'NamespaceMismatch')).message).toContain(
+      `namespace ${organizationNamespace}.`,
+    );
   });
 });
 

@@ -31,9 +31,9 @@ export function startFailure({
     const containers = status?.containerStatuses ?? [];
     const container = containers.find(({ name }) => name === 'tessera');
     if (!container || container.ready) continue;
-    const ended = container.state?.terminated ?? container.lastState?.terminated;
-    if (!ended || ended.exitCode === 0 || (ended.exitCode >= SIGNALS && !hung(ended))) continue;
-    const message = lastErrorLine(ended.message ?? '') ?? `exit code ${ended.exitCode}`;
+    const terminated = container.state?.terminated ?? container.lastState?.terminated;
+    if (!terminated || terminated.exitCode === 0 || (terminated.exitCode >= SIGNALS && !hung(terminated))) continue;
+    const message = lastErrorLine(terminated.message ?? '') ?? `exit code ${terminated.exitCode}`;
     return { pod: metadata.name, message, isDatabaseError: DATABASE_ERROR.test(withoutNames(message, vaults)) };
   }
   return undefined;

@@ -13,7 +13,7 @@ import { generationOf } from '../../domain/tessera/key-names.ts';
 import { type Crash, crashOf } from '../../domain/workload/crash.ts';
 import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/dns.ts';
 import { withClassCondition } from '../../domain/workload/external-service.ts';
-import { type PodTrouble, podIsReady, podTrouble, runningImage } from '../../domain/workload/pod.ts';
+import { type PodProblem, podIsReady, podProblem, runningImage } from '../../domain/workload/pod.ts';
 import { getCondition, readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { nextBaseline } from './baseline.ts';
 import { surgeSince } from './build/stateful-set.ts';
@@ -59,8 +59,8 @@ function healthVerdict(observation: TesseraObservation, findings: readonly Findi
     };
   }
   const restart = rolloutVerdict(rollout);
-  const trouble = blameDns(podVerdict(observation), dnsOf(observation));
-  return trouble ?? notWritable(observation, restart) ?? restart ?? serving(observation);
+  const problem = blameDns(podVerdict(observation), dnsOf(observation));
+  return problem ?? notWritable(observation, restart) ?? restart ?? serving(observation);
 }
 
 function dnsOf(observation: TesseraObservation): DnsCondition[] {
@@ -90,22 +90,22 @@ function podVerdict(observation: TesseraObservation): Verdict | undefined {
   for (const pod of pods) {
     const { name, deletionTimestamp } = pod.metadata;
     if (deletionTimestamp) return progressing(reasons.RolloutUnderway, `Pod ${name} is stopping.`);
-    const trouble = podTrouble(pod);
+    const problem = podProblem(pod);
     // An unschedulable temporary second pod is not a failure: the restart proceeds without it.
-    if (trouble?.kind === 'unschedulable' && pod !== pods[0] && surgeSince(observation.statefulSet))
+    if (problem?.kind === 'unschedulable' && pod !== pods[0] && surgeSince(observation.statefulSet))
       return progressing(
         reasons.RolloutUnderway,
         `Pod ${name} will serve during a restart and is waiting to be scheduled.`,
       );
-    if (trouble?.kind === 'unschedulable')
-      return failing(reasons.PodUnschedulable, `Pod ${name} cannot be scheduled: ${trouble.message}`);
-    if (trouble) return failing(reasons.ContainerFailing, `Pod ${name}, ${troubleOf(observation, pod, trouble)}`);
+    if (problem?.kind === 'unschedulable')
+      return failing(reasons.PodUnschedulable, `Pod ${name} cannot be scheduled: ${problem.message}`);
+    if (problem) return failing(reasons.ContainerFailing, `Pod ${name}, ${describeProblem(observation, pod, problem)}`);
     if (podIsReady(pod)) continue;
     const database = databaseReachable(observation);
     if (database.status === 'False') return failing(reasons.DatabaseUnreachable, database.message);
     const crash = crashIn(observation, pod);
     if (!crash) return progressing(reasons.PodStarting, `Pod ${name} is starting.`);
-    const message = `Pod ${name}, ${troubleOf(observation, pod, crash)}`;
+    const message = `Pod ${name}, ${describeProblem(observation, pod, crash)}`;
     return crash.repeats ? failing(reasons.ContainerFailing, message) : progressing(reasons.PodStarting, message);
   }
   return undefined;
@@ -117,20 +117,20 @@ function crashIn(observation: TesseraObservation, pod: Pod): Crash | undefined {
 }
 
 /** Prefers the message of the key or database condition, which quotes the startup error and adds context. */
-function troubleOf(
+function describeProblem(
   observation: TesseraObservation,
   pod: Pod,
-  trouble: Pick<PodTrouble, 'container' | 'message'>,
+  problem: Pick<PodProblem, 'container' | 'message'>,
 ): string {
   const crash = crashIn(observation, pod);
-  const failure = trouble.container === 'tessera' ? startFailure({ ...observation, pods: [pod] }) : undefined;
+  const failure = problem.container === 'tessera' ? startFailure({ ...observation, pods: [pod] }) : undefined;
   const cause = [keysAvailable(observation), databaseReachable(observation)].find(({ status }) => status === 'False');
   const isQuoted = failure
     ? (cause?.message ?? failure.message).includes(failure.message)
-    : trouble.container === 'keys';
+    : problem.container === 'keys';
   const explanation = cause?.message ?? failure?.message;
-  if (explanation === undefined) return trouble.message;
-  return `${isQuoted && crash?.container === trouble.container ? crash?.summary : trouble.message}; ${explanation}`;
+  if (explanation === undefined) return problem.message;
+  return `${isQuoted && crash?.container === problem.container ? crash?.summary : problem.message}; ${explanation}`;
 }
 
 function rolloutVerdict(rollout: Rollout): Verdict | undefined {
@@ -185,7 +185,11 @@ export function status(observation: TesseraObservation, result: Verdict, now: Da
     baseline: nextBaseline(observation),
   };
   const known = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
-  const certificates = certificateStatuses(issuedTo(observation), previous?.certificates, givenOf(observation));
+  const certificates = certificateStatuses(
+    issuedTo(observation),
+    previous?.certificates,
+    userCertificatesOf(observation),
+  );
   return {
     ...readiness,
     ...(previous?.checklist ? { checklist: previous.checklist } : {}),
@@ -321,7 +325,7 @@ function certificateCondition(observation: TesseraObservation, now: Date) {
   const { tessera, certificateProblem: problem } = observation;
   const certificates = issuedTo(observation);
   const known = tessera.status?.certificates;
-  const given = givenOf(observation);
+  const given = userCertificatesOf(observation);
   if (!certificates && !problem && !known && !given) return [];
   const condition = certificatesValid({ owner: tessera, now, certificates, known, given, problem });
   if (condition.status !== 'True') return [condition];
@@ -337,7 +341,7 @@ function certificateCondition(observation: TesseraObservation, now: Date) {
   return [servedCertificateExpired(observation, now) ?? reported];
 }
 
-function givenOf({ database }: TesseraObservation): UserCertificate[] | undefined {
+function userCertificatesOf({ database }: TesseraObservation): UserCertificate[] | undefined {
   if (database.kind !== 'postgres' || database.authentication.kind !== 'certificate') return undefined;
   const { given } = database.authentication;
   return given && [given];

@@ -51,7 +51,7 @@ const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 
 /** Stands in for the StatefulSet controller: marks the current template as observed, with this revision name. */
-async function observed(updateRevision: string, name = 'box'): Promise<void> {
+async function markObserved(updateRevision: string, name = 'box'): Promise<void> {
   const { metadata, spec } = (await get(STATEFULSETS, name))!;
   await setStatus(STATEFULSETS, name, {
     observedGeneration: metadata.generation,
@@ -60,7 +60,7 @@ async function observed(updateRevision: string, name = 'box'): Promise<void> {
   });
 }
 
-async function serves(name: string, revision: string): Promise<Pod> {
+async function createServingPod(name: string, revision: string): Promise<Pod> {
   const pod = podOf((await get(STATEFULSETS, name.slice(0, -2)))!);
   const held = { ...pod.metadata.labels, 'controller-revision-hash': revision };
   const created = await client.create(PODS, { ...pod, metadata: { ...pod.metadata, name, labels: held } });
@@ -112,8 +112,8 @@ beforeAll(async () => {
   await client.create(CONSORTIUMS, testConsortium(consortium));
   for (const name of ['box', 'other']) {
     await eventually(() => get(STATEFULSETS, name), `the StatefulSet of ${name} exists`);
-    await serves(`${name}-0`, 'one');
-    await observed('one', name);
+    await createServingPod(`${name}-0`, 'one');
+    await markObserved('one', name);
     await becomes(name, 'Serving');
   }
 });
@@ -129,7 +129,7 @@ it('a single-replica Tessera has a second pod during its restart, across an oper
   expect(before.spec.replicas).toBe(1);
 
   const reads = stopCache();
-  await observed('two');
+  await markObserved('two');
   await replicasBecome(2);
   // Reconcile twice against the stale StatefulSet. The second read shows that the first reconcile has finished.
   for (const look of ['first', 'second']) {
@@ -139,19 +139,19 @@ it('a single-replica Tessera has a second pod during its restart, across an oper
   }
   await operator.stop();
   operator = await start();
-  await observed('two', 'other');
+  await markObserved('two', 'other');
   expect((await becomes('other', 'RolloutWaiting')).message).toMatch(/TesseraNode box.*restarting/);
-  await serves('box-1', 'two');
+  await createServingPod('box-1', 'two');
   expect((await get(PODS, 'box-0'))?.metadata.uid).toBe(old.metadata.uid);
 
-  await observed('two');
+  await markObserved('two');
   await eventually(async () => (await get(PODS, 'box-0')) === undefined, 'the outdated pod is deleted');
   expect((await get(STATEFULSETS, 'box'))!.spec.replicas).toBe(2);
-  await serves('box-0', 'two');
+  await createServingPod('box-0', 'two');
   await replicasBecome(1);
 
   await client.delete(PODS, { namespace, name: 'box-1' });
-  await observed('two');
+  await markObserved('two');
   await becomes('box', 'Serving');
   const { spec, metadata } = (await get(STATEFULSETS, 'box'))!;
   expect(spec.replicas).toBe(1);
@@ -174,25 +174,25 @@ it('a new key becomes the sender only after every pod has it, across an operator
     }, `the keys are ${expected}`);
   // The other Tessera has been waiting for its turn since the previous test.
   await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the other Tessera restarts');
-  await serves('other-0', 'two');
+  await createServingPod('other-0', 'two');
   await becomes('other', 'Serving');
   const [old] = (await keys()).starts as [string];
   const rotation = { 'quorum-operator.io/rotate-key': 'now' };
   await client.patch(TESSERANODES, { namespace, name: 'box' }, { metadata: { annotations: rotation } });
   const secret = await eventually(() => get(SECRETS, 'box-key-g2'), 'the new key exists');
-  const made = secretText(secret, 'publicKey')!;
-  await become([old, made]);
+  const newKey = secretText(secret, 'publicKey')!;
+  await become([old, newKey]);
 
-  await observed('three');
+  await markObserved('three');
   await replicasBecome(2);
-  await serves('box-1', 'three');
+  await createServingPod('box-1', 'three');
   await operator.stop();
   operator = await start();
-  await observed('three');
+  await markObserved('three');
   await eventually(async () => (await get(PODS, 'box-0')) === undefined, 'the pod without the new key is deleted');
-  expect((await keys()).starts).toEqual([old, made]);
-  await serves('box-0', 'three');
-  await become([made, old]);
+  expect((await keys()).starts).toEqual([old, newKey]);
+  await createServingPod('box-0', 'three');
+  await become([newKey, old]);
 });
 
 it('two pods stop together when their database changes', async () => {
@@ -204,7 +204,7 @@ it('two pods stop together when their database changes', async () => {
     async () => payloadAccess(await template())!.database !== before,
     'the template has the new database',
   );
-  await observed('four');
+  await markObserved('four');
   await eventually(async () => {
     const pods = await Promise.all(['box-0', 'box-1'].map((name) => get(PODS, name)));
     return pods.every((pod) => pod === undefined);
@@ -216,7 +216,7 @@ it('two pods stop together when their database changes', async () => {
 });
 
 it('a Tessera without a second pod and its node each wait while the other restarts', async () => {
-  for (const name of ['box-0', 'box-1']) await serves(name, 'four');
+  for (const name of ['box-0', 'box-1']) await createServingPod(name, 'four');
   await becomes('box', 'Serving');
   const spec = { role: 'Member', tesseraRef: { name: 'other' } };
   const node = (await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'member', spec))) as QuorumNode;
@@ -225,7 +225,7 @@ it('a Tessera without a second pod and its node each wait while the other restar
   await client.create(PODS, { ...pod, metadata: { ...pod.metadata, name: 'member-0', labels: held } });
   await eventually(() => operator.deps.informers.of(PODS).get({ namespace, name: 'member-0' }), 'the pod is cached');
 
-  await observed('five', 'other');
+  await markObserved('five', 'other');
   expect((await becomes('other', 'RolloutWaiting')).message).toMatch(/node member\b.*restarting/);
   expect(await get(PODS, 'other-0')).toBeDefined();
   expect(paired.restartingTessera(node)).toBeUndefined();

@@ -32,7 +32,7 @@ import { secretText } from '../../domain/pki/secrets.ts';
 import { publicKeyOf } from '../../domain/tessera/keys.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { tesseraNodeController } from './controller.ts';
-import { configurationOf } from './rollout.ts';
+import { configSecretNameOf } from './rollout.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `tn${unique}`;
@@ -155,7 +155,7 @@ describe('a TesseraNode', () => {
     const annotations = { [ROTATE_ANNOTATION]: 'one' };
     await client.patch(SECRETS, { namespace, name: 'box-nodes-ca' }, { metadata: { annotations } });
     const trusted = await eventually(async () => {
-      const name = configurationOf((await get(STATEFULSETS, 'box'))!.spec.template)!;
+      const name = configSecretNameOf((await get(STATEFULSETS, 'box'))!.spec.template)!;
       const all = certificatesOf(secretText(await get(SECRETS, name), 'nodes-ca.crt') ?? '');
       return all.length === 2 ? all : undefined;
     }, 'the next pod trusts two CAs');

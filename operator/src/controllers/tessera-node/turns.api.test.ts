@@ -70,7 +70,7 @@ const crashing = () => {
 };
 
 /** Stands in for the StatefulSet controller: marks the current template as observed. */
-async function observed(name: string, updateRevision: string): Promise<void> {
+async function markObserved(name: string, updateRevision: string): Promise<void> {
   const { generation } = (await get(STATEFULSETS, name))!.metadata;
   await setStatus(STATEFULSETS, name, { observedGeneration: generation, updateRevision, replicas: 1 });
 }
@@ -130,7 +130,7 @@ beforeAll(async () => {
   await client.create(CONSORTIUMS, testConsortium(consortium));
   for (const name of NAMES) {
     await eventually(() => get(STATEFULSETS, name), `the StatefulSet of ${name} exists`);
-    await observed(name, 'r1');
+    await markObserved(name, 'r1');
     await replacePod(name, ready());
     await reports(name, /^Serving/);
   }
@@ -188,10 +188,10 @@ describe('a new sidecar image', () => {
     await setStatus(PODS, 'three-0', crashing());
     await reports('three', /^ContainerFailing/);
     await release('test.local/sidecar:2');
-    await observed('three', 'r2');
+    await markObserved('three', 'r2');
     await stopped(['three']);
     await replacePod('three', crashing());
-    for (const name of ['one', 'two']) await observed(name, 'r2');
+    for (const name of ['one', 'two']) await markObserved(name, 'r2');
     first = await stopped(['one', 'two']);
   });
 

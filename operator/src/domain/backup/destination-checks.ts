@@ -52,11 +52,11 @@ export function destinationChecksOf(
 
 function outcomeOf(job: Job, pod: Pod | undefined): DestinationCheck['outcome'] {
   const [container] = pod?.status?.containerStatuses ?? [];
-  const ended = container?.state?.terminated;
-  if (ended) {
-    const at = new Date(ended.finishedAt!);
-    const result = parse(ended.message) ?? {
-      error: `the container exited with code ${ended.exitCode} and no termination message`,
+  const terminated = container?.state?.terminated;
+  if (terminated) {
+    const at = new Date(terminated.finishedAt!);
+    const result = parse(terminated.message) ?? {
+      error: `the container exited with code ${terminated.exitCode} and no termination message`,
     };
     return 'error' in result ? { at, error: result.error } : { at, value: result };
   }

@@ -3,7 +3,7 @@ import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { decide } from '../../controllers/backup/decide.ts';
 import { backupMetrics } from '../../controllers/backup/metrics.ts';
-import type { BackupObservation, JobReading } from '../../controllers/backup/observation.ts';
+import type { BackupObservation, JobObservation } from '../../controllers/backup/observation.ts';
 import { planOf } from '../../controllers/backup/plan.ts';
 import { recorded, status } from '../../controllers/backup/status.ts';
 import { destinationCheckJob } from './destination-check-job.ts';
@@ -28,7 +28,7 @@ function backup(state: Partial<QuorumBackupStatus> = {}): QuorumBackup {
   };
 }
 
-const made = (name: string, time: string) => ({
+const storedBackup = (name: string, time: string) => ({
   name,
   time,
   size: 1,
@@ -54,8 +54,13 @@ function observed(of: QuorumBackup): BackupObservation {
 
 function after(before: QuorumBackup, name: string, more: object = {}): QuorumBackup {
   const createdAt = '2026-03-10T11:59:00Z';
-  const outcome = { ok: true, backup: made(name, createdAt), kept: [{ name, verified: true }], ...more } as const;
-  const job: JobReading = { name, uid: 'j', createdAt, state: 'succeeded', outcome };
+  const outcome = {
+    ok: true,
+    backup: storedBackup(name, createdAt),
+    kept: [{ name, verified: true }],
+    ...more,
+  } as const;
+  const job: JobObservation = { name, uid: 'j', createdAt, state: 'succeeded', outcome };
   return backup(status(observed(before), recorded(before, [job], now), [], { kind: 'wait' }, now));
 }
 
@@ -96,7 +101,7 @@ describe('future timestamps that a fast clock left in the status', () => {
   const time = '2027-01-01T03:00:00Z';
 
   it.each([
-    ['a backup', { lastBackup: made('future', time) }],
+    ['a backup', { lastBackup: storedBackup('future', time) }],
     ['a failure', { lastFailure: { name: 'future', time, reason: 'BackupFailed', message: 'failed' } }],
   ])('on %s delay neither the next backup nor its result', (_, state) => {
     expect(decide({ backup: backup(state), jobs: [] }, now).kind).toBe('start');

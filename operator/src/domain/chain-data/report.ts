@@ -17,7 +17,7 @@ export interface DataReport {
   readonly head?: number | undefined;
   /** Whether the data directory enables contract-based permissioning. */
   readonly contractPermissions?: boolean | undefined;
-  readonly words?: string | undefined;
+  readonly detail?: string | undefined;
 }
 
 const STATES = new Set(['read', 'other', 'empty', 'used', 'unreadable', 'invalid', 'raft']);
@@ -42,7 +42,7 @@ export function parseReport(text: string): DataReport | undefined {
     transitions: (['declared', 'other'] as const).find((value) => value === fields.get('transitions')),
     head: head !== undefined && /^[0-9a-f]{16}$/.test(head) ? Number.parseInt(head, 16) : undefined,
     contractPermissions: fields.get('permissions') === 'contract',
-    words: fields.get('words') || undefined,
+    detail: fields.get('words') || undefined,
   };
 }
 

@@ -18,8 +18,8 @@ it.each([
   ['demo-genesis', []],
   ['demo-genesis-b', ['demo-genesis']],
   ['demo-genesis-a', ['demo-genesis', 'demo-genesis-b']],
-])('the configurations before %s are %j', (given, names) => {
-  expect(earlierConfigurations('demo', given, configMaps)).toEqual(
+])('the configurations before %s are %j', (current, names) => {
+  expect(earlierConfigurations('demo', current, configMaps)).toEqual(
     names.map((name) => `${sha256Hex(name)}/hash`).sort(),
   );
 });

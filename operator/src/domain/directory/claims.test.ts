@@ -14,7 +14,7 @@ function namespace(name: string, labels: Record<string, string>, deletionTimesta
   ];
 }
 
-const ours = (organization: string, name = 'demo') => ({
+const ownerLabels = (organization: string, name = 'demo') => ({
   'quorum-operator.io/consortium': name,
   'quorum-operator.io/organization': organization,
 });
@@ -60,7 +60,7 @@ describe('a namespace', () => {
   });
 
   it.each([
-    ['is adopted when it has both ownership labels', ours('alpha'), 'ours', undefined],
+    ['is adopted when it has both ownership labels', ownerLabels('alpha'), 'ours', undefined],
     [
       'is blocked when it has no labels',
       {},
@@ -69,13 +69,13 @@ describe('a namespace', () => {
     ],
     [
       'is blocked when labeled for another organization',
-      ours('bravo'),
+      ownerLabels('bravo'),
       'blocked',
       /label quorum-operator.io\/organization=bravo/,
     ],
     [
       'is blocked when labeled for another Consortium',
-      ours('alpha', 'other'),
+      ownerLabels('alpha', 'other'),
       'blocked',
       /label quorum-operator.io\/consortium=other/,
     ],
@@ -90,7 +90,7 @@ describe('a namespace', () => {
     const [claim] = decideClaims(
       consortium(),
       [],
-      new Map([namespace('demo-alpha', ours('alpha'), '2026-01-01T00:00:00Z')]),
+      new Map([namespace('demo-alpha', ownerLabels('alpha'), '2026-01-01T00:00:00Z')]),
     );
     expect(claim).toMatchObject({ state: 'blocked', finding: { kind: 'waiting', reason: 'NamespaceTerminating' } });
   });
@@ -144,7 +144,7 @@ describe('a namespace', () => {
       validators: [{ organization: 'bravo', node: 'b' }],
     });
     const running = named('bank-test', '2026-01-02T00:00:00Z', { organizations: [{ name: 'alpha' }, ...others] });
-    const found = new Map([namespace('bank-test-alpha', ours('alpha', 'bank-test'))]);
+    const found = new Map([namespace('bank-test-alpha', ownerLabels('alpha', 'bank-test'))]);
     expect(decideClaims(running, [late, running], found)[0]).toMatchObject({ state: 'ours' });
     expect(decideClaims(late, [late, running], found)[0]?.finding?.message).toMatch(
       /organization alpha.*Consortium bank-test\./,
@@ -173,9 +173,9 @@ describe('a separate Tessera namespace', () => {
 
   it("is adopted only with the organization's labels", () => {
     const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
-    const held = (labels: Record<string, string>) => new Map([namespace('demo-alpha-tessera', labels)]);
-    expect(claims(of, [], held(ours('alpha')))[0]).toMatchObject({ state: 'ours' });
-    expect(claims(of, [], held(ours('bravo')))[0]).toMatchObject({
+    const labeled = (labels: Record<string, string>) => new Map([namespace('demo-alpha-tessera', labels)]);
+    expect(claims(of, [], labeled(ownerLabels('alpha')))[0]).toMatchObject({ state: 'ours' });
+    expect(claims(of, [], labeled(ownerLabels('bravo')))[0]).toMatchObject({
       state: 'blocked',
       finding: { reason: 'NamespaceNotOurs' },
     });
@@ -201,6 +201,6 @@ describe('a separate Tessera namespace', () => {
 
   it("is not created while the organization's own namespace is blocked", () => {
     const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
-    expect(claims(of, [], new Map([namespace('demo-alpha', ours('bravo'))]))[0]?.state).toBe('blocked');
+    expect(claims(of, [], new Map([namespace('demo-alpha', ownerLabels('bravo'))]))[0]?.state).toBe('blocked');
   });
 });

@@ -40,7 +40,7 @@ export function decideClaims(
     const finding =
       sharedWithin(claim, claims) ??
       claimedByAnother(consortium, claim, others, namespaces.get(claim.namespace)) ??
-      notOurs(consortium, claim, namespaces.get(claim.namespace));
+      ownershipProblem(consortium, claim, namespaces.get(claim.namespace));
     if (finding) return { ...claim, state: 'blocked', finding };
     return { ...claim, state: namespaces.has(claim.namespace) ? 'ours' : 'create' };
   });
@@ -63,10 +63,10 @@ export function namespacesOf(consortium: Consortium): Named[] {
     namespace: organizationNamespace(consortium, organization),
     isTesseraNamespace: false,
   }));
-  const segments = own
+  const tesseraNamespaces = own
     .filter(({ organization }) => organization.transactionManagers === 'Namespace')
     .map((claim) => ({ ...claim, namespace: segmentNamespace(claim.namespace), isTesseraNamespace: true }));
-  return [...own, ...segments];
+  return [...own, ...tesseraNamespaces];
 }
 
 function sharedWithin(claim: Named, claims: readonly Named[]): Finding | undefined {
@@ -120,14 +120,14 @@ function isOlder(a: Consortium, b: Consortium): boolean {
   return left === right ? a.metadata.name < b.metadata.name : left < right;
 }
 
-function notOurs(consortium: Consortium, claim: Named, namespace: Namespace | undefined): Finding | undefined {
+function ownershipProblem(consortium: Consortium, claim: Named, namespace: Namespace | undefined): Finding | undefined {
   if (!namespace) return undefined;
-  const wanted = { [labels.consortium]: consortium.metadata.name, [labels.organization]: claim.organization.name };
-  const held = namespace.metadata.labels ?? {};
-  const missing = Object.entries(wanted).filter(([name, value]) => held[name] !== value);
+  const expected = { [labels.consortium]: consortium.metadata.name, [labels.organization]: claim.organization.name };
+  const actual = namespace.metadata.labels ?? {};
+  const missing = Object.entries(expected).filter(([name, value]) => actual[name] !== value);
   if (missing.length > 0) {
     const found = missing
-      .map(([name]) => (held[name] === undefined ? `no label ${name}` : `label ${name}=${held[name]}`))
+      .map(([name]) => (actual[name] === undefined ? `no label ${name}` : `label ${name}=${actual[name]}`))
       .join(' and ');
     return stalled(
       'namespaces',

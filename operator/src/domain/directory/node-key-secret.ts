@@ -8,8 +8,8 @@ import { manifest } from '../workload/manifest.ts';
 import type { OrganizationScope } from '../workload/organization-labels.ts';
 
 /** A node key cannot be regenerated, so its Secret is created once, is never overwritten and has no owner. */
-export function nodeKeySecret(place: OrganizationScope & { readonly node: string }, key: NodeKey): Secret {
-  const { node, namespace, consortium, organization } = place;
+export function nodeKeySecret(scope: OrganizationScope & { readonly node: string }, key: NodeKey): Secret {
+  const { node, namespace, consortium, organization } = scope;
   return manifest(
     {
       apiVersion: 'v1',

@@ -12,15 +12,15 @@ export function operatorCredentials(
   namespace: string,
   now: () => Date,
 ): () => Promise<ClientCredentials | undefined> {
-  let kept: { readonly value: ClientCredentials; readonly until: number } | undefined;
+  let cached: { readonly value: ClientCredentials; readonly until: number } | undefined;
   return async () => {
-    if (kept && kept.until > now().getTime()) return kept.value;
+    if (cached && cached.until > now().getTime()) return cached.value;
     const secret = await client.get(SECRETS, { namespace, name: objectNames.operatorClientTls });
     const certificate = decoded(secret?.data?.['tls.crt']);
     const key = decoded(secret?.data?.['tls.key']);
     if (!certificate || !key) return undefined;
-    kept = { value: { certificate, key }, until: now().getTime() + CACHE_MS };
-    return kept.value;
+    cached = { value: { certificate, key }, until: now().getTime() + CACHE_MS };
+    return cached.value;
   };
 }
 

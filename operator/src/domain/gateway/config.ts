@@ -104,7 +104,7 @@ export function gatewayConfig(frame: NodeFrame, plan: GatewayPlan): GatewayConfi
       role: frame.role,
     },
     chain: plan.chain,
-    listen: { door: { port: ports.door }, ops: { port: ports.ops }, probes: { port: ports.probes } },
+    listen: { door: { port: ports.gateway }, ops: { port: ports.ops }, probes: { port: ports.probes } },
     tls: {
       certFile: `${gatewayPaths.tls}/tls.crt`,
       keyFile: `${gatewayPaths.tls}/tls.key`,

@@ -49,7 +49,7 @@ export function gatewaysOf(nodes: readonly QuorumNode[], organization: string, n
     .filter(({ metadata, spec }) => !metadata.deletionTimestamp && (!spec.suspend || spec.tesseraRef))
     .map(({ metadata, spec }) => ({
       name: metadata.name,
-      url: `https://${metadata.name}.${namespace}.svc:${ports.door}`,
+      url: `https://${metadata.name}.${namespace}.svc:${ports.gateway}`,
       ...(spec.tesseraRef ? { tessera: spec.tesseraRef.name } : {}),
     }));
 }

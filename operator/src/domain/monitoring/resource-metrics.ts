@@ -83,13 +83,13 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
       failed.reset();
       for (const pod of pods()) {
         for (const { container, exitCode, seconds } of failures(pod)) {
-          const has = pod.metadata.labels ?? {};
+          const podLabels = pod.metadata.labels ?? {};
           failed.set(
             {
-              consortium: has[labels.consortium] ?? '',
-              organization: has[labels.organization] ?? '',
+              consortium: podLabels[labels.consortium] ?? '',
+              organization: podLabels[labels.organization] ?? '',
               namespace: pod.metadata.namespace ?? '',
-              node: has[labels.instance] ?? pod.metadata.name,
+              node: podLabels[labels.instance] ?? pod.metadata.name,
               container,
               exit_code: String(exitCode),
             },

@@ -10,10 +10,10 @@ type GatherDeps = Pick<ControllerDeps, 'informers'>;
 
 /** Secrets with a certificate from the previous CA, and pods that still use a certificate they read at startup. */
 export function objectsUsingCa(deps: GatherDeps, previous: string, namespaces: readonly string[]): string[] {
-  const shown = leaves(deps, namespaces);
-  const old = shown.filter((secret) => issuedBy(secretText(secret, 'tls.crt') ?? '', previous));
+  const leafSecrets = leaves(deps, namespaces);
+  const old = leafSecrets.filter((secret) => issuedBy(secretText(secret, 'tls.crt') ?? '', previous));
   const fingerprints = new Set(
-    shown.flatMap((secret) => {
+    leafSecrets.flatMap((secret) => {
       const pem = secretText(secret, 'tls.crt');
       return pem ? [inspect(pem).fingerprint] : [];
     }),

@@ -80,8 +80,8 @@ export function stableTrustBundle(state: Pick<CaState, 'current' | 'next' | 'pre
   const all = certificatesOf(trustBundle(state));
   // A single certificate needs no parsing.
   if (all.length < 2) return all.join('');
-  const begins = (pem: string) => inspect(pem).notBefore.getTime();
-  return all.sort((a, b) => begins(a) - begins(b) || (a < b ? -1 : 1)).join('');
+  const validFrom = (pem: string) => inspect(pem).notBefore.getTime();
+  return all.sort((a, b) => validFrom(a) - validFrom(b) || (a < b ? -1 : 1)).join('');
 }
 
 /** Concatenates PEM texts in order, without duplicate certificates. */

@@ -322,9 +322,9 @@ describe('ensureCertificate', () => {
       informers: lagging,
       client: { get, patch: secrets.client.patch },
     };
-    const made = await ensureCertificate(deps, request);
-    expect(made.renewed).toBe(true);
-    expect(await ensureCertificate(deps, request)).toEqual({ ...made, renewed: false });
+    const created = await ensureCertificate(deps, request);
+    expect(created.renewed).toBe(true);
+    expect(await ensureCertificate(deps, request)).toEqual({ ...created, renewed: false });
     expect([reads, secrets.writes]).toEqual([0, 1]);
   });
 });

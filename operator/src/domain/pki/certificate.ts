@@ -106,12 +106,13 @@ async function renew(
   live: Secret | undefined,
 ): Promise<EnsuredCertificate> {
   const trust = source.bundle ?? source.certificatePem;
-  const held = goodLeaf(live, request, source, deps.now());
-  if (held && secretText(live, 'ca.crt') === trust) return ensured(request.secretName, held.facts, trust, false);
+  const existing = reusableLeaf(live, request, source, deps.now());
+  if (existing && secretText(live, 'ca.crt') === trust)
+    return ensured(request.secretName, existing.facts, trust, false);
 
-  const leaf = held?.pair ?? (await issue(request, source, deps.now()));
+  const leaf = existing?.pair ?? (await issue(request, source, deps.now()));
   await deps.applier.apply(SECRETS, certificateSecret(request, leaf, trust), live ?? null);
-  return ensured(request.secretName, inspect(leaf.certificatePem), trust, held === undefined);
+  return ensured(request.secretName, inspect(leaf.certificatePem), trust, existing === undefined);
 }
 
 function certificateSecret(request: CertificateRequest, leaf: IssuedCertificate, trust: string): Secret {
@@ -154,15 +155,15 @@ async function issue(request: CertificateRequest, ca: IssuingCa, now: Date): Pro
     return leaf;
   } catch (error) {
     const { namespace, secretName } = request;
-    const why = error instanceof Error ? error.message : String(error);
+    const cause = error instanceof Error ? error.message : String(error);
     throw new CaUnusableError(
-      `Secret ${namespace}/${secretName} needs a new certificate, but issuing it failed: ${why}`,
+      `Secret ${namespace}/${secretName} needs a new certificate, but issuing it failed: ${cause}`,
     );
   }
 }
 
 /** Returns the Secret's leaf, or undefined if it must be reissued. */
-function goodLeaf(
+function reusableLeaf(
   live: Secret | undefined,
   request: CertificateRequest,
   ca: IssuingCa,
@@ -173,8 +174,8 @@ function goodLeaf(
   const requested = renewalRequest(request);
   if (requested !== undefined && live?.metadata.annotations?.[RENEWED_ANNOTATION] !== requested) return undefined;
   const facts = inspect(pair.certificatePem);
-  const lives = facts.notAfter.getTime() - facts.notBefore.getTime();
-  if (lives > lifetimeDays(request) * 86_400_000 + LIFETIME_TOLERANCE_MS) return undefined;
+  const validityMs = facts.notAfter.getTime() - facts.notBefore.getTime();
+  if (validityMs > lifetimeDays(request) * 86_400_000 + LIFETIME_TOLERANCE_MS) return undefined;
   // Issued under a fast clock.
   if (facts.notBefore > now) return undefined;
   return needsRenewal(facts, now) || !matchesSubject(facts, request) ? undefined : { pair, facts };

@@ -21,7 +21,7 @@ const issued = (secretName: string, end: number, renew = end * 0.6): EnsuredCert
   trusts: '',
   renewed: false,
 });
-const given = (end: number): UserCertificate => ({ kind: 'usable', secretName: 'own-tls', notAfter: days(end) });
+const provided = (end: number): UserCertificate => ({ kind: 'usable', secretName: 'own-tls', notAfter: days(end) });
 
 const view = (change: Partial<CertificateView>): CertificateView => ({
   owner: { metadata: { name: 'a', namespace: 'demo-alpha' } },
@@ -51,14 +51,14 @@ describe('condition CertificatesValid', () => {
     ],
     [
       'is False when a user-provided certificate has expired',
-      { certificates: [issued('a-tls', 90)], given: [given(-1)] },
+      { certificates: [issued('a-tls', 90)], given: [provided(-1)] },
       'False',
       'CertificateExpired',
       `demo-alpha/own-tls.*${text(days(-1))}.*user-provided`,
     ],
     [
       'warns when a user-provided certificate expires soon',
-      { given: [given(10)] },
+      { given: [provided(10)] },
       'True',
       'CertificateExpiring',
       `demo-alpha/own-tls.*${text(days(10))}`,
@@ -96,7 +96,7 @@ describe('condition CertificatesValid', () => {
   });
 
   it('warns about a CloudNativePG certificate only after its renewal, due seven days before expiry, is missed', () => {
-    const renewed = (end: number) => [{ ...given(end), renewed: true }];
+    const renewed = (end: number) => [{ ...provided(end), renewed: true }];
     expect(certificatesValid(view({ given: renewed(7) }))).toMatchObject({ reason: 'CertificatesValid' });
     expect(certificatesValid(view({ given: renewed(5) }))).toMatchObject({ reason: 'CertificateExpiring' });
   });
@@ -104,7 +104,7 @@ describe('condition CertificatesValid', () => {
 
 describe('status.certificates', () => {
   it('lists issued certificates with their renewal time, and user-provided ones without', () => {
-    expect(certificateStatuses([issued('a-tls', 90)], [], [given(30)])).toEqual({
+    expect(certificateStatuses([issued('a-tls', 90)], [], [provided(30)])).toEqual({
       certificates: [
         { name: 'a-tls', notAfter: text(days(90)), renewAt: text(days(54)) },
         { name: 'own-tls', notAfter: text(days(30)) },
@@ -118,7 +118,7 @@ describe('status.certificates', () => {
       { name: 'own-tls', notAfter: text(days(1)) },
     ];
     expect(certificateStatuses(undefined, known)).toEqual({ certificates: known });
-    expect(certificateStatuses(undefined, known, [given(30)]).certificates).toContainEqual({
+    expect(certificateStatuses(undefined, known, [provided(30)]).certificates).toContainEqual({
       name: 'own-tls',
       notAfter: text(days(30)),
     });

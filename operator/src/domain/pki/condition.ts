@@ -51,8 +51,8 @@ export function certificatesValid(view: CertificateView): Omit<NewCondition, 'ob
   const entries = certificateEntries(view.certificates, given, view.known) ?? [];
   const expired = entries.filter(({ notAfter }) => Date.parse(notAfter) <= view.now.getTime());
   if (expired.length > 0) {
-    const why = problem === undefined ? renewalAdvice(expired) : `${problem}.`;
-    return condition('False', 'CertificateExpired', `Expired: ${named(view, expired)}. ${why}`);
+    const advice = problem === undefined ? renewalAdvice(expired) : `${problem}.`;
+    return condition('False', 'CertificateExpired', `Expired: ${named(view, expired)}. ${advice}`);
   }
   if (problem !== undefined) return condition('False', 'CertificateNotReady', `${problem}.`);
   const expiring = entries.filter((entry) => isExpiring(entry, view));

@@ -84,13 +84,13 @@ async function rotationView(deps: OperatorCaDeps, state: CaState): Promise<Rotat
   const { namespace, trustSpreadSeconds } = deps.config;
   const clientKey = { namespace, name: objectNames.operatorClientTls };
   const client = state.previous ? await deps.client.get(SECRETS, clientKey) : undefined;
-  const shows = state.previous !== undefined && issuedBy(secretText(client, 'tls.crt') ?? '', state.previous);
+  const usesPrevious = state.previous !== undefined && issuedBy(secretText(client, 'tls.crt') ?? '', state.previous);
   return {
     state,
     now: deps.now(),
     spreadMs: trustSpreadSeconds * 1000,
     untrusting: state.next === undefined ? [] : untrustingConfigMaps(deps, state.next),
-    holding: shows ? [`Secret ${namespace}/${clientKey.name}`] : [],
+    holding: usesPrevious ? [`Secret ${namespace}/${clientKey.name}`] : [],
     awaited: [],
   };
 }
@@ -110,10 +110,10 @@ function untrustingConfigMaps({ informers, config }: OperatorCaDeps, pem: string
   const namespaces = consortiums.flatMap(({ status }) =>
     (status?.organizations ?? []).flatMap(({ namespace }) => namespace ?? []),
   );
-  const [wanted] = certificatesOf(pem);
+  const [caCertificate] = certificatesOf(pem);
   return namespaces.flatMap((namespace) => {
     const configMap = informers.of(CONFIGMAPS).get({ namespace, name: objectNames.operatorCa });
-    const trusts = certificatesOf(configMap?.data?.['ca.crt'] ?? '').includes(wanted!);
+    const trusts = certificatesOf(configMap?.data?.['ca.crt'] ?? '').includes(caCertificate!);
     return trusts ? [] : [`ConfigMap ${namespace}/${objectNames.operatorCa}`];
   });
 }

@@ -4,23 +4,23 @@ const MAX_NAMES = 3;
 
 /**
  * Describes the progress of a CA rotation, or returns undefined if there is none.
- * @param what the start of the sentence, such as "organization alpha gets a new certificate authority"
+ * @param subject the start of the sentence, such as "organization alpha gets a new certificate authority"
  */
-export function rotationSentence(what: string, decision: RotationDecision): string | undefined {
+export function rotationSentence(subject: string, decision: RotationDecision): string | undefined {
   if (decision.kind === 'rest') return undefined;
-  if (decision.kind !== 'wait') return `${what}: ${steps[decision.kind]}`;
+  if (decision.kind !== 'wait') return `${subject}: ${steps[decision.kind]}`;
   const { reason, phase, at } = decision;
   switch (reason.kind) {
     case 'untrusting':
-      return `${what}: waiting until the new CA is trusted by ${named(reason.who)}`;
+      return `${subject}: waiting until the new CA is trusted by ${named(reason.who)}`;
     case 'holding':
-      return `${what}: the new CA is issuing certificates, and the old CA is still in use by ${named(reason.who)}`;
+      return `${subject}: the new CA is issuing certificates, and the old CA is still in use by ${named(reason.who)}`;
     case 'awaited':
-      return `${what}: waiting for confirmation from ${named(reason.who)}`;
+      return `${subject}: waiting for confirmation from ${named(reason.who)}`;
     case 'time':
       return phase === 'spreading'
-        ? `${what}: the new CA is trusted throughout this cluster and starts issuing at ${seconds(at!)}`
-        : `${what}: the old CA is no longer in use and stays trusted until ${seconds(at!)}`;
+        ? `${subject}: the new CA is trusted throughout this cluster and starts issuing at ${seconds(at!)}`
+        : `${subject}: the old CA is no longer in use and stays trusted until ${seconds(at!)}`;
   }
 }
 
@@ -35,9 +35,9 @@ const steps: Record<Exclude<RotationDecision['kind'], 'rest' | 'wait'>, string> 
   finish: 'the old CA is no longer trusted',
 };
 
-export function named(who: readonly string[]): string {
-  const more = who.length > MAX_NAMES ? ` and ${who.length - MAX_NAMES} more` : '';
-  return `${who.slice(0, MAX_NAMES).join(', ')}${more}`;
+export function named(names: readonly string[]): string {
+  const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
+  return `${names.slice(0, MAX_NAMES).join(', ')}${more}`;
 }
 
 function seconds(at: Date): string {

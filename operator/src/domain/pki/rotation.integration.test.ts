@@ -212,13 +212,13 @@ describe('during a CA rotation', () => {
       metadata: { name: 'organization-ca', resourceVersion: '7', annotations: { 'quorum-operator.io/rotate': 'now' } },
       data: secretData({ 'tls.crt': old.certificatePem, 'tls.key': old.keyPem }),
     };
-    const begun = merged(secret, caPatch(secret, { kind: 'begin', ca: fresh }));
-    expect(caState(begun)).toMatchObject({ request: 'now', handled: 'now', next: fresh.certificatePem });
-    expect(caPatch(begun, { kind: 'switch' })).toMatchObject({ metadata: { resourceVersion: '7' } });
-    const switched = merged(begun, caPatch(begun, { kind: 'switch' }));
+    const started = merged(secret, caPatch(secret, { kind: 'begin', ca: fresh }));
+    expect(caState(started)).toMatchObject({ request: 'now', handled: 'now', next: fresh.certificatePem });
+    expect(caPatch(started, { kind: 'switch' })).toMatchObject({ metadata: { resourceVersion: '7' } });
+    const switched = merged(started, caPatch(started, { kind: 'switch' }));
     expect(Object.keys(switched.data!).sort()).toEqual(['previous.crt', 'tls.crt', 'tls.key']);
     expect(JSON.stringify(switched.data)).not.toContain(Buffer.from(old.keyPem).toString('base64'));
-    expect(stableTrustBundle(caState(begun)!)).toBe(stableTrustBundle(caState(switched)!));
+    expect(stableTrustBundle(caState(started)!)).toBe(stableTrustBundle(caState(switched)!));
     expect(shortFingerprint(issuingCa(switched)!.bundle!)).toBe(shortFingerprint(fresh.certificatePem));
   });
 });

@@ -9,34 +9,34 @@ export interface CertificateStatus {
 
 /**
  * @param known the previous entries, kept if the certificates were not reconciled
- * @param given user-provided certificates, which have no renewal time
+ * @param userCertificates user-provided certificates, which have no renewal time
  */
 export function certificateStatuses(
   certificates: readonly EnsuredCertificate[] | undefined,
   known?: readonly CertificateStatus[],
-  given?: readonly UserCertificate[],
+  userCertificates?: readonly UserCertificate[],
 ): { certificates?: CertificateStatus[] } {
-  const entries = certificateEntries(certificates, given, known);
+  const entries = certificateEntries(certificates, userCertificates, known);
   return entries && entries.length > 0 ? { certificates: entries } : {};
 }
 
 /** Undefined if no certificate was ever reconciled. */
 export function certificateEntries(
   certificates: readonly EnsuredCertificate[] | undefined,
-  given: readonly UserCertificate[] = [],
+  userCertificates: readonly UserCertificate[] = [],
   known?: readonly CertificateStatus[],
 ): CertificateStatus[] | undefined {
-  const provided = given.flatMap((one): CertificateStatus[] =>
+  const provided = userCertificates.flatMap((one): CertificateStatus[] =>
     one.kind === 'usable' ? [{ name: one.secretName, notAfter: seconds(one.notAfter) }] : [],
   );
-  const names = new Set(given.map(({ secretName }) => secretName));
+  const names = new Set(userCertificates.map(({ secretName }) => secretName));
   const issued =
     certificates?.map(({ secretName, notAfter, renewAt }) => ({
       name: secretName,
       notAfter,
       renewAt: seconds(renewAt),
     })) ?? known?.filter(({ name }) => !names.has(name));
-  if (!issued && given.length === 0) return undefined;
+  if (!issued && userCertificates.length === 0) return undefined;
   return [...(issued ?? []), ...provided].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 

@@ -261,7 +261,7 @@ describe('compatibility with OpenSSL', () => {
   });
 
   it('a CA created by OpenSSL with a custom key identifier can issue certificates', async () => {
-    const made = [
+    const keyArguments = [
       '-newkey',
       'ec',
       '-pkeyopt',
@@ -276,7 +276,16 @@ describe('compatibility with OpenSSL', () => {
       '-addext',
       text,
     ]);
-    await openssl('req', '-x509', ...made, '-days', '3', '-subj', '/O=Ünïon/OU=Keys/CN=root, of it', ...extensions);
+    await openssl(
+      'req',
+      '-x509',
+      ...keyArguments,
+      '-days',
+      '3',
+      '-subj',
+      '/O=Ünïon/OU=Keys/CN=root, of it',
+      ...extensions,
+    );
     const [certificatePem, keyPem] = [await openssl('x509', '-in', 'o.crt'), await openssl('pkey', '-in', 'o.key')];
     const issued = await issueCertificate({ ...subject, ca: { certificatePem, keyPem }, now, days: 90 });
     await writeFile(path.join(folder, 'of-it.crt'), issued.certificatePem);

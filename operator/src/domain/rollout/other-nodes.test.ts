@@ -19,10 +19,10 @@ function isDue(
   const condition = { type: 'Ready', message: '', lastTransitionTime: '', ...ready } as const;
   const node = { ...member, status: { conditions: [condition] } } as unknown as QuorumNode;
   const set = statefulSet('one');
-  const given = { ...set, metadata: { ...set.metadata, annotations: { [IMAGES_ANNOTATION]: present } } };
+  const annotated = { ...set, metadata: { ...set.metadata, annotations: { [IMAGES_ANNOTATION]: present } } };
   const of = ({ kind }: ResourceType) => ({
     byIndex: () => [quorumNode(), node, ...others],
-    get: (): KubeObject => (kind === 'Pod' ? pod() : given),
+    get: (): KubeObject => (kind === 'Pod' ? pod() : annotated),
   });
   const informers = { of } as unknown as ControllerDeps['informers'];
   return otherNodes({ informers }, quorumNode(), operator)[0]!.due;

@@ -20,7 +20,7 @@ const other = (name: string): OtherNode => ({
  * is down, and validators propose in rotation.
  * @returns the number of blocks until the last validator is back
  */
-function rollOut(network: { validators: number; members: number; period: number }, away: number): number {
+function rollOut(network: { validators: number; members: number; period: number }, downtime: number): number {
   const { validators, members, period } = network;
   const names = Array.from({ length: validators }, (_, index) => `v${index}`);
   const startedAt = new Map<string, number>();
@@ -59,7 +59,7 @@ function rollOut(network: { validators: number; members: number; period: number 
   };
   const restart = (name: string, isValidator: boolean) => {
     while (!mayStop(name, isValidator ? 'Validator' : 'Member')) time += POLL_SECONDS;
-    time += away;
+    time += downtime;
     if (isValidator) startedAt.set(name, time);
     const back = head();
     const counts = () =>
@@ -91,9 +91,9 @@ it('a simulated rollout finishes within the blocks that rollOutBlocks estimates'
     timeout: fc.integer({ min: 1, max: 60 }),
   });
   fc.assert(
-    fc.property(network, fc.integer({ min: 1, max: DOWNTIME_SECONDS }), ({ period, timeout, ...nodes }, away) => {
+    fc.property(network, fc.integer({ min: 1, max: DOWNTIME_SECONDS }), ({ period, timeout, ...nodes }, downtime) => {
       const estimated = rollOutBlocks({ ...nodes, blockPeriodSeconds: period, requestTimeoutSeconds: timeout });
-      expect(rollOut({ ...nodes, period }, away)).toBeLessThanOrEqual(estimated);
+      expect(rollOut({ ...nodes, period }, downtime)).toBeLessThanOrEqual(estimated);
     }),
   );
 });

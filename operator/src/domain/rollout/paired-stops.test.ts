@@ -22,9 +22,9 @@ type Change = NonNullable<Parameters<typeof pod>[0]> & { uid?: string; age?: num
 function podOf(owner: KubeObject, component: string, ordinal = 0) {
   return ({ uid = 'old', age = 30, ...change }: Change = {}): Pod => {
     const { metadata, ...rest } = pod(change);
-    const held = { ...metadata.labels, [labels.component]: component, [labels.instance]: owner.metadata.name };
+    const podLabels = { ...metadata.labels, [labels.component]: component, [labels.instance]: owner.metadata.name };
     const name = `${owner.metadata.name}-${ordinal}`;
-    return { ...rest, metadata: { ...metadata, name, uid, labels: held, creationTimestamp: ago(age) } };
+    return { ...rest, metadata: { ...metadata, name, uid, labels: podLabels, creationTimestamp: ago(age) } };
   };
 }
 const memberPod = podOf(member, 'node');
@@ -138,9 +138,9 @@ describe('a member that fails to start', () => {
     },
   });
   const readyFor = (seconds: number) => {
-    const made = tesseraPod();
+    const readyPod = tesseraPod();
     const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: ago(seconds) }];
-    return { ...made, status: { ...made.status, conditions } };
+    return { ...readyPod, status: { ...readyPod.status, conditions } };
   };
 
   it.each<[string, Change, Pod[], boolean]>([
@@ -151,7 +151,7 @@ describe('a member that fails to start', () => {
     ['does not lack Tessera when geth exited while Tessera was serving', ended(10), [readyFor(60)], false],
     ['does not lack Tessera when its image cannot be pulled', ended(10, 'ImagePullBackOff'), [], false],
     ['does not lack Tessera when geth never exited', { ready: false, ...running }, [], false],
-  ])('%s', (_, change, pods, lacks) => expect(lacksTessera(memberPod(change), pods)).toBe(lacks));
+  ])('%s', (_, change, pods, expected) => expect(lacksTessera(memberPod(change), pods)).toBe(expected));
 
   /** geth exited without Tessera, and was restarted `seconds` ago with Tessera available. */
   const again = (seconds: number) => ({

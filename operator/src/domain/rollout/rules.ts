@@ -135,7 +135,7 @@ function decideStop(input: RolloutInput): Rollout {
   if (pod.terminating || pod.revision === 'unknown') return { kind: 'underway' };
   const isUpToDate = pod.revision === 'current' && cordoned === undefined;
   if (isUpToDate && (copyFor === undefined || !pod.ready)) return pod.ready ? { kind: 'none' } : { kind: 'underway' };
-  const go = (why: string): Rollout =>
+  const stopBecause = (why: string): Rollout =>
     isUpToDate
       ? { kind: 'restart', uid: pod.uid, why: `backup ${copyFor} needs to copy its chain data, and ${why}`, copy: true }
       : pod.revision === 'outdated'
@@ -144,12 +144,12 @@ function decideStop(input: RolloutInput): Rollout {
   if (input.paused !== undefined) return { kind: 'wait', message: `${input.paused} is true.`, paused: true };
   const suspect = pod.revision === 'outdated' ? failedBefore(input) : undefined;
   if (suspect) return wait(failedImagesMessage(suspect));
-  if (!pod.running) return go('geth is not running, so stopping the pod is safe');
+  if (!pod.running) return stopBecause('geth is not running, so stopping the pod is safe');
   if (input.restartingTessera) return wait(tesseraRestartingMessage(input.restartingTessera));
   if (input.lockedBy)
     return wait(`${input.lockedBy} is being restarted, and the nodes of a consortium restart one at a time.`);
   const isValidator = input.inValidatorSet ?? input.role === 'Validator';
-  return isValidator ? validatorRollout(input, go) : memberRollout(input, go);
+  return isValidator ? validatorRollout(input, stopBecause) : memberRollout(input, stopBecause);
 }
 
 export const tesseraRestartingMessage = (name: string) => `its TesseraNode ${name} is restarting.`;
@@ -162,37 +162,39 @@ export function failedBefore({ others, images }: Pick<RolloutInput, 'others' | '
 
 const failedImagesMessage = (other: string) => `${other} failed to start with the same images. See its conditions.`;
 
-function memberRollout(input: RolloutInput, go: (why: string) => Rollout): Rollout {
+function memberRollout(input: RolloutInput, stopBecause: (why: string) => Rollout): Rollout {
   const busy = input.others.find((other) => other.role === 'Member' && other.terminating);
   return busy
     ? wait(`member ${busy.name} is stopping, and members restart one at a time.`)
-    : go('no other member is restarting');
+    : stopBecause('no other member is restarting');
 }
 
 /** Time until every other node's status has been refreshed. A serving node is reconciled twice a minute. */
 const STATUS_REFRESH_SECONDS = 40;
 
-function validatorRollout(input: RolloutInput, go: (why: string) => Rollout): Rollout {
+function validatorRollout(input: RolloutInput, stopBecause: (why: string) => Rollout): Rollout {
   const { seals, others, pod } = input;
   if (input.fresh === false) {
-    if (!others.some(({ serving }) => serving)) return haltedRollout(input, go);
+    if (!others.some(({ serving }) => serving)) return haltedRollout(input, stopBecause);
     // The chain progresses without this node, so a restart is harmless and may help.
     return (input.staleSeconds ?? Number.POSITIVE_INFINITY) > STATUS_REFRESH_SECONDS
-      ? go('the node has no recent block')
+      ? stopBecause('the node has no recent block')
       : wait('the node has only just stopped receiving blocks, and the other nodes may be affected too.');
   }
   const members = pod?.revision === 'outdated' && others.find((other) => other.role === 'Member' && other.due);
   if (members) return wait(`member ${members.name} is also outdated, and members restart before validators.`);
   if (!seals) {
     return input.allowHalt
-      ? go(`annotation ${ALLOW_HALT_ANNOTATION} allows the restart although the recent block proposers are unknown`)
+      ? stopBecause(
+          `annotation ${ALLOW_HALT_ANNOTATION} allows the restart although the recent block proposers are unknown`,
+        )
       : wait(
           `no gateway of this consortium reports which validators proposed the latest blocks. To restart anyway, set annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
         );
   }
   if (faultTolerance(seals.validators.length) === 0) {
     return input.allowHalt
-      ? go(`annotation ${ALLOW_HALT_ANNOTATION} allows the chain to halt during the restart`)
+      ? stopBecause(`annotation ${ALLOW_HALT_ANNOTATION} allows the chain to halt during the restart`)
       : wait(
           `a validator set of ${seals.validators.length} tolerates no failure, so a restart may halt the chain. To restart anyway, set annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
         );
@@ -200,7 +202,7 @@ function validatorRollout(input: RolloutInput, go: (why: string) => Rollout): Ro
   // A silent validator may still vote, so no other validator may be down when it stops. Two silent validators do not
   // wait for each other.
   const silent = seals.silenceCounts && seals.ownSilent;
-  const inTurn = (why: string) => (input.allowHalt ? go(why) : goInTurn(seals.turn, go(why)));
+  const inTurn = (why: string) => (input.allowHalt ? stopBecause(why) : goInTurn(seals.turn, stopBecause(why)));
   const counted = otherValidators(others, seals);
   const down = counted.find(
     (other) => other.restarting || !(other.serving || (other.silent && (silent || !seals.silenceCounts))),
@@ -209,7 +211,7 @@ function validatorRollout(input: RolloutInput, go: (why: string) => Rollout): Ro
   const all = seals.validators.length;
   if (silent && (input.allowHalt || votersWithout(seals, counted) >= all - faultTolerance(all)))
     return inTurn(`this validator proposed none of the last ${seals.window} blocks`);
-  if (!seals.silenceCounts) return disputedOrderRollout(input, counted.length + 1, go);
+  if (!seals.silenceCounts) return disputedOrderRollout(input, counted.length + 1, stopBecause);
   if (seals.silent.length > 0) {
     return wait(
       `${seals.silent.length === 1 ? 'validator' : 'validators'} ${seals.silent.join(', ')} proposed none of the last ${seals.window} blocks. All validators must be sealing before one is stopped.`,
@@ -256,13 +258,14 @@ const RESUME_SECONDS = 60;
  * if a quorum runs without it or if its restart ends the halt. Halt recovery does not roll out changes. Evictions are
  * refused because the pod might not be scheduled again. With validators in other clusters, turns apply here too.
  */
-function haltedRollout(input: RolloutInput, go: (why: string) => Rollout): Rollout {
+function haltedRollout(input: RolloutInput, stopBecause: (why: string) => Rollout): Rollout {
   const { pod, seals, head, keptFor, allowHalt, running = 0, settledSeconds = 0, maxRequestTimeoutSeconds = 0 } = input;
   const needed = wait('the chain has halted and needs every running validator.');
-  const inTurn = (why: string) => goInTurn(seals?.turn, go(why));
+  const inTurn = (why: string) => goInTurn(seals?.turn, stopBecause(why));
   if (pod?.revision !== 'outdated') return needed;
-  if (head === 0) return go('the chain has no blocks yet');
-  if (allowHalt) return go(`annotation ${ALLOW_HALT_ANNOTATION} allows the restart although the chain has halted`);
+  if (head === 0) return stopBecause('the chain has no blocks yet');
+  if (allowHalt)
+    return stopBecause(`annotation ${ALLOW_HALT_ANNOTATION} allows the restart although the chain has halted`);
   if (keptFor !== undefined)
     return inTurn(`the node has no recent block, and ${keptFor} failed to start with the same images`);
   const quorum = seals ? quorumSize(seals.validators.length) : Number.POSITIVE_INFINITY;
@@ -279,12 +282,16 @@ function haltedRollout(input: RolloutInput, go: (why: string) => Rollout): Rollo
  * silent validators, but only if this cluster has a quorum. With half of the validators restarted, blocks come minutes
  * apart, and this operator could not otherwise finish the job.
  */
-function disputedOrderRollout({ seals, allowHalt }: RolloutInput, here: number, go: (why: string) => Rollout): Rollout {
+function disputedOrderRollout(
+  { seals, allowHalt }: RolloutInput,
+  localValidators: number,
+  stopBecause: (why: string) => Rollout,
+): Rollout {
   const all = seals!.validators.length;
-  return here >= quorumSize(all) || allowHalt
-    ? go('validators disagree on the proposer order until each has been restarted after its first run')
+  return localValidators >= quorumSize(all) || allowHalt
+    ? stopBecause('validators disagree on the proposer order until each has been restarted after its first run')
     : wait(
-        `validators disagree on the proposer order until each has been restarted after its first run, and this cluster has only ${here} of ${all}. Have the others restarted first. To restart anyway, set annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
+        `validators disagree on the proposer order until each has been restarted after its first run, and this cluster has only ${localValidators} of ${all}. Have the others restarted first. To restart anyway, set annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
       );
 }
 

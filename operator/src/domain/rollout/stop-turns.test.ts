@@ -237,8 +237,8 @@ describe('an operator that is delayed between its decision and the stop', () => 
     const { others, gateway } = observation({});
     const time = new Date(at * 1000);
     const stale = { at: time, status: { ...gateway!.status!, time: time.toISOString() } };
-    const standing = { others: others.map((one) => ({ ...one, serving: false })), gateway: stale };
-    const changed = observation({ pod: running, statefulSet: statefulSet('two'), ...standing });
+    const haltedNetwork = { others: others.map((one) => ({ ...one, serving: false })), gateway: stale };
+    const changed = observation({ pod: running, statefulSet: statefulSet('two'), ...haltedNetwork });
     expect(await rollouts.step(changed, false)).toMatchObject({ kind });
   });
 
@@ -303,10 +303,10 @@ async function simulate(
   const votedIn = () => blocks.find(({ validators }) => validators === all)?.time ?? Number.POSITIVE_INFINITY;
 
   const mayStop = async (name: string, time: number) => {
-    const home = homes[all.indexOf(name)]!;
-    const here = all.filter((_, index) => homes[index] === home);
+    const operatorIndex = homes[all.indexOf(name)]!;
+    const here = all.filter((_, index) => homes[index] === operatorIndex);
     const gateways = gatewaysAt(blocks, time - scenario.lag());
-    const now = new Date((time + clocks[home]!) * 1000);
+    const now = new Date((time + clocks[operatorIndex]!) * 1000);
     const seals = await readSeals(gateways, target);
     const silent = silentValidators(seals);
     const decision = rollout({
@@ -342,10 +342,10 @@ async function simulate(
       blocks.push({ time, proposer: set[turn % set.length]!, validators: set });
       nextBlock = time + PERIOD;
     }
-    for (const [home, name] of locks) {
+    for (const [operatorIndex, name] of locks) {
       const start = starts.get(name)!;
       if (!blocks.some((one) => one.time > start && (one.proposer === name || !set.includes(name)))) continue;
-      locks.delete(home);
+      locks.delete(operatorIndex);
       done.add(name);
     }
     if (done.size === all.length) return { mostDown, doneAfter: time - first };

@@ -50,8 +50,8 @@ export async function turnOf(gateways: Gateways, target: GatewayTarget, input: T
   // The head's timestamp corrects a slow clock, which could pick a turn that is already over.
   const now = Math.max(input.now.getTime() / 1000, headTime);
   const { from, until } = halted ? nextHaltedTurn(validators, own, now) : nextTurn(validators, own, now, length);
-  const begun = halted ? now : fromTime;
-  if (begun < from) {
+  const windowStart = halted ? now : fromTime;
+  if (windowStart < from) {
     const time = (seconds: number) => new Date(seconds * 1000).toISOString().slice(11, 19);
     return {
       kind: 'later',

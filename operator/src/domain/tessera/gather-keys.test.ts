@@ -57,11 +57,11 @@ it('a key keeps its age when its Secret is restored, even after holding another 
   const tessera = tesseraNode();
   const at = (time: string, data: Record<string, string>) =>
     reconcile(tessera, '2026-09-01T12:00:00Z', { 'alpha-tessera-key': secret(time, data) });
-  const made = ['2025-03-01T12:00:00.000Z'];
-  expect(await at('2025-03-01T12:00:00Z', own)).toEqual(made);
-  expect(await reconcile(tessera, '2026-08-01T12:00:00Z', {})).toEqual(made);
-  expect(await at('2026-08-02T12:00:00Z', foreign)).toEqual(made);
-  expect(await at('2026-08-03T12:00:00Z', own)).toEqual(made);
+  const createdAt = ['2025-03-01T12:00:00.000Z'];
+  expect(await at('2025-03-01T12:00:00Z', own)).toEqual(createdAt);
+  expect(await reconcile(tessera, '2026-08-01T12:00:00Z', {})).toEqual(createdAt);
+  expect(await at('2026-08-02T12:00:00Z', foreign)).toEqual(createdAt);
+  expect(await at('2026-08-03T12:00:00Z', own)).toEqual(createdAt);
 });
 
 it.each(Object.entries(savedAs))("Tessera's key files saved as %s are accepted if they are a pair", async (_, save) => {

@@ -52,7 +52,7 @@ async function readLineage(deps: GatherDeps, tessera: TesseraNode, key: SpecKey)
 /** Returns all generations up to the newest one in the cached Secrets or the status, so that a gap is detected. */
 function knownGenerations(deps: GatherDeps, tessera: TesseraNode, name: string, base: string): number[] {
   const { namespace, name: instance } = tessera.metadata;
-  const made = deps.informers
+  const cachedGenerations = deps.informers
     .of(SECRETS)
     .list(namespace)
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === instance)
@@ -63,7 +63,7 @@ function knownGenerations(deps: GatherDeps, tessera: TesseraNode, name: string, 
     .map((key) => generationOf(key.name))
     .filter(({ lineage }) => lineage === name)
     .map(({ generation }) => generation);
-  const last = Math.max(1, ...made, ...recorded);
+  const last = Math.max(1, ...cachedGenerations, ...recorded);
   return Array.from({ length: last }, (_, index) => index + 1);
 }
 

@@ -13,8 +13,8 @@ export function tesseraOf({ spec, metadata }: QuorumNode): TesseraRef | undefine
 }
 
 /** Reads the TesseraNode from geth's arguments. */
-export function tesseraInPod(made: PodTemplateSpec | undefined): TesseraRef | undefined {
-  const containers = made?.spec?.containers ?? [];
+export function tesseraInPod(template: PodTemplateSpec | undefined): TesseraRef | undefined {
+  const containers = template?.spec?.containers ?? [];
   const args = containers.find(({ name }) => name === 'geth')?.args ?? [];
   const url = args[args.indexOf('--ptm.url') + 1] ?? '';
   const [, name, namespace] = /^https:\/\/([^.]+)\.([^.]+)\.svc:/.exec(url) ?? [];

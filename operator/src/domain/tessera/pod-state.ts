@@ -3,7 +3,7 @@ import type { Container, ContainerStatus, Pod, PodSpec } from '@quorum-operator/
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { podIsReady, podTrouble, readySince } from '../workload/pod.ts';
+import { podIsReady, podProblem, readySince } from '../workload/pod.ts';
 
 /** How long other Tesseras wait for a pod. Tessera starts within a minute, but its image may be large. */
 export const POD_WAIT_MS = 5 * 60_000;
@@ -26,7 +26,7 @@ export function isServing(pod: Pod): boolean {
 }
 
 export function isUnschedulable(pod: Pod): boolean {
-  return podTrouble(pod)?.kind === 'unschedulable';
+  return podProblem(pod)?.kind === 'unschedulable';
 }
 
 /** A pod that stays unschedulable this long may need the Kubernetes node that is being drained. */
@@ -52,8 +52,8 @@ export function keepsFailing(pod: Pod): boolean {
 
 /** Whether a pod that is not Ready was scheduled and crashes or hangs. */
 export function hasFailed(pod: Pod, now: Date): boolean {
-  const trouble = podTrouble(pod);
-  return trouble ? trouble.kind === 'failing' : keepsFailing(pod) || isUnchangedForLong(pod, now);
+  const problem = podProblem(pod);
+  return problem ? problem.kind === 'failing' : keepsFailing(pod) || isUnchangedForLong(pod, now);
 }
 
 /** Returns a TesseraNode's pods, sorted by ordinal. Other pods that carry its labels are ignored. */
@@ -77,6 +77,6 @@ export function podsOf(deps: Pick<ControllerDeps, 'informers'>, { name, namespac
  */
 export function isRestarting(pod: Pod, now: Date): boolean {
   const stops = pod.metadata.deletionTimestamp !== undefined;
-  const starts = !podIsReady(pod) && !podTrouble(pod) && !keepsFailing(pod);
+  const starts = !podIsReady(pod) && !podProblem(pod) && !keepsFailing(pod);
   return (stops || starts) && !isUnchangedForLong(pod, now);
 }

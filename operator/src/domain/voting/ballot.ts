@@ -7,7 +7,7 @@ import {
   decide,
   LAGGING_BLOCKS,
   type Voter,
-  type VoterAnswer,
+  type VoterResponse,
 } from './decide.ts';
 
 export interface VotingNode extends Omit<Voter, 'answer'> {
@@ -39,7 +39,7 @@ interface PolledBallotRequest extends BallotRequest {
 export async function takeVote(gateways: Gateways, request: PolledBallotRequest, log: Logger): Promise<Decision> {
   const { voters, block = 0 } = request;
   const current = (await poll(gateways, voters, log)).map((voter) =>
-    voter.answer && voter.answer.block < block - LAGGING_BLOCKS ? { ...voter, answer: undefined } : voter,
+    voter.response && voter.response.block < block - LAGGING_BLOCKS ? { ...voter, response: undefined } : voter,
   );
   return takeVoteWith(current, gateways, request, log);
 }
@@ -47,7 +47,7 @@ export async function takeVote(gateways: Gateways, request: PolledBallotRequest,
 export async function poll(gateways: Gateways, nodes: readonly VotingNode[], log: Logger): Promise<Voter[]> {
   return Promise.all(
     nodes.map(async ({ target, ...voter }) => {
-      return { ...voter, address: voter.address.toLowerCase(), answer: await queryVoter(gateways, target, log) };
+      return { ...voter, address: voter.address.toLowerCase(), response: await queryVoter(gateways, target, log) };
     }),
   );
 }
@@ -85,7 +85,7 @@ async function queryVoter(
   gateways: Gateways,
   target: GatewayTarget | undefined,
   log: Logger,
-): Promise<VoterAnswer | undefined> {
+): Promise<VoterResponse | undefined> {
   if (!target) return undefined;
   try {
     const [snapshot, candidates] = await Promise.all([
@@ -116,10 +116,10 @@ async function idleRemoteValidators(
   voters: readonly Voter[],
   log: Logger,
 ): Promise<string[]> {
-  const witness = voters.find(({ answer }) => answer !== undefined);
+  const witness = voters.find(({ response }) => response !== undefined);
   const target = nodes.find(({ name }) => name === witness?.name)?.target;
   const here = new Set(voters.map(({ address }) => address));
-  const remote = (witness?.answer?.validators ?? []).filter((address) => !here.has(address));
+  const remote = (witness?.response?.validators ?? []).filter((address) => !here.has(address));
   if (!target || remote.length === 0) return [];
   try {
     const status = (await gateways.consensus(target, 'istanbul_status')) as { sealerActivity?: Record<string, number> };

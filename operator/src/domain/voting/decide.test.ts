@@ -28,7 +28,7 @@ function voter(own: string, set: string[], overrides: VoterOverrides = {}): Vote
     organization: own[2]!,
     address: own,
     withholds: overrides.withholds ?? false,
-    answer:
+    response:
       (overrides.answers ?? true)
         ? {
             block: overrides.block ?? 100,
@@ -231,14 +231,14 @@ describe('a decision for arbitrary node responses', () => {
           return;
         }
         const leaving = new Set(
-          input.voters.flatMap(({ answer }) =>
-            Object.entries(answer?.proposals ?? {}).flatMap(([own, vote]) => (vote ? [] : [own])),
+          input.voters.flatMap(({ response }) =>
+            Object.entries(response?.proposals ?? {}).flatMap(([own, vote]) => (vote ? [] : [own])),
           ),
         ).add(input.subject);
         const after = decision.set.filter((own) => !leaving.has(own));
         if (!input.confirmed) expect(after.length).toBeGreaterThanOrEqual(SMALLEST_TOLERANT_SET);
         const rest = decision.set.filter((own) => own !== input.subject);
-        const down = new Set(input.voters.flatMap((entry) => (entry.answer ? [] : [entry.address])));
+        const down = new Set(input.voters.flatMap((entry) => (entry.response ? [] : [entry.address])));
         expect(rest.filter((own) => !down.has(own)).length).toBeGreaterThanOrEqual(quorumSize(rest.length));
       }),
       { numRuns: 3000 },
@@ -253,12 +253,12 @@ describe('a decision for arbitrary node responses', () => {
           for (const entry of decision.propose) {
             expect(decision.set).toContain(entry.address);
             expect(entry.withholds && entry.address !== input.subject).toBe(false);
-            expect(entry.answer?.proposals[input.subject]).not.toBe(input.goal === 'in');
+            expect(entry.response?.proposals[input.subject]).not.toBe(input.goal === 'in');
             expect(decision.discard).not.toContain(entry);
           }
         }
         if (decision.kind === 'done') {
-          expect(input.voters.some(({ answer }) => answer?.proposals[input.subject] !== undefined)).toBe(false);
+          expect(input.voters.some(({ response }) => response?.proposals[input.subject] !== undefined)).toBe(false);
         }
       }),
     );

@@ -13,7 +13,7 @@ export interface CastVote {
   readonly authorize: boolean;
 }
 
-export interface VoterAnswer {
+export interface VoterResponse {
   readonly block: number;
   /** Lowercase addresses. */
   readonly validators: readonly string[];
@@ -31,7 +31,7 @@ export interface Voter {
   /** Whether the node has the withhold-votes annotation. */
   readonly withholds: boolean;
   /** Absent if the node's gateway did not respond. */
-  readonly answer?: VoterAnswer | undefined;
+  readonly response?: VoterResponse | undefined;
 }
 
 export interface Ballot {
@@ -86,22 +86,22 @@ export type Decision =
  */
 export function decide(ballot: Ballot): Decision {
   const { subject, goal, voters } = ballot;
-  const answered = voters.filter((voter) => voter.answer !== undefined);
-  const set = agreedSet(answered);
+  const responding = voters.filter((voter) => voter.response !== undefined);
+  const set = agreedSet(responding);
   if (!set) return { kind: 'unknown' };
-  const holders = answered.filter((voter) => voter.answer?.proposals[subject] !== undefined);
+  const holders = responding.filter((voter) => voter.response?.proposals[subject] !== undefined);
   if (goal === 'withdrawn' || set.includes(subject) === (goal === 'in')) {
     return holders.length > 0 ? { kind: 'settle', set, discard: holders } : { kind: 'done', set };
   }
-  const why = goal === 'out' ? objection(ballot, set, answered, holders.length > 0) : objectionToJoining(ballot, set);
+  const why = goal === 'out' ? objection(ballot, set, responding, holders.length > 0) : objectionToJoining(ballot, set);
   if (why) return { kind: 'blocked', why, set, discard: why === 'other-removal' ? [] : holders };
   const authorize = goal === 'in';
-  const able = answered.filter(
+  const eligible = responding.filter(
     ({ address, withholds }) => set.includes(address) && (!withholds || address === subject),
   );
-  const cast = answered.flatMap(({ answer }) => answer?.votes ?? []);
+  const cast = responding.flatMap(({ response }) => response?.votes ?? []);
   const given = new Set([
-    ...able.map(({ address }) => address),
+    ...eligible.map(({ address }) => address),
     ...cast
       .filter((vote) => vote.address === subject && vote.authorize === authorize && set.includes(vote.validator))
       .map(({ validator }) => validator),
@@ -109,8 +109,8 @@ export function decide(ballot: Ballot): Decision {
   return {
     kind: 'vote',
     set,
-    propose: able.filter(({ answer }) => answer?.proposals[subject] !== authorize),
-    discard: holders.filter((voter) => !able.includes(voter)),
+    propose: eligible.filter(({ response }) => response?.proposals[subject] !== authorize),
+    discard: holders.filter((voter) => !eligible.includes(voter)),
     progress: {
       needed: Math.floor(set.length / 2) + 1,
       given: [...given].sort(),
@@ -127,25 +127,25 @@ function objectionToJoining({ confirmed }: Ballot, set: readonly string[]): 'bel
 function objection(
   { subject, voters, idle, confirmed }: Ballot,
   set: readonly string[],
-  answered: readonly Voter[],
-  underWay: boolean,
+  responding: readonly Voter[],
+  inProgress: boolean,
 ): Extract<Decision, { kind: 'blocked' }>['why'] | undefined {
   const leaving = new Set(
-    answered.flatMap(({ answer }) =>
-      Object.entries(answer?.proposals ?? {})
+    responding.flatMap(({ response }) =>
+      Object.entries(response?.proposals ?? {})
         .filter(([address, authorize]) => !authorize && address !== subject && set.includes(address))
         .map(([address]) => address),
     ),
   );
   // Remove one validator at a time, so that each removal is checked against the set left by the previous one.
-  if (leaving.size > 0 && !underWay) return 'other-removal';
+  if (leaving.size > 0 && !inProgress) return 'other-removal';
   if (set.length - 1 - leaving.size < SMALLEST_TOLERANT_SET && !confirmed) return 'below-four';
   const rest = set.filter((address) => address !== subject);
-  const newest = Math.max(...answered.map(({ answer }) => answer?.block ?? 0));
+  const newest = Math.max(...responding.map(({ response }) => response?.block ?? 0));
   const silent = new Set([
     ...idle,
     ...voters
-      .filter(({ answer }) => answer === undefined || answer.block < newest - LAGGING_BLOCKS)
+      .filter(({ response }) => response === undefined || response.block < newest - LAGGING_BLOCKS)
       .map(({ address }) => address),
   ]);
   const sealing = rest.filter((address) => !silent.has(address)).length;
@@ -153,13 +153,13 @@ function objection(
 }
 
 /** The validator set that most nodes report, since a single node may lag or lie. The newest block breaks a tie. */
-export function agreedSet(answered: readonly Voter[]): string[] | undefined {
+export function agreedSet(responding: readonly Voter[]): string[] | undefined {
   const sets = new Map<string, { set: string[]; count: number; block: number }>();
-  for (const { answer } of answered) {
-    if (!answer) continue;
-    const set = [...answer.validators].sort();
+  for (const { response } of responding) {
+    if (!response) continue;
+    const set = [...response.validators].sort();
     const known = sets.get(set.join()) ?? { set, count: 0, block: 0 };
-    sets.set(set.join(), { set, count: known.count + 1, block: Math.max(known.block, answer.block) });
+    sets.set(set.join(), { set, count: known.count + 1, block: Math.max(known.block, response.block) });
   }
   return [...sets.values()].sort((a, b) => b.count - a.count || b.block - a.block)[0]?.set;
 }

@@ -29,16 +29,16 @@ export interface Finding {
 export type VoteOutcome = Decision | { readonly kind: 'locked-out' };
 
 export function findingOf(
-  question: PendingVote,
-  answer: VoteOutcome,
+  vote: PendingVote,
+  outcome: VoteOutcome,
   consortium: string,
   organizations: ReadonlyMap<string, string>,
 ): Finding | undefined {
-  const { subject, goal, obstacle } = question;
+  const { subject, goal, obstacle } = vote;
   const organization = organizations.get(subject);
-  const who = organization === undefined ? subject : `${subject} of ${organization}`;
+  const validator = organization === undefined ? subject : `${subject} of ${organization}`;
   const confirm = `kubectl annotate consortium ${consortium} ${CONFIRM_REMOVAL_ANNOTATION}=${subject} --overwrite`;
-  const found = (reason: VotingReason, message: string): Finding => ({ reason, message: `${who} ${message}` });
+  const found = (reason: VotingReason, message: string): Finding => ({ reason, message: `${validator} ${message}` });
   if (obstacle === 'not-connected')
     return found(
       'VotesMissing',
@@ -49,24 +49,24 @@ export function findingOf(
       'RemovalNeedsConfirmation',
       `is in the validator set but was never declared in this Consortium. Declare it, or vote it out: ${confirm}`,
     );
-  if (goal === 'withdrawn' || answer.kind === 'done' || answer.kind === 'settle') return undefined;
+  if (goal === 'withdrawn' || outcome.kind === 'done' || outcome.kind === 'settle') return undefined;
   const change = goal === 'in' ? 'in' : 'out';
-  switch (answer.kind) {
+  switch (outcome.kind) {
     case 'unknown':
       return found('VotersUnreachable', `cannot be voted ${change}: no node in this cluster is reachable`);
     case 'vote': {
-      const progress = progressText(answer.progress, organizations);
-      return answer.progress.given.length >= answer.progress.needed
+      const progress = progressText(outcome.progress, organizations);
+      return outcome.progress.given.length >= outcome.progress.needed
         ? found(goal === 'in' ? 'VotingIn' : 'VotingOut', `is being voted ${change}: ${progress}`)
         : found('VotesMissing', `has not been voted ${change} yet: ${progress}`);
     }
     case 'locked-out':
       return found('RemovalWaiting', 'is waiting to be voted out: another validator is being removed first');
     case 'blocked':
-      if (goal === 'out') return blocked(answer, found, confirm);
+      if (goal === 'out') return blocked(outcome, found, confirm);
       return found(
         'JoiningNeedsConfirmation',
-        `has not been voted in: ${tooFewText(answer.set.length, `kubectl annotate consortium ${consortium} ${CONFIRM_JOINING_ANNOTATION}=${subject} --overwrite`)}`,
+        `has not been voted in: ${tooFewText(outcome.set.length, `kubectl annotate consortium ${consortium} ${CONFIRM_JOINING_ANNOTATION}=${subject} --overwrite`)}`,
       );
   }
 }

@@ -54,7 +54,7 @@ async function createOrganization(consortium: string, index: number): Promise<st
 }
 
 /** @returns the zone in which the validator was placed */
-async function place(
+async function scheduleValidator(
   consortium: string,
   namespace: string,
   environment: Environment,
@@ -107,7 +107,9 @@ describe.runIf(process.env.QUORUM_NIGHTLY === '1')('validators in separate names
     const namespaces = await Promise.all(
       Array.from({ length: count }, (_, index) => createOrganization(consortium, index)),
     );
-    const zones = await Promise.all(namespaces.map((namespace) => place(consortium, namespace, environment)));
+    const zones = await Promise.all(
+      namespaces.map((namespace) => scheduleValidator(consortium, namespace, environment)),
+    );
     expect([...Map.groupBy(zones, (zone) => zone).values()].map(({ length }) => length).sort()).toEqual(perZone);
   });
 
@@ -128,7 +130,7 @@ describe.runIf(process.env.QUORUM_NIGHTLY === '1')('validators in separate names
         { spec: { accessModes, resources: { requests: storage }, volumeName: namespace } },
       );
       expect(
-        await place(consortium, namespace, 'Production', [
+        await scheduleValidator(consortium, namespace, 'Production', [
           { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
         ]),
       ).toBe('a');

@@ -15,8 +15,8 @@ export async function removeOldConfigurations(
     .of(PODS)
     .list(of.namespace)
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === of.name);
-  const held = [deps.informers.of(STATEFULSETS).get(key), ...pods];
-  const text = JSON.stringify(held.map((object) => object?.spec));
+  const users = [deps.informers.of(STATEFULSETS).get(key), ...pods];
+  const text = JSON.stringify(users.map((object) => object?.spec));
   const old = deps.informers
     .of(SECRETS)
     .list(of.namespace)

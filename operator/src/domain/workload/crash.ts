@@ -24,10 +24,10 @@ const SIGNALS = 128;
 /**
  * Finds a container in a crash loop, or else one that is restarting after its first exit. A crash loop has three
  * phases: the container waits in CrashLoopBackOff, runs briefly, and has just terminated.
- * @param answers whether each container responds, overriding the kubelet's `ready`: geth has no readiness probe, and a
+ * @param responding whether each container responds, overriding the kubelet's `ready`: geth has no readiness probe, and a
  * sidecar is not ready while the main container is down
  */
-export function crashOf(pod: Pod, answers: Readonly<Record<string, boolean>> = {}): Crash | undefined {
+export function crashOf(pod: Pod, responding: Readonly<Record<string, boolean>> = {}): Crash | undefined {
   const init = pod.status?.initContainerStatuses ?? [];
   const statuses: ContainerStatus[] = [
     ...init.filter(({ state }) => state?.terminated?.exitCode !== 0),
@@ -36,7 +36,7 @@ export function crashOf(pod: Pod, answers: Readonly<Record<string, boolean>> = {
   const crashes = statuses.flatMap((status): Crash[] => {
     const { name, ready, restartCount = 0, state, lastState } = status;
     const backsOff = state?.waiting?.reason === 'CrashLoopBackOff';
-    const restarts = state?.running && lastState?.terminated && !(answers[name] ?? ready);
+    const restarts = state?.running && lastState?.terminated && !(responding[name] ?? ready);
     if (!backsOff && !state?.terminated && !(restarts && !hasServed(pod, status))) return [];
     const repeats = backsOff || restartCount >= (state?.terminated ? 1 : 2);
     return [describe(pod, name, state?.terminated ?? lastState?.terminated ?? {}, repeats)];
@@ -62,8 +62,8 @@ function describe({ metadata }: Pod, container: string, exit: Exit, repeats: boo
   const { exitCode, reason, message = '' } = exit;
   const isOutOfMemory = reason === 'OOMKilled';
   const code = exitCode === undefined ? '' : `, ${repeats ? 'last ' : ''}exit code ${exitCode}`;
-  const what = repeats ? 'CrashLoopBackOff' : 'restarting';
-  const summary = `container ${container}: ${what}${code}${isOutOfMemory ? ' (OOMKilled)' : ''}`;
+  const phase = repeats ? 'CrashLoopBackOff' : 'restarting';
+  const summary = `container ${container}: ${phase}${code}${isOutOfMemory ? ' (OOMKilled)' : ''}`;
   // The runtime's own failure to start a process has exit code 128 and a message.
   const isKilled = exitCode !== undefined && exitCode > SIGNALS;
   const error = isKilled && !/FATAL ERROR|Fatal:/.test(message) ? undefined : errorIn(message);

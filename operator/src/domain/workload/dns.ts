@@ -58,7 +58,7 @@ function initFailures({ status }: Pod): string[] {
  * Names DNS as the cause of a pod's problem. A healthy pod stays Ready: consensus uses IP addresses, and a DNS outage
  * must not make healthy validators look failed.
  */
-export function blameDns(trouble: Verdict | undefined, [dns]: readonly DnsCondition[]): Verdict | undefined {
-  if (!trouble || dns?.status !== 'False') return trouble;
-  return { kind: 'failing', reason: dnsReasons.DnsUnreachable, message: `${dns.message} ${trouble.message}` };
+export function blameDns(problem: Verdict | undefined, [dns]: readonly DnsCondition[]): Verdict | undefined {
+  if (!problem || dns?.status !== 'False') return problem;
+  return { kind: 'failing', reason: dnsReasons.DnsUnreachable, message: `${dns.message} ${problem.message}` };
 }

@@ -34,22 +34,22 @@ export function endpointOf(exposed: Exposed): ExternalEndpoint {
       ? pending(exposed, 'has not been assigned a load balancer address yet')
       : { kind: 'known', host, port: exposed.port };
   }
-  const given = parseAddress(address ?? '');
-  if (!given) {
+  const parsed = parseAddress(address ?? '');
+  if (!parsed) {
     const message = `spec.exposure.address ${address} is invalid. Use an IP address or a host name with an optional port from 1 to 65535, such as 203.0.113.7, [2001:db8::7]:${exposed.port} or node.example.com.`;
     return { kind: 'invalid', message };
   }
-  if (type === 'Address') return { kind: 'known', host: given.host, port: given.port ?? exposed.port };
-  const port = given.port ?? service?.spec?.ports?.[0]?.nodePort;
+  if (type === 'Address') return { kind: 'known', host: parsed.host, port: parsed.port ?? exposed.port };
+  const port = parsed.port ?? service?.spec?.ports?.[0]?.nodePort;
   return port === undefined
     ? pending(exposed, 'has not been assigned a node port yet')
-    : { kind: 'known', host: given.host, port };
+    : { kind: 'known', host: parsed.host, port };
 }
 
-function pending({ name, what }: Exposed, lacks: string): ExternalEndpoint {
+function pending({ name, what }: Exposed, problem: string): ExternalEndpoint {
   return {
     kind: 'pending',
-    message: `Service ${objectNames.externalPeerService(name)} ${lacks}. The ${what} waits to start, because it advertises this address to peers outside the cluster.`,
+    message: `Service ${objectNames.externalPeerService(name)} ${problem}. The ${what} waits to start, because it advertises this address to peers outside the cluster.`,
   };
 }
 

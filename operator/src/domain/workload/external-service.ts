@@ -53,13 +53,13 @@ export function withClassCondition(
   observedGeneration: number,
   now: Date,
 ): Condition[] {
-  const wanted = settings?.loadBalancerClass;
-  if (!settings || !live || classToApply(settings, live) === wanted) {
+  const desired = settings?.loadBalancerClass;
+  if (!settings || !live || classToApply(settings, live) === desired) {
     return conditions.filter(({ type }) => type !== CONDITION);
   }
   const { name, namespace } = live.metadata;
   const describe = (value: string | undefined) => (value ? `class ${value}` : 'no class');
-  const message = `spec.exposure requests ${describe(wanted)}, but Service ${name} has ${describe(live.spec?.loadBalancerClass)}, and the class of a Service is immutable. The Service and its address are kept. Restore spec.exposure.loadBalancerClass, or release the address with: kubectl delete service ${name} -n ${namespace}`;
+  const message = `spec.exposure requests ${describe(desired)}, but Service ${name} has ${describe(live.spec?.loadBalancerClass)}, and the class of a Service is immutable. The Service and its address are kept. Restore spec.exposure.loadBalancerClass, or release the address with: kubectl delete service ${name} -n ${namespace}`;
   const reason = serviceReasons.LoadBalancerClassImmutable;
   return setCondition(conditions, { type: CONDITION, status: 'False', reason, message, observedGeneration }, now);
 }

@@ -22,8 +22,8 @@ export async function growVolume(
   // The PVC of a signer's database lacks the label that the cache selects.
   const claim = informers.of(PERSISTENTVOLUMECLAIMS).get(key) ?? (await client.get(PERSISTENTVOLUMECLAIMS, key));
   const present = claim?.spec?.resources?.requests?.storage;
-  const [has, wanted] = [parseQuantity(present), parseQuantity(size)];
-  if (has === undefined || wanted === undefined || has >= wanted) return;
+  const [current, desired] = [parseQuantity(present), parseQuantity(size)];
+  if (current === undefined || desired === undefined || current >= desired) return;
   try {
     await client.patch(PERSISTENTVOLUMECLAIMS, key, { spec: { resources: { requests: { storage: String(size) } } } });
   } catch (error) {

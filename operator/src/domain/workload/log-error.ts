@@ -22,7 +22,7 @@ interface Line {
 export function errorIn(log: string): string | undefined {
   const lines = log.replace(PEM, REDACTED).trimEnd().split(/\r?\n/).map(parse);
   const ending = lines.slice(lines.findLastIndex(({ level }) => level !== 'plain') + 1).map(({ text }) => text);
-  const last = (wanted: Line['level']) => lines.findLast(({ level }) => level === wanted)?.text;
+  const last = (expected: Line['level']) => lines.findLast(({ level }) => level === expected)?.text;
   const error = last('fatal') ?? (ending.join(' ') || last('error'));
   return error === undefined ? undefined : quotable(error);
 }

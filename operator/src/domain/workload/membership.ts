@@ -50,7 +50,7 @@ export type NamespaceRule = 'Shared' | 'Namespace' | 'Either';
 export function membershipFinding(
   member: Member,
   consortium: Consortium | undefined,
-  place: NamespaceRule = 'Shared',
+  rule: NamespaceRule = 'Shared',
 ): MembershipFinding | undefined {
   const { spec } = member;
   if (!consortium) {
@@ -76,7 +76,7 @@ export function membershipFinding(
       `Organization ${organization.name} has hosted: false in Consortium ${consortium.metadata.name}, so it cannot have resources in this cluster.`,
     );
   }
-  const problem = namespaceProblem(member, consortium, organization, place);
+  const problem = namespaceProblem(member, consortium, organization, rule);
   if (problem) return stalled('NamespaceMismatch', problem);
   if (consortium.spec.environment !== spec.environment) {
     return stalled(
@@ -91,13 +91,13 @@ function namespaceProblem(
   { metadata }: Member,
   consortium: Consortium,
   organization: Organization,
-  place: NamespaceRule,
+  rule: NamespaceRule,
 ): string | undefined {
-  const home = namespaceOf(consortium, organization);
-  const segment = place === 'Namespace' ? segmentNamespace(home) : tesseraNamespaceOf(consortium, organization);
-  const allowed = place === 'Shared' ? [home] : place === 'Namespace' ? [segment] : [home, segment];
+  const mainNamespace = namespaceOf(consortium, organization);
+  const segment = rule === 'Namespace' ? segmentNamespace(mainNamespace) : tesseraNamespaceOf(consortium, organization);
+  const allowed = rule === 'Shared' ? [mainNamespace] : rule === 'Namespace' ? [segment] : [mainNamespace, segment];
   if (allowed.includes(metadata.namespace)) return undefined;
-  const [wanted] = allowed;
-  const what = place === 'Namespace' ? ' for Tessera with segment: Namespace' : '';
-  return `${metadata.name} is in namespace ${metadata.namespace}, but organization ${organization.name} uses namespace ${wanted}${what}. Create it there.`;
+  const [expected] = allowed;
+  const qualifier = rule === 'Namespace' ? ' for Tessera with segment: Namespace' : '';
+  return `${metadata.name} is in namespace ${metadata.namespace}, but organization ${organization.name} uses namespace ${expected}${qualifier}. Create it there.`;
 }

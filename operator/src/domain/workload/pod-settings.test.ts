@@ -12,7 +12,7 @@ import { templateKey } from '../../controllers/quorum-node/rollout/roll-back.ts'
 import { backupPodSettings } from '../backup/pod-settings.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { mergePodSettings, withPodSettings } from './pod-settings.ts';
-import { isStuckWithOldSettings, jobTrouble } from './stuck-job.ts';
+import { isStuckWithOldSettings, jobProblem } from './stuck-job.ts';
 
 const spread = (topologyKey: string, maxSkew = 1) => ({
   topologyKey,
@@ -94,16 +94,15 @@ describe('a pod template', () => {
   });
 
   test('spreads over pods of the same component and role unless a selector is given', () => {
-    const given = { ...spread('rack'), labelSelector: { matchLabels: { team: 'a' } } };
+    const withSelector = { ...spread('rack'), labelSelector: { matchLabels: { team: 'a' } } };
     const matchLabels = {
       'app.kubernetes.io/name': 'goquorum',
       'quorum-operator.io/component': 'node',
       'quorum-operator.io/role': 'validator',
     };
-    expect(template({ topologySpreadConstraints: [spread('zone'), given] }).spec.topologySpreadConstraints).toEqual([
-      { ...spread('zone'), labelSelector: { matchLabels } },
-      given,
-    ]);
+    expect(
+      template({ topologySpreadConstraints: [spread('zone'), withSelector] }).spec.topologySpreadConstraints,
+    ).toEqual([{ ...spread('zone'), labelSelector: { matchLabels } }, withSelector]);
   });
 });
 
@@ -210,6 +209,6 @@ describe('a Job', () => {
   });
 
   test('reports why its pod does not start', () => {
-    expect(jobTrouble(released, [podOf(tainted, 'other'), podOf(notPulled)])).toBe('container a: ImagePullBackOff');
+    expect(jobProblem(released, [podOf(tainted, 'other'), podOf(notPulled)])).toBe('container a: ImagePullBackOff');
   });
 });

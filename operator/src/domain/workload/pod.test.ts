@@ -6,8 +6,16 @@ import { podRevision } from './pod.ts';
 const pod = (revision: string) =>
   ({ metadata: { name: 'a-0', labels: { 'controller-revision-hash': revision } } }) as unknown as Pod;
 const container = (fields: object) => ({ 'f:spec': { 'f:template': { 'f:spec': { 'f:containers': fields } } } });
-const ours = { manager: FIELD_MANAGER, operation: 'Apply', fieldsV1: container({ 'k:{"name":"geth"}': { '.': {} } }) };
-const theirs = { manager: 'kubectl', operation: 'Update', fieldsV1: container({ 'k:{"name":"spy"}': { '.': {} } }) };
+const operatorFields = {
+  manager: FIELD_MANAGER,
+  operation: 'Apply',
+  fieldsV1: container({ 'k:{"name":"geth"}': { '.': {} } }),
+};
+const kubectlFields = {
+  manager: 'kubectl',
+  operation: 'Update',
+  fieldsV1: container({ 'k:{"name":"spy"}': { '.': {} } }),
+};
 
 function statefulSet(containers: string[], managedFields: object[], observedGeneration = 3): StatefulSet {
   return {
@@ -18,13 +26,13 @@ function statefulSet(containers: string[], managedFields: object[], observedGene
 }
 
 it("a pod is outdated only once its StatefulSet's controller has observed a newer template", () => {
-  expect(podRevision(statefulSet(['geth'], [ours]), pod('new'))).toBe('current');
-  expect(podRevision(statefulSet(['geth'], [ours]), pod('old'))).toBe('outdated');
-  expect(podRevision(statefulSet(['geth'], [ours], 2), pod('old'))).toBe('unknown');
+  expect(podRevision(statefulSet(['geth'], [operatorFields]), pod('new'))).toBe('current');
+  expect(podRevision(statefulSet(['geth'], [operatorFields]), pod('old'))).toBe('outdated');
+  expect(podRevision(statefulSet(['geth'], [operatorFields], 2), pod('old'))).toBe('unknown');
 });
 
 it('a pod is not outdated while the template contains a manually added container', () => {
-  expect(podRevision(statefulSet(['geth', 'spy'], [ours, theirs]), pod('old'))).toBe('unknown');
+  expect(podRevision(statefulSet(['geth', 'spy'], [operatorFields, kubectlFields]), pod('old'))).toBe('unknown');
   // The container was removed, although managedFields still lists its writer.
-  expect(podRevision(statefulSet(['geth'], [ours, theirs]), pod('old'))).toBe('outdated');
+  expect(podRevision(statefulSet(['geth'], [operatorFields, kubectlFields]), pod('old'))).toBe('outdated');
 });

@@ -40,7 +40,7 @@ export function runningImage(pod: Pod | undefined, container: string): { image?:
 }
 
 /** A user-facing reason why a pod does not run. */
-export interface PodTrouble {
+export interface PodProblem {
   readonly kind: 'unschedulable' | 'failing';
   readonly container?: string;
   readonly exitCode?: number;
@@ -50,7 +50,7 @@ export interface PodTrouble {
 /** Reasons of a waiting container that are part of a normal start. */
 const STARTING = new Set(['PodInitializing', 'ContainerCreating']);
 
-export function podTrouble(pod: Pod): PodTrouble | undefined {
+export function podProblem(pod: Pod): PodProblem | undefined {
   const conditions = pod.status?.conditions ?? [];
   const scheduled = conditions.find((condition) => condition.type === 'PodScheduled');
   if (scheduled?.status === 'False' && scheduled.reason === 'Unschedulable') {

@@ -7,6 +7,6 @@ it.each([
   ['large requests', { requests: { memory: '3Gi' } }, { requests: { memory: '3Gi' }, limits: { memory: '3Gi' } }],
   ['small requests', { requests: { memory: '1Gi' } }, { requests: { memory: '1Gi' }, limits: { memory: '2Gi' } }],
   ['a memory limit', { limits: { memory: '1536Mi' } }, { limits: { memory: '1536Mi' } }],
-])('Tessera has a memory limit when its spec sets %s', (_, given, wanted) => {
-  expect(containerResources('tessera', 'Production', given)).toEqual(wanted);
+])('Tessera has a memory limit when its spec sets %s', (_, provided, expected) => {
+  expect(containerResources('tessera', 'Production', provided)).toEqual(expected);
 });

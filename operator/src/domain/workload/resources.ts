@@ -42,14 +42,14 @@ function guaranteed(cpu: string, memory: string): ResourceRequirements {
 export function containerResources(
   workload: Workload,
   environment: Environment,
-  given?: ResourceRequirements | undefined,
+  provided?: ResourceRequirements | undefined,
 ): ResourceRequirements {
   const standard = defaults[environment][workload];
-  if (!given || (!given.requests && !given.limits)) return standard;
-  const memory = given.limits?.memory ?? larger(given.requests?.memory, standard.limits?.memory);
+  if (!provided || (!provided.requests && !provided.limits)) return standard;
+  const memory = provided.limits?.memory ?? larger(provided.requests?.memory, standard.limits?.memory);
   return {
-    ...(given.requests ? { requests: asStrings(given.requests) } : {}),
-    limits: asStrings({ ...given.limits, ...(memory === undefined ? {} : { memory }) }),
+    ...(provided.requests ? { requests: asStrings(provided.requests) } : {}),
+    limits: asStrings({ ...provided.limits, ...(memory === undefined ? {} : { memory }) }),
   };
 }
 

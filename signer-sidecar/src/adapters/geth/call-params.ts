@@ -20,11 +20,11 @@ export function simulatedTransaction({
  * @throws RpcError -32602 when `data` and `input` differ
  */
 export function normalizedParams(call: Pick<RpcCall, 'method' | 'params'>): RpcCall['params'] {
-  const given = simulatedTransaction(call);
-  if (given === undefined) return call.params;
+  const transaction = simulatedTransaction(call);
+  if (transaction === undefined) return call.params;
   const kept: [string, unknown][] = [];
   let data: unknown;
-  for (const [key, value] of Object.entries(given)) {
+  for (const [key, value] of Object.entries(transaction)) {
     if (!/^(data|input)$/i.test(key)) {
       const isIgnored =
         isDefaultPrivateField(key, value) || (call.method === 'eth_call' && isValidPrivateField(key, value));

@@ -13,22 +13,22 @@ interface Call {
   params: string[];
 }
 
-const answerTo = ({ id, params }: Call, way: string) =>
-  JSON.stringify({ jsonrpc: '2.0', id, result: `${way} ${params[0]}` });
+const responseTo = ({ id, params }: Call, transport: string) =>
+  JSON.stringify({ jsonrpc: '2.0', id, result: `${transport} ${params[0]}` });
 const call = (name: string, method = 'eth_call') => ({ id: 'same', method, params: [name] });
 const resultOf = async (text: Promise<string | undefined>) => JSON.parse((await text) ?? '{}').result;
 
 /** Starts a geth stand-in whose results name the transport. WebSocket calls named `held` get no response. */
 async function startNode() {
   const server = createServer(async (request, response) =>
-    response.end(answerTo((await json(request)) as Call, 'http')),
+    response.end(responseTo((await json(request)) as Call, 'http')),
   );
   const held: { socket: WebSocket; call: Call }[] = [];
   new WebSocketServer({ server }).on('connection', (socket) =>
     socket.on('message', (message) => {
       const call = JSON.parse(message.toString()) as Call;
       if (call.params[0] === 'held') held.push({ socket, call });
-      else socket.send(answerTo(call, 'ws'));
+      else socket.send(responseTo(call, 'ws'));
     }),
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -51,9 +51,9 @@ async function busyUpstream() {
 
 test('matches responses to concurrent calls with the same id, without waiting for a slow call', async () => {
   const { upstream, waiting, socket, call: slow } = await busyUpstream();
-  const answers = await Promise.all(['a', 'b'].map((name) => upstream.pass(call(name))));
-  socket.send(answerTo(slow, 'ws'));
-  expect([...answers, await waiting]).toEqual(['a', 'b', 'held'].map((name) => answerTo(call(name), 'ws')));
+  const responses = await Promise.all(['a', 'b'].map((name) => upstream.pass(call(name))));
+  socket.send(responseTo(slow, 'ws'));
+  expect([...responses, await waiting]).toEqual(['a', 'b', 'held'].map((name) => responseTo(call(name), 'ws')));
 });
 
 test('other methods and large calls stay on HTTP', async () => {

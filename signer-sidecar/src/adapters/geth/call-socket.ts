@@ -88,9 +88,9 @@ export class CallSocket {
 
   #onMessage(webSocket: WebSocket, text: string): void {
     try {
-      const answer = JSON.parse(text) as { id: unknown };
-      const pending = this.#take(answer.id);
-      pending?.resolve(JSON.stringify({ ...answer, id: pending.id }));
+      const response = JSON.parse(text) as { id: unknown };
+      const pending = this.#take(response.id);
+      pending?.resolve(JSON.stringify({ ...response, id: pending.id }));
     } catch {
       webSocket.terminate();
     }

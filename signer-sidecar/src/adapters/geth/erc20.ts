@@ -47,15 +47,15 @@ async function callToken(
   functionName: string,
   block: string,
 ): Promise<string> {
-  let answer: unknown;
+  let result: unknown;
   try {
-    answer = await chain.call('eth_call', [{ to, data }, block]);
+    result = await chain.call('eth_call', [{ to, data }, block]);
   } catch (error) {
     if (error instanceof UpstreamRpcError) throw notAToken(to, functionName);
     throw error;
   }
-  if (typeof answer !== 'string' || !/^0x[0-9a-fA-F]{64}/.test(answer)) throw notAToken(to, functionName);
-  return answer.slice(2, 66);
+  if (typeof result !== 'string' || !/^0x[0-9a-fA-F]{64}/.test(result)) throw notAToken(to, functionName);
+  return result.slice(2, 66);
 }
 
 export interface Log {

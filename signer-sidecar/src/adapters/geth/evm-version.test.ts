@@ -21,9 +21,9 @@ test.each<[string, string, EvmVersion, number | undefined]>([
 });
 
 test('gives generic advice when the probes fail, and probes again on the next error', async () => {
-  let asked = 0;
+  let probeCount = 0;
   const unreachable = () => {
-    asked += 1;
+    probeCount += 1;
     return Promise.reject(new Error('away'));
   };
   const chain = { call: unreachable, batch: unreachable };
@@ -32,5 +32,5 @@ test('gives generic advice when the probes fail, and probes again on the next er
   expect(message).toMatch(/evmVersion "istanbul" .*genesis/);
   expect(data).not.toHaveProperty('evmVersion');
   await explain();
-  expect(asked).toBe(2);
+  expect(probeCount).toBe(2);
 });

@@ -75,22 +75,22 @@ export function evmVersionOf(chain: ChainClient): Promise<EvmVersion | undefined
 
 async function measure(chain: ChainClient): Promise<EvmVersion> {
   const codes = [BALANCE_PROBE, ...PROBES.map(([, code]) => code)];
-  const [balance, ...answers] = await chain.batch(
+  const [balance, ...responses] = await chain.batch(
     codes.map((data) => ({ method: 'eth_call', params: [{ data }, 'latest'] })),
   );
   const gas = 'result' in balance! ? Number(balance.result) : Number.NaN;
   if (!(gas > 0)) throw new Error('the node did not run the probe');
-  const passed = PROBES.filter((_, at) => ran(answers[at]!)).map(([version]) => version);
+  const passed = PROBES.filter((_, at) => ran(responses[at]!)).map(([version]) => version);
   if (gas >= BALANCE_GAS.berlin) passed.push('berlin');
   if (gas >= BALANCE_GAS.tangerineWhistle) passed.push('tangerineWhistle');
   return VERSIONS.findLast((version) => passed.includes(version)) ?? 'homestead';
 }
 
 /** @throws Error for a failure unrelated to the opcode, such as a timeout */
-function ran(answer: UpstreamResponse): boolean {
-  if ('result' in answer) return true;
-  if (isMissingOpcode(answer.error.message)) return false;
-  throw new Error(answer.error.message);
+function ran(response: UpstreamResponse): boolean {
+  if ('result' in response) return true;
+  if (isMissingOpcode(response.error.message)) return false;
+  throw new Error(response.error.message);
 }
 
 export function isBefore(version: EvmVersion, other: EvmVersion): boolean {
@@ -113,10 +113,10 @@ export async function withEvmVersion(chain: ChainClient, method: string, error: 
   const target =
     evmVersion === undefined ? 'evmVersion "istanbul" or the last fork in its genesis' : `evmVersion "${evmVersion}"`;
   const [name] = ADDED[Number(/opcode (0x[0-9a-f]+) not defined/.exec(error.message)?.[1])] ?? [];
-  const lacks = name === undefined ? '' : `this chain has no ${name}; `;
+  const missingOpcodeNote = name === undefined ? '' : `this chain has no ${name}; `;
   const explained = new UpstreamRpcError(method, {
     code: error.code,
-    message: `${error.message} (${lacks}compile for this chain with ${target})`,
+    message: `${error.message} (${missingOpcodeNote}compile for this chain with ${target})`,
   });
   explained.data.action = `Compile the contract with ${target} and deploy it again. The setting is --evm-version in solc, evm_version in foundry.toml and solidity.settings.evmVersion in Hardhat.`;
   if (evmVersion !== undefined) explained.data.evmVersion = evmVersion;

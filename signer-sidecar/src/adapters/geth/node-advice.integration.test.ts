@@ -8,14 +8,14 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { Web3 } from 'web3';
 import { textWithAdvice, withAdvice } from './node-advice.ts';
 
-const answer = (error: object) => ({
+const errorResponse = (error: object) => ({
   jsonrpc: '2.0' as const,
   id: 1,
   error: error as { code: number; message: string },
 });
 const adviceFor = (method: string, code: number, message: string) =>
-  (withAdvice(method, answer({ code, message })) as { error: { data: { action: string; retryable: boolean } } }).error
-    .data;
+  (withAdvice(method, errorResponse({ code, message })) as { error: { data: { action: string; retryable: boolean } } })
+    .error.data;
 
 test.each([
   ['eth_getProof', -32601, 'the method eth_getProof does not exist/is not available', 'web3_clientVersion', false],
@@ -62,7 +62,7 @@ test('neither parses nor scans a long result', async ({ signal }) => {
   const parse = vi.spyOn(JSON, 'parse');
   textWithAdvice('eth_getLogs', text);
   const parsedForResult = parse.mock.calls.length;
-  textWithAdvice('eth_getLogs', JSON.stringify(answer({ code: -32000, message: 'filter not found' })));
+  textWithAdvice('eth_getLogs', JSON.stringify(errorResponse({ code: -32000, message: 'filter not found' })));
   const parsedInAll = parse.mock.calls.length;
   parse.mockRestore();
   expect([parsedForResult, parsedInAll]).toEqual([0, 1]);
@@ -96,12 +96,12 @@ describe('client libraries', () => {
     let text = '';
     for await (const chunk of request) text += chunk;
     const call = JSON.parse(text) as { id: number; method: string };
-    const [, who, kind] = request.url!.split('/') as [string, string, string];
+    const [, endpoint, kind] = request.url!.split('/') as [string, string, string];
     const outcome =
       call.method === 'eth_chainId' ? { result: '0x1' } : { error: errors[decodeURIComponent(kind)] ?? laterGeth };
     const body = JSON.stringify({ jsonrpc: '2.0', id: call.id, ...outcome });
     response.writeHead(200, { 'content-type': 'application/json' });
-    response.end(who === 'door' ? textWithAdvice(call.method, body) : body);
+    response.end(endpoint === 'door' ? textWithAdvice(call.method, body) : body);
   });
   let origin: string;
 
@@ -130,7 +130,7 @@ describe('client libraries', () => {
     const plain = JSON.parse(JSON.stringify(fields, (_, value) => (typeof value === 'bigint' ? `${value}` : value)));
     return [error.constructor.name, ...plain, summarize(error.cause)];
   };
-  const ask: Record<string, (url: string) => Promise<unknown>[]> = {
+  const callsByClient: Record<string, (url: string) => Promise<unknown>[]> = {
     ethers: (url) => {
       const provider = new JsonRpcProvider(url, 1, { staticNetwork: true, batchMaxCount: 1 });
       const call = { to: address, data: '0x01' };
@@ -167,19 +167,23 @@ describe('client libraries', () => {
     },
   };
 
-  const answers = (client: string, path: string) => Promise.all(ask[client]!(`${origin}/${path}`).map(thrown));
+  const errorsFrom = (client: string, path: string) =>
+    Promise.all(callsByClient[client]!(`${origin}/${path}`).map(thrown));
 
-  describe.each(Object.keys(ask))('%s', (client) => {
+  describe.each(Object.keys(callsByClient))('%s', (client) => {
     const same = Object.keys(errors).filter((kind) => client !== 'viem' || kind !== 'no reason');
     test.each(same)('throws the same error with and without advice for %s', async (kind) => {
-      const [node, gateway] = await Promise.all([answers(client, `node/${kind}`), answers(client, `door/${kind}`)]);
+      const [node, gateway] = await Promise.all([
+        errorsFrom(client, `node/${kind}`),
+        errorsFrom(client, `door/${kind}`),
+      ]);
       expect(gateway.map(summarize)).toEqual(node.map(summarize));
     });
   });
 
   test('viem classifies a revert without a reason as a contract revert, as with a later geth', async () => {
     const isFound = async (path: string) => {
-      const [error] = (await answers('viem', path)) as [BaseError];
+      const [error] = (await errorsFrom('viem', path)) as [BaseError];
       return error.walk((one) => one instanceof ContractFunctionRevertedError) !== null;
     };
     expect(await isFound('node/no reason')).toBe(false);

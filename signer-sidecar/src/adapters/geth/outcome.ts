@@ -32,22 +32,22 @@ const patterns: [RegExp, Outcome['kind']][] = [
 ];
 
 /** Unknown errors count as `later`: the transaction is resent, and the error is logged and counted. */
-export function outcomeOf(answer: UpstreamResponse): Outcome {
-  return outcome(answer, 'later');
+export function outcomeOf(response: UpstreamResponse): Outcome {
+  return outcome(response, 'later');
 }
 
 /**
  * For a private transaction, unknown errors count as `refused`. They come from Tessera, which geth calls before the
  * transaction enters the pool.
  */
-export function privateOutcomeOf(answer: UpstreamResponse): Outcome {
-  return outcome(answer, 'refused');
+export function privateOutcomeOf(response: UpstreamResponse): Outcome {
+  return outcome(response, 'refused');
 }
 
-function outcome(answer: UpstreamResponse, otherwise: 'later' | 'refused'): Outcome {
-  if (!('error' in answer)) return { kind: 'accepted', known: false };
-  const { message } = answer.error;
+function outcome(response: UpstreamResponse, otherwise: 'later' | 'refused'): Outcome {
+  if (!('error' in response)) return { kind: 'accepted', known: false };
+  const { message } = response.error;
   const kind = patterns.find(([pattern]) => pattern.test(message))?.[1] ?? otherwise;
   if (kind === 'accepted') return { kind, known: true };
-  return { kind: kind === 'refused' && answer.unsure ? 'later' : kind, message };
+  return { kind: kind === 'refused' && response.unsure ? 'later' : kind, message };
 }

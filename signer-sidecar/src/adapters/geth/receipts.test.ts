@@ -47,8 +47,8 @@ test.each([
   { blockSize: 3, blocks: 2, singles: 114 },
 ])(
   'with blocks of $blockSize transactions, reads $blocks whole blocks and $singles single receipts',
-  async ({ blockSize, ...asked }) => {
-    const seen = { blocks: 0, singles: 0 };
+  async ({ blockSize, ...expectedReads }) => {
+    const reads = { blocks: 0, singles: 0 };
     const blockOf = (hash: unknown) => Math.floor(Number(hash) / blockSize);
     const receipt = (hash: unknown) => ({
       blockHash: '0x',
@@ -61,11 +61,11 @@ test.each([
     const chain: ChainClient = {
       call: async () => null,
       batch: async (calls) => {
-        seen.singles += calls.length;
+        reads.singles += calls.length;
         return calls.map(({ params }) => ({ result: receipt(params[0]) }));
       },
       blockReceipts: async (one) => {
-        seen.blocks += 1;
+        reads.blocks += 1;
         return transactions.filter(({ hash }) => blockOf(hash) === blockOf(one)).map(({ hash }) => receipt(hash));
       },
     };
@@ -77,6 +77,6 @@ test.each([
         gasUsed: index,
       })),
     );
-    expect(seen).toEqual(asked);
+    expect(reads).toEqual(expectedReads);
   },
 );

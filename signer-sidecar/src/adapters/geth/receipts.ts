@@ -37,9 +37,9 @@ export async function receiptsOf(
   for (let at = 0; at < rest.length; at += BATCH_SIZE) {
     const part = rest.slice(at, at + BATCH_SIZE);
     const calls = part.map((hash) => ({ method: 'eth_getTransactionReceipt', params: [hash] }));
-    for (const [index, answer] of (await batchWithSplitting(chain, calls)).entries()) {
-      if ('error' in answer) throw new Error(`eth_getTransactionReceipt: ${answer.error.message}`);
-      if (answer.result !== null) receipts.set(part[index]!, answer.result as Receipt);
+    for (const [index, response] of (await batchWithSplitting(chain, calls)).entries()) {
+      if ('error' in response) throw new Error(`eth_getTransactionReceipt: ${response.error.message}`);
+      if (response.result !== null) receipts.set(part[index]!, response.result as Receipt);
     }
   }
   return transactions.map(({ id, hash }) => {
@@ -65,9 +65,9 @@ async function byBlock(chain: ChainClient, hashes: readonly string[]): Promise<M
     const [next] = open;
     const block = await chain.blockReceipts?.(next!);
     if (block === undefined) break;
-    const wanted = block.filter(({ transactionHash }) => open.delete(transactionHash));
-    for (const receipt of wanted) receipts.set(receipt.transactionHash, receipt);
-    sparse = wanted.length < MIN_RECEIPTS_PER_BLOCK ? sparse + 1 : 0;
+    const matching = block.filter(({ transactionHash }) => open.delete(transactionHash));
+    for (const receipt of matching) receipts.set(receipt.transactionHash, receipt);
+    sparse = matching.length < MIN_RECEIPTS_PER_BLOCK ? sparse + 1 : 0;
   }
   return receipts;
 }

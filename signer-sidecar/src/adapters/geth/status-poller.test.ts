@@ -3,10 +3,10 @@ import { StatusPoller } from './status-poller.ts';
 import type { ChainClient, UpstreamResponse } from './upstream.ts';
 
 /** Polls a node that returns the given responses, and null for other methods. */
-function statusWith(answers: Readonly<Record<string, UpstreamResponse>>) {
+function statusWith(responses: Readonly<Record<string, UpstreamResponse>>) {
   const chain: ChainClient = {
     call: async () => null,
-    batch: async (calls) => calls.map(({ method }) => answers[method] ?? { result: null }),
+    batch: async (calls) => calls.map(({ method }) => responses[method] ?? { result: null }),
   };
   return new StatusPoller(chain, 'hash', () => undefined).get();
 }
@@ -27,15 +27,15 @@ describe('headState', () => {
 it('a sync is stalled after 30 seconds at the same block', async () => {
   vi.useFakeTimers({ toFake: ['performance'] });
   onTestFinished(() => void vi.useRealTimers());
-  let answers: Record<string, unknown> = {};
+  let responses: Record<string, unknown> = {};
   const chain: ChainClient = {
     call: async () => null,
-    batch: async (calls) => calls.map(({ method }) => ({ result: answers[method] ?? null })),
+    batch: async (calls) => calls.map(({ method }) => ({ result: responses[method] ?? null })),
   };
   const poller = new StatusPoller(chain, 'hash', () => undefined);
   const stalledAfter = async (seconds: number, number: string, syncing: unknown = { highestBlock: '0x9' }) => {
     vi.advanceTimersByTime(seconds * 1000);
-    answers = { eth_getBlockByNumber: { number }, eth_syncing: syncing };
+    responses = { eth_getBlockByNumber: { number }, eth_syncing: syncing };
     return (await poller.get()).syncStalled ?? false;
   };
   expect(await stalledAfter(0, '0x1', false)).toBe(false);

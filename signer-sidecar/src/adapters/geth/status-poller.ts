@@ -50,19 +50,19 @@ export class StatusPoller {
     const own = { time, configHash: this.#configHash, ...(signer === undefined ? {} : { signer }) };
     try {
       const names = Object.keys(calls) as Name[];
-      const answers = await this.#chain.batch(
+      const responses = await this.#chain.batch(
         names.map((name) => ({ method: calls[name][0], params: [...calls[name][1]] })),
       );
-      const answer = (name: Name) => resultOf(answers[names.indexOf(name)]!);
-      const headState = hasState(answers[names.indexOf('state')]!);
-      const described = describe(answer);
+      const response = (name: Name) => resultOf(responses[names.indexOf(name)]!);
+      const headState = hasState(responses[names.indexOf('state')]!);
+      const described = describe(response);
       return {
         ...own,
         reachable: true,
         ...described,
         ...(this.#syncStalled(described) ? { syncStalled: true } : {}),
         ...(headState === undefined ? {} : { headState }),
-        ...(await this.#sealers(answer('block'))),
+        ...(await this.#sealers(response('block'))),
       };
     } catch (error) {
       const cause = (error as { cause?: unknown }).cause;
@@ -84,8 +84,8 @@ export class StatusPoller {
     const head = quantity((block as { number?: unknown } | undefined)?.number);
     if (head === undefined || head < 1) return {};
     const from = Math.max(head - SEALERS_WINDOW + 1, 1);
-    const [answer] = await this.#chain.batch([{ method: 'istanbul_status', params: [hex(from), hex(head)] }]);
-    const status = resultOf(answer!) as { sealerActivity?: Record<string, number>; numBlocks?: number } | undefined;
+    const [response] = await this.#chain.batch([{ method: 'istanbul_status', params: [hex(from), hex(head)] }]);
+    const status = resultOf(response!) as { sealerActivity?: Record<string, number>; numBlocks?: number } | undefined;
     if (status?.sealerActivity === undefined) return {};
     const activity = Object.entries(status.sealerActivity);
     return {
@@ -96,20 +96,20 @@ export class StatusPoller {
 }
 
 /** Whether geth could read the requested state. Undefined if the node lacks the method. */
-function hasState(answer: UpstreamResponse): boolean | undefined {
-  if (!('error' in answer)) return answer.result !== null;
-  return answer.error.code === NO_SUCH_METHOD ? undefined : false;
+function hasState(response: UpstreamResponse): boolean | undefined {
+  if (!('error' in response)) return response.result !== null;
+  return response.error.code === NO_SUCH_METHOD ? undefined : false;
 }
 
 type Described = Omit<NodeStatus, 'time' | 'reachable' | 'configHash' | 'signer' | 'headState'>;
 
-function describe(answer: (name: Name) => unknown): Described {
-  const block = answer('block') as { number?: unknown; timestamp?: unknown; hash?: string } | undefined;
-  const peers = answer('peers') as { enode?: string; id?: string }[] | undefined;
-  const info = answer('nodeInfo') as { enode?: string } | undefined;
-  const validators = (answer('validators') as string[] | undefined)?.map((address) => address.toLowerCase());
-  const address = (answer('address') as string | undefined)?.toLowerCase();
-  const syncing = answer('syncing');
+function describe(response: (name: Name) => unknown): Described {
+  const block = response('block') as { number?: unknown; timestamp?: unknown; hash?: string } | undefined;
+  const peers = response('peers') as { enode?: string; id?: string }[] | undefined;
+  const info = response('nodeInfo') as { enode?: string } | undefined;
+  const validators = (response('validators') as string[] | undefined)?.map((address) => address.toLowerCase());
+  const address = (response('address') as string | undefined)?.toLowerCase();
+  const syncing = response('syncing');
   const isValidator = validators === undefined || address === undefined ? undefined : validators.includes(address);
   const ids = peers?.flatMap((peer) => nodeId(peer.enode) ?? []);
   return withoutAbsent({
@@ -122,10 +122,10 @@ function describe(answer: (name: Name) => unknown): Described {
     isValidator,
     address,
     enodeId: nodeId(info?.enode),
-    clientVersion: answer('version') as string | undefined,
-    chainId: quantity(answer('chainId')),
+    clientVersion: response('version') as string | undefined,
+    chainId: quantity(response('chainId')),
     syncing: syncing === undefined ? undefined : syncing !== false,
-    genesisHash: (answer('genesis') as { hash?: string } | undefined)?.hash,
+    genesisHash: (response('genesis') as { hash?: string } | undefined)?.hash,
   });
 }
 
@@ -133,8 +133,8 @@ function nodeId(enode: string | undefined): string | undefined {
   return /^enode:\/\/([0-9a-fA-F]{128})@/.exec(enode ?? '')?.[1]?.toLowerCase();
 }
 
-function resultOf(answer: UpstreamResponse): unknown {
-  return 'error' in answer || answer.result === null ? undefined : answer.result;
+function resultOf(response: UpstreamResponse): unknown {
+  return 'error' in response || response.result === null ? undefined : response.result;
 }
 
 function quantity(value: unknown): number | undefined {

@@ -16,7 +16,7 @@ let server: Server;
 let node: KnownNode;
 let sent = 0;
 
-function* answer() {
+function* responseChunks() {
   yield '{"jsonrpc":"2.0","id":1,"result":"';
   for (sent = 0; sent < MAX_PIECES; sent += 1) yield PIECE;
   yield '"}';
@@ -25,7 +25,7 @@ function* answer() {
 beforeAll(async () => {
   server = createServer((request, response) => {
     request.resume();
-    pipeline(Readable.from(answer()), response, () => undefined);
+    pipeline(Readable.from(responseChunks()), response, () => undefined);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -42,8 +42,8 @@ test.each<[string, (upstream: Upstream) => Promise<unknown>]>([
   ['a call', (upstream) => upstream.pass(call)],
   ['a batch', (upstream) => upstream.passBatch([call])],
   ["the gateway's own batch", (upstream) => upstream.batch([call, call])],
-])('stops reading an oversized response to %s and keeps the node marked up', async (_, ask) => {
-  await expect(node.request(ask)).rejects.toMatchObject({ data: { reason: 'answer_too_large' } });
+])('stops reading an oversized response to %s and keeps the node marked up', async (_, send) => {
+  await expect(node.request(send)).rejects.toMatchObject({ data: { reason: 'answer_too_large' } });
   expect(sent).toBeLessThan(MAX_PIECES);
   expect(node.up).toBe(true);
 });

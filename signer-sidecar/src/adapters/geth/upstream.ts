@@ -25,8 +25,8 @@ export type UpstreamResponse =
   | { result: unknown }
   | { error: { code: number; message: string; data?: unknown }; unsure?: true };
 
-export function unsure(answer: UpstreamResponse): UpstreamResponse {
-  return 'error' in answer ? { ...answer, unsure: true } : answer;
+export function unsure(response: UpstreamResponse): UpstreamResponse {
+  return 'error' in response ? { ...response, unsure: true } : response;
 }
 
 /** An error that geth returned for `method`. The client receives its code and message unchanged. */
@@ -132,17 +132,19 @@ export class Upstream implements ChainClient, CallForwarder {
 
   async call(method: string, params: unknown[]): Promise<unknown> {
     const request = { jsonrpc: '2.0', id: 1, method, params };
-    const answer = (await this.#post(request, this.#ownLane([request]))) as UpstreamResponse;
-    if ('error' in answer) throw new UpstreamRpcError(method, answer.error);
-    return answer.result;
+    const response = (await this.#post(request, this.#ownLane([request]))) as UpstreamResponse;
+    if ('error' in response) throw new UpstreamRpcError(method, response.error);
+    return response.result;
   }
 
   async batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
     if (calls.length === 0) return [];
     const requests = calls.map(({ method, params }, id) => ({ jsonrpc: '2.0', id, method, params }));
-    const answers = await this.#post(requests, this.#ownLane(calls));
-    if (!Array.isArray(answers)) throw upstreamUnavailable(new Error('geth returned an invalid response to a batch'));
-    const byId = new Map(answers.map((answer: { id: number }) => [answer.id, answer as unknown as UpstreamResponse]));
+    const responses = await this.#post(requests, this.#ownLane(calls));
+    if (!Array.isArray(responses)) throw upstreamUnavailable(new Error('geth returned an invalid response to a batch'));
+    const byId = new Map(
+      responses.map((response: { id: number }) => [response.id, response as unknown as UpstreamResponse]),
+    );
     const missing: UpstreamResponse = { error: { code: codes.internal, message: 'the node did not answer this call' } };
     return calls.map((_, id) => byId.get(id) ?? missing);
   }
@@ -201,22 +203,22 @@ export class Upstream implements ChainClient, CallForwarder {
 
   async #passTogether(calls: RpcCall[]): Promise<RpcResponse[]> {
     const requests = calls.map(({ method, params }, id) => ({ jsonrpc: '2.0', id, method, params }));
-    const answers = await this.#post(requests, this.#userLane(calls));
-    if (!Array.isArray(answers)) throw upstreamUnavailable(new Error('geth returned an invalid response to a batch'));
-    const byId = new Map((answers as RpcResponse[]).map((answer) => [answer.id, answer]));
+    const responses = await this.#post(requests, this.#userLane(calls));
+    if (!Array.isArray(responses)) throw upstreamUnavailable(new Error('geth returned an invalid response to a batch'));
+    const byId = new Map((responses as RpcResponse[]).map((response) => [response.id, response]));
     const error = { code: codes.internal, message: 'the node did not answer this call' };
     return calls.map((call, id) => ({ ...(byId.get(id) ?? { jsonrpc: '2.0', error }), id: call.id }) as RpcResponse);
   }
 
   async #post(body: unknown, lane: Lane): Promise<unknown> {
-    const answer = parse(await this.#text(body, lane));
-    for (const one of Array.isArray(answer) ? answer : [answer]) this.#throwGatewayFailure(one);
-    return answer;
+    const response = parse(await this.#text(body, lane));
+    for (const one of Array.isArray(response) ? response : [response]) this.#throwGatewayFailure(one);
+    return response;
   }
 
-  #throwGatewayFailure(answer: unknown): void {
+  #throwGatewayFailure(response: unknown): void {
     if (!this.#isGateway) return;
-    const { error } = (answer ?? {}) as { error?: { data?: { reason?: unknown } } };
+    const { error } = (response ?? {}) as { error?: { data?: { reason?: unknown } } };
     const reason = error?.data?.reason;
     if (typeof reason === 'string' && TRANSIENT_REASONS.has(reason))
       throw upstreamUnavailable(new Error(`the upstream gateway returned ${reason}`));

@@ -45,7 +45,7 @@ describe('on SoftHSM', () => {
   let token: TestToken;
   let module: Module;
   let session: Session;
-  let ours: TokenKey;
+  let accountKey: TokenKey;
   let options: HsmOptions;
 
   function generate(curve: string, id: string, label: string, privateKey: ITemplate = { sign: true }): void {
@@ -60,7 +60,7 @@ describe('on SoftHSM', () => {
 
   beforeAll(async () => {
     token = await makeTestToken();
-    ours = token.record.keys[0]!;
+    accountKey = token.record.keys[0]!;
     module = openModule(SOFTHSM_MODULE);
     session = login(await findSlot(module, token.record, 3, 1), PIN);
     const { softhsm: _, ...device } = token.options;
@@ -68,12 +68,12 @@ describe('on SoftHSM', () => {
     generate('secp256k1', '00', 'key agreement', { sign: false, derive: true });
     generate('secp256k1', '', 'no id');
     for (const curve of ['secp256r1', 'RSA']) {
-      generate(curve, ours.id, ours.label);
+      generate(curve, accountKey.id, accountKey.label);
       generate(curve, '01', 'fees');
     }
-    generate('secp256k1', ours.id, 'same id');
-    generate('secp256k1', ours.id, ours.label, { sign: false });
-    generate('secp256k1', '02', ours.label);
+    generate('secp256k1', accountKey.id, 'same id');
+    generate('secp256k1', accountKey.id, accountKey.label, { sign: false });
+    generate('secp256k1', '02', accountKey.label);
     const paramsEC = NamedCurve.getByName('secp256k1').value;
     const pointEC = Buffer.concat([Buffer.from('044104', 'hex'), Buffer.alloc(64, 1)]);
     session.create({
@@ -92,9 +92,9 @@ describe('on SoftHSM', () => {
   });
 
   it('the gateway signs despite keys of other types and keys with the same id or label', async () => {
-    const { name: _, ...key } = ours;
-    expect((await start(options, { keys: [{ id: 'ffff' }, ours] })).keys()).toEqual([key]);
-    await Promise.all(Array.from({ length: 8 }, () => expectSigns(ours)));
+    const { name: _, ...key } = accountKey;
+    expect((await start(options, { keys: [{ id: 'ffff' }, accountKey] })).keys()).toEqual([key]);
+    await Promise.all(Array.from({ length: 8 }, () => expectSigns(accountKey)));
   });
 
   it('without configured keys, the health check skips a key that may not sign', async () => {
@@ -103,11 +103,11 @@ describe('on SoftHSM', () => {
   });
 
   it('the token Job keeps its key and adds another', () => {
-    const wanted = ['default', 'fees'].map((name) => ({ name, label: name }));
-    const { keys, made } = ensureKeys(session, wanted, [ours], true);
-    expect({ keys, made }).toMatchObject({ keys: [ours, { name: 'fees' }], made: 1 });
-    const byAddress = { name: 'default', label: 'renamed', address: ours.address };
-    expect(ensureKeys(session, [byAddress], [], true).keys).toEqual([ours]);
+    const desired = ['default', 'fees'].map((name) => ({ name, label: name }));
+    const { keys, made } = ensureKeys(session, desired, [accountKey], true);
+    expect({ keys, made }).toMatchObject({ keys: [accountKey, { name: 'fees' }], made: 1 });
+    const byAddress = { name: 'default', label: 'renamed', address: accountKey.address };
+    expect(ensureKeys(session, [byAddress], [], true).keys).toEqual([accountKey]);
   });
 
   it.skipIf(process.env.QUORUM_NIGHTLY !== '1')(
@@ -115,8 +115,8 @@ describe('on SoftHSM', () => {
     async () => {
       for (let index = 0; index < 1_000; index++)
         generate('secp256k1', randomBytes(4).toString('hex'), `other ${index}`);
-      const pid = (await start({ ...options, sessions: 64 }, { keys: [ours] })).pid();
-      await Promise.all(Array.from({ length: 200 }, () => expectSigns(ours)));
+      const pid = (await start({ ...options, sessions: 64 }, { keys: [accountKey] })).pid();
+      await Promise.all(Array.from({ length: 200 }, () => expectSigns(accountKey)));
       expect(hsm!.pid()).toBe(pid);
     },
     600_000,

@@ -42,8 +42,8 @@ async function start(pod: string, pins: PinMemory, options: HsmOptions = device.
 }
 const ready = () => vi.waitFor(() => expect(client!.ready()).toBe(true), 30_000);
 const fails = (code: string) => vi.waitFor(() => expect(client!.lastError()?.code).toBe(code), 30_000);
-const countInLog = (what: 'login' | 'refused') =>
-  device.log().filter((line) => line === `${what} ${TOKEN.serial}`).length;
+const countInLog = (event: 'login' | 'refused') =>
+  device.log().filter((line) => line === `${event} ${TOKEN.serial}`).length;
 
 it('reuses a PIN that logged in from this pod, across container and HSM restarts', async () => {
   await start('one', new LocalPinMemory());

@@ -79,14 +79,14 @@ it.each([
   ['decrypt', ['derive', 'modifiable']],
   ['modifiable', ['derive', 'decrypt', 'unwrap']],
   ['derive', []],
-])('keeps as many restrictions as possible when a module rejects %s in a template', (refused, taken) => {
-  const made: ITemplate[] = [];
+])('keeps as many restrictions as possible when a module rejects %s in a template', (refused, accepted) => {
+  const templates: ITemplate[] = [];
   const generateKeyPair = (_mechanism: unknown, _publicKey: ITemplate, privateKey: ITemplate) => {
     if (refused in privateKey) throw new Error('CKR_ATTRIBUTE_TYPE_INVALID:18');
-    made.push(privateKey);
+    templates.push(privateKey);
   };
   generateKey({ generateKeyPair } as unknown as Session, 'default', Buffer.from('id'));
-  expect(made).toEqual([expect.objectContaining({ sensitive: true, extractable: false, sign: true })]);
+  expect(templates).toEqual([expect.objectContaining({ sensitive: true, extractable: false, sign: true })]);
   const optional = ['derive', 'modifiable', 'decrypt', 'unwrap', 'signRecover'];
-  expect(optional.filter((name) => name in made[0]!)).toEqual(taken);
+  expect(optional.filter((name) => name in templates[0]!)).toEqual(accepted);
 });

@@ -4,14 +4,21 @@ import { defaultTuning } from './tuning.ts';
 
 const hangs = vi.fn();
 const nothing = () => undefined;
-const watched = { expectsPong: () => false, ping: nothing, hangs, stable: nothing, rereadKeys: nothing, test: nothing };
+const callbacks = {
+  expectsPong: () => false,
+  ping: nothing,
+  hangs,
+  stable: nothing,
+  rereadKeys: nothing,
+  test: nothing,
+};
 let liveness: Liveness;
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   vi.advanceTimersByTime(1); // Liveness starts with a last signature time of 0
   hangs.mockClear();
-  liveness = new Liveness(defaultTuning, watched);
+  liveness = new Liveness(defaultTuning, callbacks);
 });
 afterEach(() => vi.useRealTimers());
 

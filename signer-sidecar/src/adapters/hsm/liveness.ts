@@ -22,9 +22,9 @@ export class Liveness {
   #timers: NodeJS.Timeout[] = [];
   #late: NodeJS.Timeout | undefined;
 
-  constructor(tuning: HsmTuning, watched: LivenessCallbacks) {
+  constructor(tuning: HsmTuning, callbacks: LivenessCallbacks) {
     this.#tuning = tuning;
-    this.#callbacks = watched;
+    this.#callbacks = callbacks;
   }
 
   /** Records any message from the process, which counts as a ping response. */

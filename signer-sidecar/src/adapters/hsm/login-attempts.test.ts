@@ -22,10 +22,10 @@ beforeEach(() => {
 });
 afterEach(() => vi.useRealTimers());
 
-const ask = (pin = 'pin') => logins.mayLogIn(pin, false, 'version');
+const requestLogin = (pin = 'pin') => logins.mayLogIn(pin, false, 'version');
 
 async function killedInLogin(): Promise<void> {
-  await ask();
+  await requestLogin();
   logins.step('C_Login');
   logins.processEnded();
 }
@@ -44,7 +44,7 @@ it('gives each step the full deadline and names the step that misses it', () => 
 });
 
 it('renews the claim on a PIN until the token responds', async () => {
-  await ask();
+  await requestLogin();
   logins.step('C_Login');
   await vi.advanceTimersByTimeAsync(3 * loginRenewMs);
   logins.tried('pin', false);
@@ -53,16 +53,16 @@ it('renews the claim on a PIN until the token responds', async () => {
 });
 
 it('spends no attempt when the process exits before C_Login', async () => {
-  await ask();
+  await requestLogin();
   logins.processEnded();
-  expect(await ask()).toBe('yes');
+  expect(await requestLogin()).toBe('yes');
 });
 
 it('blocks an unproven PIN after a killed login, until another pod gets a result for it', async () => {
   await killedInLogin();
   for (let restart = 1; restart <= 3; restart++) {
     logins.step('preparing the login');
-    expect(await ask()).toBe('unanswered');
+    expect(await requestLogin()).toBe('unanswered');
     logins.step(undefined);
     logins.processEnded();
     await vi.advanceTimersByTimeAsync(loginRenewMs);
@@ -70,24 +70,24 @@ it('blocks an unproven PIN after a killed login, until another pod gets a result
   }
   renew.mockResolvedValue(false);
   await vi.advanceTimersByTimeAsync(loginRenewMs);
-  expect(await ask()).toBe('yes');
+  expect(await requestLogin()).toBe('yes');
 });
 
 it('tries a different PIN after a killed login', async () => {
   await killedInLogin();
-  expect(await ask('another')).toBe('yes');
+  expect(await requestLogin('another')).toBe('yes');
 });
 
 it('conditionally retries a proven PIN after a killed login', async () => {
-  await ask();
+  await requestLogin();
   logins.tried('pin', false);
   logins.loggedIn();
   await killedInLogin();
-  expect(await ask()).toBe('good-unanswered');
+  expect(await requestLogin()).toBe('good-unanswered');
 });
 
 it('conditionally retries a sealed PIN after a killed login', async () => {
   create(false);
   await killedInLogin();
-  expect(await ask()).toBe('good-unanswered');
+  expect(await requestLogin()).toBe('good-unanswered');
 });

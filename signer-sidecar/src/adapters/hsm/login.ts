@@ -83,11 +83,11 @@ export class TokenLogin {
     if (pool === undefined || session === undefined) return undefined;
     const keys: HsmKey[] = [];
     try {
-      for (const wanted of this.#wanted(session)) {
-        const began = performance.now();
-        const key = readKey(session, wanted);
+      for (const configuredKey of this.#keysToRead(session)) {
+        const startedAt = performance.now();
+        const key = readKey(session, configuredKey);
         if (key !== undefined) keys.push(key);
-        await delay(KEY_CHECK_PAUSE * (performance.now() - began));
+        await delay(KEY_CHECK_PAUSE * (performance.now() - startedAt));
         if (this.#pool !== pool) return undefined;
       }
     } catch (error) {
@@ -101,7 +101,7 @@ export class TokenLogin {
     return keys;
   }
 
-  #wanted(session: Session): readonly ConfiguredKey[] {
+  #keysToRead(session: Session): readonly ConfiguredKey[] {
     return this.#configured?.toSorted((a, b) => (a.id < b.id ? -1 : 1)) ?? listKeyIds(session).map((id) => ({ id }));
   }
 
@@ -177,11 +177,15 @@ export class TokenLogin {
     const keys: HsmKey[] = [];
     try {
       this.#step('reading a key');
-      for (const wanted of this.#wanted(session)) {
+      for (const configuredKey of this.#keysToRead(session)) {
         this.#step('reading a key');
-        const key = readKey(session, wanted);
+        const key = readKey(session, configuredKey);
         if (key !== undefined) keys.push(key);
-        else this.#events.log('warn', `the token does not have exactly one secp256k1 key pair with id ${wanted.id}`);
+        else
+          this.#events.log(
+            'warn',
+            `the token does not have exactly one secp256k1 key pair with id ${configuredKey.id}`,
+          );
         await nextTurn();
       }
     } catch (error) {

@@ -68,9 +68,9 @@ it('selects the token by label and serial, and signs concurrently', async () => 
   // All signatures hang from here on, so the device's log counts concurrent calls.
   device.control({ hang_every: 1, hang_ms: HOUR_MS });
   const hanging = Promise.allSettled(Array.from({ length: 16 }, () => signAndVerify(hsm)));
-  const begun = () => device.log().filter((line) => line.startsWith('hangs ')).length;
+  const hangCount = () => device.log().filter((line) => line.startsWith('hangs ')).length;
   try {
-    await vi.waitFor(() => expect(begun()).toBeGreaterThanOrEqual(16), 30_000);
+    await vi.waitFor(() => expect(hangCount()).toBeGreaterThanOrEqual(16), 30_000);
   } finally {
     // stop() would wait for the hung signatures, and the next process's health check must not hang.
     device.control({ hang_every: 0 });

@@ -97,14 +97,14 @@ class FakeLibrary {
       return sign();
     }
     const finish = (): void => {
-      let made: Buffer;
+      let signature: Buffer;
       try {
-        made = sign();
+        signature = sign();
       } catch (error) {
         done(error as Error, output);
         return;
       }
-      done(null, made);
+      done(null, signature);
     };
     if (fault === 'hold' || fault === 'hold-error') {
       this.held.push(finish);

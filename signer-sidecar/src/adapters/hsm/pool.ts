@@ -247,10 +247,10 @@ export class SigningPool {
       if (signing === this.#mainSession) {
         signature = this.#lib.C_Sign(handle, signing.input, signing.output);
       } else {
-        this.#lib.C_Sign(handle, signing.input, signing.output, (error, made) => {
+        this.#lib.C_Sign(handle, signing.input, signing.output, (error, result) => {
           // This closure keeps the session's buffers alive while the binding writes to them.
           if (error) this.#failed(signing, job, fromPkcs11(error, 'C_Sign'));
-          else this.#signed(signing, job, made);
+          else this.#signed(signing, job, result);
         });
       }
     } catch (error) {

@@ -55,8 +55,8 @@ export class PendingSignatures {
   }
 
   rejectAll(error: HsmError): void {
-    const answers = [...this.#pending.keys()].map((id) => this.#take(id));
-    for (const answer of answers) answer?.reject(error);
+    const pending = [...this.#pending.keys()].map((id) => this.#take(id));
+    for (const resolvers of pending) resolvers?.reject(error);
   }
 
   /** Resolves when no request is pending, at the latest when the last one expires. */
@@ -88,8 +88,8 @@ export class PendingSignatures {
       firstSentAt ??= sentAt;
       expired.push(this.#take(id));
     }
-    for (const answer of expired) {
-      answer?.reject(new HsmError('HSM_TIMEOUT', `The HSM did not sign within ${this.#timeoutMs} ms.`));
+    for (const resolvers of expired) {
+      resolvers?.reject(new HsmError('HSM_TIMEOUT', `The HSM did not sign within ${this.#timeoutMs} ms.`));
     }
     if (firstSentAt !== undefined) this.#onTimeout(firstSentAt);
     const first = this.#pending.values().next().value;

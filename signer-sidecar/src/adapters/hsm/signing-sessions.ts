@@ -91,7 +91,7 @@ export class SigningSessions {
    * @throws HsmError when there is no session at all, or the key is not found
    */
   prepare(keyIndex: number, fresh: boolean): SigningSession | undefined {
-    const began = performance.now();
+    const startedAt = performance.now();
     try {
       if (fresh && this.#count >= this.#limit) this.closeIdle();
       const signing = (fresh ? undefined : this.#idle.pop()) ?? this.#openCounted();
@@ -104,8 +104,8 @@ export class SigningSessions {
       }
       return signing;
     } finally {
-      this.#preparationMs = performance.now() - began;
-      this.#pauseUntil = Math.max(this.#pauseUntil, began) + 2 * this.#preparationMs;
+      this.#preparationMs = performance.now() - startedAt;
+      this.#pauseUntil = Math.max(this.#pauseUntil, startedAt) + 2 * this.#preparationMs;
     }
   }
 

@@ -58,7 +58,7 @@ async function openSession(): Promise<void> {
 }
 
 const until = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 30_000, interval: 20 });
-const count = (what: string): number => device.log().filter((line) => line.startsWith(what)).length;
+const count = (prefix: string): number => device.log().filter((line) => line.startsWith(prefix)).length;
 const burst = (ids: string[], length: number) =>
   Promise.all(Array.from({ length }, (_, index) => hsm.sign(ids[index % ids.length]!, randomBytes(32))));
 

@@ -308,9 +308,9 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     this.#observedKeys = keys;
     if (!this.#ready) return;
     this.#keyTests.run(keys);
-    const lacking = this.#testKeyIds.filter((id) => !this.#index.has(id));
-    if (keys.some(({ id }) => lacking.includes(id))) this.#kill('had logged in before a key was restored');
-    else if (lacking.length > 0) this.#restartIfArchiveChanged(this.#child!);
+    const missing = this.#testKeyIds.filter((id) => !this.#index.has(id));
+    if (keys.some(({ id }) => missing.includes(id))) this.#kill('had logged in before a key was restored');
+    else if (missing.length > 0) this.#restartIfArchiveChanged(this.#child!);
   }
 
   async #mayLogIn(pin: string, brought: boolean): Promise<void> {
@@ -419,11 +419,11 @@ export class Supervisor implements AccountHsm, ServiceHsm {
    * periodically: it has no attempts left to lose, and the file does not change when a correct PIN is unlocked.
    */
   #awaitPin(locked: boolean): void {
-    const askAt = locked ? performance.now() + this.#tuning.lockedMs : Number.POSITIVE_INFINITY;
+    const retryAt = locked ? performance.now() + this.#tuning.lockedMs : Number.POSITIVE_INFINITY;
     this.#restart = setInterval(() => {
       const version = fileVersion(this.#options.pinFile);
       const another = version !== this.#pinVersion && version !== ABSENT;
-      if (!another && performance.now() < askAt) return;
+      if (!another && performance.now() < retryAt) return;
       clearInterval(this.#restart);
       this.start();
     }, this.#tuning.pinPollMs);

@@ -29,8 +29,8 @@ const hold = { id: 'x', until: Number.MAX_SAFE_INTEGER };
 async function bootstrapped(iterations: number) {
   const token = new RecordingToken();
   const vault = new Vault(token, kdf, { iterations });
-  const asked = { op: 'bootstrap' as const, user, pin: '1234', password: PASSWORD, keyVersion: 1, version: 1 };
-  const { credential, wrap } = await vault.handle(asked);
+  const request = { op: 'bootstrap' as const, user, pin: '1234', password: PASSWORD, keyVersion: 1, version: 1 };
+  const { credential, wrap } = await vault.handle(request);
   return { token, credential, wrap };
 }
 
@@ -67,10 +67,10 @@ it('rejects a row with a changed iteration count, version, salt or ciphertext', 
 
 it('does the same work for a correct password, a wrong password and an unknown user', async () => {
   const { token, credential, wrap } = await bootstrapped(1_000);
-  const asked: { iterations: number; salt: number }[] = [];
+  const request: { iterations: number; salt: number }[] = [];
   const counting = {
     derive: (password: string, salt: Buffer, iterations: number) => {
-      asked.push({ iterations, salt: salt.length });
+      request.push({ iterations, salt: salt.length });
       return kdf.derive(password, salt, iterations);
     },
   };
@@ -85,7 +85,7 @@ it('does the same work for a correct password, a wrong password and an unknown u
   ]) {
     await expect(opening(proof)).rejects.toMatchObject({ code: 'WRONG_PASSWORD' });
   }
-  expect(asked).toEqual(Array(4).fill({ iterations: 1_000, salt: 16 }));
+  expect(request).toEqual(Array(4).fill({ iterations: 1_000, salt: 16 }));
   expect(token.pins).toEqual(['1234', '1234']);
 });
 
@@ -116,8 +116,8 @@ it("pads a wrong password's work to the current iteration count, and still rejec
 it('generates a random PIN of the token\'s maximum length and keeps the user of "user:password"', async () => {
   const token = new RecordingToken();
   const vault = new Vault(token, kdf, { iterations: 1_000 });
-  const asked = { op: 'bootstrap' as const, user, pin: 'cu:old', password: PASSWORD, keyVersion: 1, version: 1 };
-  const { credential, wrap } = await vault.handle(asked);
+  const request = { op: 'bootstrap' as const, user, pin: 'cu:old', password: PASSWORD, keyVersion: 1, version: 1 };
+  const { credential, wrap } = await vault.handle(request);
   const proof = { kind: 'password' as const, user, wrap, password: PASSWORD };
   const next = await vault.handle({ op: 'prepare-pin', proof, credentials: [credential], version: 2 });
   await vault.handle({ op: 'open', proof, credentials: [next.credential], hold });
@@ -126,6 +126,6 @@ it('generates a random PIN of the token\'s maximum length and keeps the user of 
 
 it("wraps keys with OWASP's iteration count by default", async () => {
   const vault = new Vault(new RecordingToken(), kdf);
-  const asked = { op: 'bootstrap' as const, user, pin: '1234', password: PASSWORD, keyVersion: 1, version: 1 };
-  expect((await vault.handle(asked)).wrap.iterations).toBe(ITERATIONS);
+  const request = { op: 'bootstrap' as const, user, pin: '1234', password: PASSWORD, keyVersion: 1, version: 1 };
+  expect((await vault.handle(request)).wrap.iterations).toBe(ITERATIONS);
 });

@@ -139,7 +139,7 @@ describe('sealed data', () => {
 
   it('round-trips 500 random contents with distinct nonces', () => {
     const bound = context.session(alice, session);
-    const seen = new Set<string>();
+    const nonces = new Set<string>();
     for (let index = 0; index < 500; index += 1) {
       const content = {
         credential: { ...credential(), pin: randomBytes(1 + (index % 255)), tokenLabel: 'ключ '.repeat(index % 6) },
@@ -147,9 +147,9 @@ describe('sealed data', () => {
       };
       const sealed = sealSession(key, bound, content);
       expect(openSession(key, bound, sealed)).toEqual(content);
-      seen.add(sealed.slice(0, 16));
+      nonces.add(sealed.slice(0, 16));
     }
-    expect(seen.size).toBe(500);
+    expect(nonces.size).toBe(500);
   });
 
   it('hides the length of the PIN', () => {

@@ -22,7 +22,7 @@ export interface Credential {
 /** Associated data of a ciphertext, starting with its kind. The JSON encoding is unambiguous. */
 type Context = readonly (string | number)[];
 
-const person = ({ organization, id, issuer, subject, role }: UserRef) => [organization, id, issuer, subject, role];
+const userFields = ({ organization, id, issuer, subject, role }: UserRef) => [organization, id, issuer, subject, role];
 
 export const context = {
   credential: (organization: string, keyVersion: number, version: number): Context => [
@@ -38,7 +38,7 @@ export const context = {
   ],
   wrap: (user: UserRef, wrap: { keyVersion: number; version: number; iterations: number; salt: string }): Context => [
     'quorum-operator wrapped key 1',
-    ...person(user),
+    ...userFields(user),
     wrap.keyVersion,
     wrap.version,
     wrap.iterations,
@@ -46,7 +46,7 @@ export const context = {
   ],
   invitation: (user: UserRef, keyVersion: number, expiresAt: number): Context => [
     'quorum-operator invitation 1',
-    ...person(user),
+    ...userFields(user),
     keyVersion,
     expiresAt,
   ],
@@ -55,7 +55,7 @@ export const context = {
     session: { id: string; keyVersion: number; credentialVersion: number; expiresAt: number },
   ): Context => [
     'quorum-operator session 1',
-    ...person(user),
+    ...userFields(user),
     session.id,
     session.keyVersion,
     session.credentialVersion,
@@ -63,7 +63,7 @@ export const context = {
   ],
   resealing: (user: UserRef, session: { id: string; keyVersion: number; expiresAt: number }): Context => [
     'quorum-operator session key 1',
-    ...person(user),
+    ...userFields(user),
     session.id,
     session.keyVersion,
     session.expiresAt,

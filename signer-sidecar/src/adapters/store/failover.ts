@@ -58,7 +58,7 @@ export async function firstNonces(queries: Queries): Promise<{ address: string; 
 }
 
 /** Whether one of the latest nonces from `first` up to (not including) `used` has no transaction here. */
-export async function lacksNonces(queries: Queries, address: string, first: number, used: number): Promise<boolean> {
+export async function hasNonceGaps(queries: Queries, address: string, first: number, used: number): Promise<boolean> {
   const from = Math.max(first, used - LATEST_NONCES);
   return (await countKnown(queries, address, from, used)) < used - from;
 }
@@ -105,8 +105,8 @@ export async function restoreTransaction(queries: Queries, row: NewTransaction, 
     "SELECT 1 FROM transactions WHERE address = $1 AND nonce = $2 AND status IN ('signed', 'sent', 'mined')",
     [address, nonce],
   );
-  const lives = atNode && rivals.length === 0;
-  await insertTransactions(queries, [row], lives ? 'sent' : 'failed');
+  const isLive = atNode && rivals.length === 0;
+  await insertTransactions(queries, [row], isLive ? 'sent' : 'failed');
   await queries.query(
     `UPDATE transactions SET followed = true, ended_at = CASE WHEN status = 'failed' THEN now() END,
        error = CASE WHEN status = 'failed' THEN 'the transaction was lost in a database failover' END WHERE id = $1`,
@@ -117,6 +117,6 @@ export async function restoreTransaction(queries: Queries, row: NewTransaction, 
   await queries.query(
     `INSERT INTO idempotency_keys (issuer, subject, key, request_hash, transaction_id) VALUES ($1, $2, $3, $4, $5)
      ON CONFLICT (issuer, subject, key) DO UPDATE SET request_hash = $4, transaction_id = $5 WHERE $6`,
-    [issuer, subject, idempotencyKey, requestHash, id, lives],
+    [issuer, subject, idempotencyKey, requestHash, id, isLive],
   );
 }

@@ -42,9 +42,9 @@ const burst = (store: Queries) => Promise.all([1, 2, 3, 4].map(() => store.query
 describe('a password', () => {
   const inSecret = (text: string) => writeFileSync(login.config.passwordFile, text);
   const onServer = (password: string) => server.sql(`ALTER ROLE "${login.config.user}" PASSWORD $$${password}$$`);
-  const ofUser = `FROM pg_stat_activity WHERE datname = 'managed'`;
+  const fromSessions = `FROM pg_stat_activity WHERE datname = 'managed'`;
   async function reconnect(store: PostgresStore): Promise<void> {
-    await server.sql(`SELECT pg_terminate_backend(pid, 30000) ${ofUser}`);
+    await server.sql(`SELECT pg_terminate_backend(pid, 30000) ${fromSessions}`);
     await until(() => burst(store).then(store.ready.bind(store), () => false), 20_000);
   }
   afterEach(async () => {
@@ -129,7 +129,7 @@ describe.skipIf(!hasPgBouncer()).each(['session', 'transaction'])('through PgBou
   });
 
   test('the server cancels a statement that takes too long', async () => {
-    const store = await ready(bouncer.config, { answerMs: 2_000 });
+    const store = await ready(bouncer.config, { queryTimeoutMs: 2_000 });
     await expect(store.query('SELECT pg_sleep($1)', [60])).rejects.toMatchObject({ code: '57014' });
     expect(await store.query('SELECT 1 AS one')).toEqual([{ one: 1 }]);
   });

@@ -36,8 +36,8 @@ export class PostgresLogin {
     };
   }
 
-  record(password: string | undefined, answer: 'accepted' | 'refused'): void {
-    if (answer === 'accepted') this.#accepted = password;
+  record(password: string | undefined, outcome: 'accepted' | 'refused'): void {
+    if (outcome === 'accepted') this.#accepted = password;
     else this.#refused = password;
   }
 

@@ -24,7 +24,7 @@ export interface PoolsOptions {
   readonly login: PostgresLogin;
   readonly connections: number;
   /** Client-side query timeout in milliseconds. The server cancels a statement after three quarters of it. */
-  readonly answerMs: number;
+  readonly queryTimeoutMs: number;
   readonly log: Logger;
   /** Called when an idle connection breaks or none can be opened. */
   readonly onLoss: (error: Error) => void;
@@ -41,7 +41,7 @@ export class PostgresPools {
   constructor(options: PoolsOptions) {
     this.#options = options;
     this.#timeouts = {
-      statement_timeout: (options.answerMs * 3) / 4,
+      statement_timeout: (options.queryTimeoutMs * 3) / 4,
       // A gateway that hangs while it has an account's row locked must not block the others for ever.
       idle_in_transaction_session_timeout: 15_000,
     };
@@ -50,7 +50,7 @@ export class PostgresPools {
       for (const client of this.#clients.keys()) client.tick();
       this.#pools.main.options.max = options.connections;
       this.#pools.apart.options.max = APART;
-    }, options.answerMs / WATCHDOG_TICKS).unref();
+    }, options.queryTimeoutMs / WATCHDOG_TICKS).unref();
   }
 
   #newPool(max: number): pg.Pool {

@@ -11,7 +11,7 @@ let store: PostgresStore;
 
 beforeAll(async () => {
   server = await TestPostgres.start();
-  store = new PostgresStore(server.config, pino({ level: 'silent' }), { answerMs: 3_000, checkMs: 100 });
+  store = new PostgresStore(server.config, pino({ level: 'silent' }), { queryTimeoutMs: 3_000, checkMs: 100 });
   await store.whenReady();
 });
 
@@ -74,12 +74,12 @@ test('after a write failed on a full disk, the database is not ready until a wri
 });
 
 test('keeps a connection that is idle between queries for longer than the query timeout', async () => {
-  const answer = await store.transaction(async ({ query }) => {
+  const rows = await store.transaction(async ({ query }) => {
     await query('SELECT 1');
     await new Promise((resolve) => setTimeout(resolve, 4_000));
     return query('SELECT 2 AS two');
   });
-  expect(answer).toEqual([{ two: 2 }]);
+  expect(rows).toEqual([{ two: 2 }]);
 });
 
 test('exactly one starting gateway builds missing indexes, without a timeout and without blocking writes', async () => {
@@ -105,7 +105,7 @@ test('exactly one starting gateway builds missing indexes, without a timeout and
     store.query(`SELECT 1 FROM pg_stat_activity WHERE state = 'active' AND query LIKE '% INDEX CONCURRENTLY %'
                  AND pid <> pg_backend_pid() AND clock_timestamp() - query_start > interval '2 s'`);
   const others = [1, 2].map(
-    () => new PostgresStore(server.config, pino({ level: 'silent' }), { answerMs: 2_000, checkMs: 500 }),
+    () => new PostgresStore(server.config, pino({ level: 'silent' }), { queryTimeoutMs: 2_000, checkMs: 500 }),
   );
   const oneBuilds = () =>
     isDeepStrictEqual(others.map((other) => other.lastError()).sort(), [
@@ -153,12 +153,12 @@ test('a migration times out on a table held by a long read instead of blocking o
 });
 
 test('fails one query as retryable after losing a prepared statement, then stops preparing', async () => {
-  const ask = () => store.query<{ sum: number }>('SELECT $1::int + 1 AS sum', [1], 'sum');
+  const query = () => store.query<{ sum: number }>('SELECT $1::int + 1 AS sum', [1], 'sum');
   const prepared = () => store.query("SELECT name FROM pg_prepared_statements WHERE name = 'sum'");
-  expect(await ask()).toEqual([{ sum: 2 }]);
+  expect(await query()).toEqual([{ sum: 2 }]);
   expect(await prepared()).toHaveLength(1);
   await store.query('DEALLOCATE ALL');
-  await expect(ask()).rejects.toThrow(StoreUnavailableError);
-  expect(await ask()).toEqual([{ sum: 2 }]);
+  await expect(query()).rejects.toThrow(StoreUnavailableError);
+  expect(await query()).toEqual([{ sum: 2 }]);
   expect(await prepared()).toEqual([]);
 });

@@ -15,7 +15,7 @@ export interface PostgresOptions {
   /** Interval of the health check, in milliseconds. */
   checkMs?: number;
   /** Client-side query timeout in milliseconds. The server cancels a statement after three quarters of it. */
-  answerMs?: number;
+  queryTimeoutMs?: number;
 }
 
 export class PostgresStore implements Store {
@@ -36,12 +36,12 @@ export class PostgresStore implements Store {
   #builder: PostgresClient | undefined;
 
   constructor(config: PostgresConfig, log: Logger, options: PostgresOptions = {}) {
-    const { connections = 8, checkMs = 2_000, answerMs = 20_000 } = options;
+    const { connections = 8, checkMs = 2_000, queryTimeoutMs = 20_000 } = options;
     this.#log = log;
     this.#checkMs = checkMs;
     this.#login = new PostgresLogin(config);
     const onLoss = (error: Error) => this.#lost(error);
-    this.#pools = new PostgresPools({ login: this.#login, connections, answerMs, log, onLoss });
+    this.#pools = new PostgresPools({ login: this.#login, connections, queryTimeoutMs, log, onLoss });
     void this.#check();
   }
 

@@ -103,10 +103,10 @@ test('orders the transactions of one commit by nonce across pages', async () => 
     for (let index = 0; index < 9; index += 1) created.unshift((await insert('dave', {}, queries)).id);
   });
   const dave = { issuer: 'i', subject: 'dave' };
-  const seen: string[] = [];
+  const listed: string[] = [];
   for (let page = await listTransactions(store, dave, { limit: 2 }); page.length > 0; ) {
-    seen.push(...page.map(({ id }) => id));
-    page = await listTransactions(store, dave, { limit: 2, before: seen.at(-1) });
+    listed.push(...page.map(({ id }) => id));
+    page = await listTransactions(store, dave, { limit: 2, before: listed.at(-1) });
   }
-  expect(seen).toEqual(created);
+  expect(listed).toEqual(created);
 });

@@ -33,8 +33,8 @@ export const traceOfPrivate = () =>
     action: "Get the transaction's outcome with eth_getTransactionReceipt.",
   });
 
-export const traceTooLarge = (what: string) =>
-  new RpcError(codes.limit, `the trace ${what}`, {
+export const traceTooLarge = (problem: string) =>
+  new RpcError(codes.limit, `the trace ${problem}`, {
     reason: 'answer_too_large',
     action:
       'Use {"tracer": "callTracer"}, or set disableStack, disableStorage or limit. Send large traces one per request.',

@@ -140,10 +140,10 @@ export const batchTooLarge = (count: number, limit: number) =>
     { httpStatus: 413 },
   );
 
-export const unsupportedMedia = (what: string) =>
+export const unsupportedMedia = (subject: string) =>
   new RpcError(
     codes.invalidRequest,
-    `unsupported ${what}`,
+    `unsupported ${subject}`,
     { reason: 'media_type', action: 'Send the body as uncompressed application/json.' },
     { httpStatus: 415 },
   );
@@ -234,7 +234,7 @@ export const policiesNotLoaded = () =>
 
 // --- limits
 
-export const rateLimited = (retryAfterSeconds: number, who: 'subject' | 'address') =>
+export const rateLimited = (retryAfterSeconds: number, limitedBy: 'subject' | 'address') =>
   new RpcError(
     codes.limit,
     'rate limit exceeded',
@@ -243,7 +243,7 @@ export const rateLimited = (retryAfterSeconds: number, who: 'subject' | 'address
       retryable: true,
       retryAfterSeconds,
       action:
-        who === 'subject'
+        limitedBy === 'subject'
           ? 'Wait and retry, or raise spec.rpc.limits of the QuorumNode.'
           : 'This address sent too many requests without a valid token. Wait, then send a valid token.',
     },
@@ -258,10 +258,10 @@ export const overloaded = (limit: number) =>
     { httpStatus: 503 },
   );
 
-export const overShare = (what: 'requests in flight' | 'WebSockets', limit: number) =>
+export const overShare = (subject: 'requests in flight' | 'WebSockets', limit: number) =>
   new RpcError(
     codes.limit,
-    `too many ${what} for this user: the limit of ${limit} is shared with other users`,
+    `too many ${subject} for this user: the limit of ${limit} is shared with other users`,
     {
       reason: 'over_share',
       retryable: true,

@@ -3,17 +3,17 @@ import { codes, RpcError } from './rpc-error.ts';
 // --- transfers
 
 /** Amounts are in base units, or in wei where `token` is empty. */
-export const insufficientFunds = (found: { balance: bigint; onTheWay: bigint; wanted: bigint; token: string }) => {
-  const { balance, onTheWay, wanted, token } = found;
+export const insufficientFunds = (found: { balance: bigint; pending: bigint; needed: bigint; token: string }) => {
+  const { balance, pending, needed, token } = found;
   const unit = token === '' ? 'wei' : `base units of ${token}`;
   return new RpcError(
     codes.server,
-    `insufficient funds: the account has ${balance} ${unit}, of which pending transactions spend ${onTheWay}, and ${wanted} are needed`,
+    `insufficient funds: the account has ${balance} ${unit}, of which pending transactions spend ${pending}, and ${needed} are needed`,
     {
       reason: 'insufficient_funds',
       balance: String(balance),
-      pending: String(onTheWay),
-      needed: String(wanted),
+      pending: String(pending),
+      needed: String(needed),
       ...(token === '' ? {} : { token }),
       action: 'Send less, or fund the account. Nothing was signed and no nonce was used.',
     },
@@ -63,10 +63,10 @@ export const notMoved = (data: object) =>
     { httpStatus: 422 },
   );
 
-export const notAToken = (token: string, what: string) =>
+export const notAToken = (token: string, functionName: string) =>
   new RpcError(
     codes.invalidParams,
-    `token: ${token} did not return a valid ERC-20 result for ${what}`,
+    `token: ${token} did not return a valid ERC-20 result for ${functionName}`,
     { reason: 'not_a_token', field: 'token', action: 'Set token to the address of the token contract on this chain.' },
     { httpStatus: 422 },
   );

@@ -47,8 +47,9 @@ export class Accounts {
     const account = this.#byAddress.get(address.toLowerCase());
     if (account !== undefined && !account.retired) return account;
     const addresses = this.list().map((each) => each.address);
-    const what = account === undefined ? 'not an account of this signer' : 'a retired account and can no longer sign';
-    throw invalidParams(`${field}: ${address} is ${what}`, {
+    const problem =
+      account === undefined ? 'not an account of this signer' : 'a retired account and can no longer sign';
+    throw invalidParams(`${field}: ${address} is ${problem}`, {
       reason: account === undefined ? 'unknown_account' : 'retired_account',
       account: address.toLowerCase(),
       field,

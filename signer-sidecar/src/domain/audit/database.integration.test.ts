@@ -57,7 +57,7 @@ const user = (subject: string): Identity => ({
 
 interface Sidecar {
   signer: Signer;
-  ask(method: LocalMethod, params: unknown, subject?: string): Promise<unknown>;
+  request(method: LocalMethod, params: unknown, subject?: string): Promise<unknown>;
   send(subject?: string): Promise<unknown>;
 }
 
@@ -81,10 +81,10 @@ async function sidecar(store: Store, hsm: Keyed, node: string): Promise<Sidecar>
   const signer = new Signer(parts);
   signer.start();
   await until(() => signer.status().databaseReady);
-  const ask: Sidecar['ask'] = (method, params, subject = 'alice') =>
+  const request: Sidecar['request'] = (method, params, subject = 'alice') =>
     signer.handle(method, params, { identity: user(subject), rules: ['scope rpc://eth_*'] });
   const transaction = { from: hsm.account.address, to: receiver, data: '0xa9059cbb00', gas: '0xffff', value: '0x0' };
-  return { signer, ask, send: (subject) => ask('eth_sendTransaction', [transaction], subject) };
+  return { signer, request, send: (subject) => request('eth_sendTransaction', [transaction], subject) };
 }
 
 function checkpointer(store: Store, hsm: Keyed, node = 'n1', changes: object = {}): Checkpointer {
@@ -168,7 +168,7 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
   test('migrates a version 1 database, whose chains continue and verify with the new ones', async () => {
     expect(await store.query('SELECT sequence FROM audit WHERE format = 1')).toHaveLength(2);
     await appendFormat1Entry((sql, parameters) => store.query(sql, parameters), 3, former);
-    await one.ask('personal_sign', ['0x68', hsm.account.address]);
+    await one.request('personal_sign', ['0x68', hsm.account.address]);
     expect((await pollUntilNotBusy(checkpointer(store, hsm))).kind).not.toBe('busy');
     expect(await verifyAudit(await lines(store), { publicKey })).toMatchObject({
       ok: true,
@@ -179,8 +179,8 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
   test('records the caller, purpose and rules, but no message or call data', async () => {
     const before = new Set(await lines(store));
     const secret = Buffer.from('the secret message').toString('hex');
-    await one.ask('personal_sign', [`0x${secret}`, hsm.account.address]);
-    await one.ask('eth_signTypedData_v4', [hsm.account.address, typed]);
+    await one.request('personal_sign', [`0x${secret}`, hsm.account.address]);
+    await one.request('eth_signTypedData_v4', [hsm.account.address, typed]);
     await one.send('bob');
     const all = await lines(store);
     const [message, data, transaction] = entriesOf(all.filter((line) => !before.has(line)))
@@ -220,8 +220,8 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
       entryCounts.push((await store.query('SELECT 1 AS one FROM audit WHERE entry LIKE $1', [`%${hex}%`])).length);
     };
     const sign = { from: hsm.account.address, to: receiver, nonce: '0x63', gas: '0x5208' };
-    await one.ask('personal_sign', ['0x6869', hsm.account.address]);
-    await one.ask('eth_signTransaction', [sign]);
+    await one.request('personal_sign', ['0x6869', hsm.account.address]);
+    await one.request('eth_signTransaction', [sign]);
     hsm.before = undefined;
     expect(entryCounts).toEqual([1, 1]);
     expect(await count(store)).toBe(before + 2);
@@ -232,9 +232,9 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
     const before = await count(store);
     await store.query('ALTER TABLE audit ADD CONSTRAINT full_disk CHECK (sequence < 0) NOT VALID');
     const requests = [
-      one.ask('personal_sign', ['0x68', hsm.account.address]),
-      one.ask('eth_signTypedData_v4', [hsm.account.address, typed]),
-      one.ask('eth_signTransaction', [{ from: hsm.account.address, to: receiver, nonce: '0x63', gas: '0x5208' }]),
+      one.request('personal_sign', ['0x68', hsm.account.address]),
+      one.request('eth_signTypedData_v4', [hsm.account.address, typed]),
+      one.request('eth_signTransaction', [{ from: hsm.account.address, to: receiver, nonce: '0x63', gas: '0x5208' }]),
       one.send(),
       one.send('bob'),
     ];
@@ -301,7 +301,7 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
     await Promise.all(
       Array.from({ length: 60 }, (_, index) => {
         const at = index % 2 === 0 ? one : two;
-        return index % 3 === 0 ? at.send(`u${index}`) : at.ask('personal_sign', ['0x68', hsm.account.address]);
+        return index % 3 === 0 ? at.send(`u${index}`) : at.request('personal_sign', ['0x68', hsm.account.address]);
       }),
     );
     await two.signer.stop();
@@ -319,7 +319,7 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
     const twin = await sidecar(store, hsm, 'n1');
     await Promise.all(
       Array.from({ length: 20 }, (_, index) =>
-        (index % 2 ? one : twin).ask('personal_sign', ['0x68', hsm.account.address]),
+        (index % 2 ? one : twin).request('personal_sign', ['0x68', hsm.account.address]),
       ),
     );
     await twin.signer.stop();
@@ -502,11 +502,11 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
   test('returns a retryable error and signs nothing while the server is down, then resumes with a valid log', async () => {
     const hsm = new MemoryHsm(78);
     const store = new PostgresStore(postgres.config, log, { checkMs: 100 });
-    const { signer, ask, send } = await sidecar(store, hsm, 'lost');
-    await Promise.all([send(), ask('personal_sign', ['0x68', hsm.account.address])]);
+    const { signer, request, send } = await sidecar(store, hsm, 'lost');
+    await Promise.all([send(), request('personal_sign', ['0x68', hsm.account.address])]);
     const signed = hsm.signed;
     await postgres.kill();
-    for (const attempt of [() => send(), () => ask('personal_sign', ['0x68', hsm.account.address]), () => send()]) {
+    for (const attempt of [() => send(), () => request('personal_sign', ['0x68', hsm.account.address]), () => send()]) {
       await expect(attempt()).rejects.toMatchObject({
         code: -32603,
         httpStatus: 503,
@@ -516,7 +516,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     expect(hsm.signed).toBe(signed);
     await postgres.run();
     await until(() => store.ready());
-    await Promise.all([send(), ask('personal_sign', ['0x68', hsm.account.address])]);
+    await Promise.all([send(), request('personal_sign', ['0x68', hsm.account.address])]);
     expect(hsm.signed).toBe(signed + 2);
     await createCheckpoint(checkpointer(store, hsm, 'lost'));
     const keys = [new MemoryHsm(77), hsm].map((each) => each.keys()[0]!.publicKey);

@@ -136,10 +136,10 @@ const domainFields = ['name', 'version', 'chainId', 'verifyingContract', 'salt']
 const MAX_TEXT = 200;
 
 export function typedDataPurpose(primaryType: string, domain: Record<string, unknown>): Purpose {
-  const cut: TypedDomain = {};
+  const truncated: TypedDomain = {};
   for (const field of domainFields) {
     const value = domain[field];
-    if (value !== undefined && value !== null) cut[field] = String(value).slice(0, MAX_TEXT);
+    if (value !== undefined && value !== null) truncated[field] = String(value).slice(0, MAX_TEXT);
   }
-  return { kind: 'typed-data', primaryType: primaryType.slice(0, MAX_TEXT), domain: cut };
+  return { kind: 'typed-data', primaryType: primaryType.slice(0, MAX_TEXT), domain: truncated };
 }

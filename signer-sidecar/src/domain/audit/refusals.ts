@@ -17,7 +17,7 @@ export class RefusalLog {
   readonly #log: Logger;
   readonly #perUser: RateLimiter;
   readonly #total: RateLimiter;
-  #leftOut = 0;
+  #skipped = 0;
 
   /** @param now milliseconds, monotonic */
   constructor(audit: AuditLog, log: Logger, now?: () => number) {
@@ -29,24 +29,24 @@ export class RefusalLog {
   }
 
   get leftOut(): number {
-    return this.#leftOut;
+    return this.#skipped;
   }
 
   /** Writes a refusal's entry, or counts it as skipped. Never throws, so a failed write does not block the response. */
   async write(entry: AuditEntry): Promise<void> {
     const { issuer, subject } = entry.who;
     if (this.#perUser.take(JSON.stringify([issuer, subject])) > 0 || this.#total.take('') > 0) {
-      this.#leftOut += 1;
+      this.#skipped += 1;
       return;
     }
-    const leftOut = this.#leftOut;
-    this.#leftOut = 0;
+    const leftOut = this.#skipped;
+    this.#skipped = 0;
     const { rules } = entry.verdict;
     const recordedRules = leftOut === 0 ? rules : [...rules, `${leftOut} refusals before have no entry`];
     try {
       await this.#audit.write({ ...entry, verdict: { ...entry.verdict, rules: recordedRules } });
     } catch (error) {
-      this.#leftOut += leftOut;
+      this.#skipped += leftOut;
       this.#log.error({ err: error, issuer, subject, rules }, 'failed to write the audit entry for a refused request');
     }
   }

@@ -111,12 +111,12 @@ describe.each(stores.slice(0, postgresBinaries() === undefined ? 1 : 2))('verifi
 
   const verify = async (queries: Queries, rowsAtOnce: number) => {
     let faults = 0;
-    const places = [];
+    const locations = [];
     for await (const part of verifyStored(queries, log.checkpoints.at(-1)!, rowsAtOnce)) {
       faults += part.faults;
-      if (part.fault !== undefined) places.push(part.fault);
+      if (part.fault !== undefined) locations.push(part.fault);
     }
-    return { faults, places };
+    return { faults, places: locations };
   };
 
   test('finds no fault in an intact log at any batch size', async () => {
@@ -140,8 +140,8 @@ describe.each(stores.slice(0, postgresBinaries() === undefined ? 1 : 2))('verifi
     const undone = new Error('put back');
     const work = store.transaction(async (queries) => {
       for (const statement of sql.split('; ')) await queries.query(statement);
-      const { places } = await verify(queries, 5);
-      expect(places[0]).toMatchObject(at);
+      const { places: locations } = await verify(queries, 5);
+      expect(locations[0]).toMatchObject(at);
       for (const rows of [1, 3, 100]) expect((await verify(queries, rows)).faults).toBeGreaterThan(0);
       throw undone;
     });
@@ -164,16 +164,16 @@ describe.each(stores.slice(0, postgresBinaries() === undefined ? 1 : 2))('verifi
   });
 
   test('fetches no audit entry from the database', async () => {
-    const answers: object[][] = [];
+    const results: object[][] = [];
     const query: Queries['query'] = async <Row extends object>(sql: string, parameters?: unknown[]) => {
       const rows = await store.query<Row>(sql, parameters);
-      answers.push(rows);
+      results.push(rows);
       return rows;
     };
     await verify({ query }, 10);
-    expect(answers).toHaveLength(1 + 3 + 3);
-    expect(JSON.stringify(answers.flat())).not.toContain('alice');
-    expect(answers.every((rows) => rows.length === 1)).toBe(true);
+    expect(results).toHaveLength(1 + 3 + 3);
+    expect(JSON.stringify(results.flat())).not.toContain('alice');
+    expect(results.every((rows) => rows.length === 1)).toBe(true);
   });
 
   test('detects a wrong signature only when its checkpoint is in the checked range', async () => {

@@ -78,10 +78,10 @@ async function* verifyChain(
   for (let to = sequence; to > 0; to -= rowsAtOnce) {
     const from = Math.max(to - rowsAtOnce, 0);
     const parameters = [from, to, expected, ...(writer === undefined ? [] : [writer])];
-    const began = performance.now();
-    const answer: Checked[] = await store.query(sql, parameters);
-    const tookMs = performance.now() - began;
-    const { found, wrong, at, previous } = answer[0]!;
+    const startedAt = performance.now();
+    const checked: Checked[] = await store.query(sql, parameters);
+    const tookMs = performance.now() - startedAt;
+    const { found, wrong, at, previous } = checked[0]!;
     // A missing row also invalidates its predecessor, so take the maximum and not the sum.
     const rows = to - from;
     const faults = Math.max(Number(wrong), rows - Number(found));
@@ -91,8 +91,8 @@ async function* verifyChain(
   }
 }
 
-function describe(writer: string | undefined, at: number, which: string): Fault {
-  const what = `changed, removed or moved: ${which}`;
+function describe(writer: string | undefined, at: number, detail: string): Fault {
+  const what = `changed, removed or moved: ${detail}`;
   return writer === undefined ? { checkpoint: at, what } : { writer, sequence: at, what };
 }
 

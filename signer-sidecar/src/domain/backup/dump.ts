@@ -74,16 +74,16 @@ async function tablesInOrder(queries: Queries, kind: DumpKind): Promise<string[]
     `SELECT f.relname AS "from", t.relname AS "to" FROM pg_constraint k
      JOIN pg_class f ON f.oid = k.conrelid JOIN pg_class t ON t.oid = k.confrelid WHERE k.contype = 'f'`,
   );
-  const wanted = found
+  const included = found
     .map(({ name }) => name)
     .filter((name) => kind !== 'signer' || !(REBUILT.test(name) || name === 'schema_migrations'));
   const ordered: string[] = [];
   const visit = (name: string, trail: readonly string[]) => {
-    if (ordered.includes(name) || trail.includes(name) || !wanted.includes(name)) return;
+    if (ordered.includes(name) || trail.includes(name) || !included.includes(name)) return;
     for (const { from, to } of references) if (from === name) visit(to, [...trail, name]);
     ordered.push(name);
   };
-  for (const name of wanted) visit(name, []);
+  for (const name of included) visit(name, []);
   return ordered;
 }
 

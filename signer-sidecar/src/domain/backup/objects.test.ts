@@ -23,7 +23,7 @@ const secret = (values: Record<string, string | Buffer>): StoredData =>
 const token = async (files: Parameters<typeof pack>[0]) =>
   secret({ 'token.json': JSON.stringify({ keys: [{ address: ACCOUNT }] }), 'token.tar.gz': await pack(files) });
 
-const wanted = [
+const archivedObjects = [
   ['NodeKeys', 'Secret', 'member-nodekey'],
   ['Authority', 'Secret', 'organization-ca'],
   ['TesseraKeys', 'Secret', 'plain'],
@@ -32,7 +32,7 @@ const wanted = [
   ['Genesis', 'ConfigMap', 'genesis'],
 ] as const;
 const config: Pick<BackupConfig, 'objects' | 'expected'> = {
-  objects: wanted.map(([content, kind, name]) => ({
+  objects: archivedObjects.map(([content, kind, name]) => ({
     content,
     directory: '/unused',
     manifest: { apiVersion: 'v1', kind, metadata: { name, namespace: 'demo-alpha' } },

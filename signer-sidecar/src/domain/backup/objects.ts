@@ -17,11 +17,11 @@ export async function checkObjects(
 ): Promise<void> {
   for (const { content, manifest } of objects) {
     const { kind, metadata } = manifest;
-    const what = `${kind} ${metadata.name} (${content})`;
+    const description = `${kind} ${metadata.name} (${content})`;
     const data = stored.get(`objects/${kind}-${metadata.name}.json`);
-    if (!data) throw new Error(`${what} is missing from the archive`);
-    if (Object.keys(data).length === 0) throw new Error(`${what} is empty`);
-    if (content === 'Authority') checkCa(what, data);
+    if (!data) throw new Error(`${description} is missing from the archive`);
+    if (Object.keys(data).length === 0) throw new Error(`${description} is empty`);
+    if (content === 'Authority') checkCa(description, data);
   }
   const secret = (name: string) => stored.get(`objects/Secret-${name}.json`) ?? {};
   for (const key of expected.nodeKeys) checkNodeKey(key, secret(key.secret));
@@ -73,14 +73,14 @@ function checkTesseraKey({ secret, publicKey }: Expected['tesseraKeys'][number],
     throw new Error(`Secret ${secret} contains the key of ${found}, but Tessera's public key is ${publicKey}`);
 }
 
-function checkCa(what: string, data: StoredData): void {
+function checkCa(description: string, data: StoredData): void {
   let fits = false;
   try {
     fits = new X509Certificate(text(data, 'tls.crt')).checkPrivateKey(createPrivateKey(text(data, 'tls.key')));
   } catch {
     // The certificate or the key is malformed.
   }
-  if (!fits) throw new Error(`${what} does not contain a certificate with a matching private key`);
+  if (!fits) throw new Error(`${description} does not contain a certificate with a matching private key`);
 }
 
 /** The token's keys cannot be checked without the PINs. */

@@ -41,10 +41,10 @@ export async function prune(destination: Destination, rules: Rules, current: Sto
     if (denied) return { kept: stored, snapshots: [], failure: unlisted(denied) };
     const failed = leftovers(found, rules.backup.name);
     // The keys of a lost network must not expire in favour of a new network with the same name.
-    const ours = stored.filter(
+    const sameNetwork = stored.filter(
       ({ name, network }) => !failed.includes(name) && (!current.network || !network || network === current.network),
     );
-    const old = expired(ours, rules.retention, now, rules.restoreTest).filter((each) => each !== current);
+    const old = expired(sameNetwork, rules.retention, now, rules.restoreTest).filter((each) => each !== current);
     const due = [...failed.map((name) => ({ name })), ...old.toReversed()];
     const { gone, ...rest } = await removeEach(destination, due);
     return { kept: stored.filter(({ name }) => !gone.has(name)), ...rest };
@@ -74,10 +74,10 @@ async function removeEach(
     gone.add(name);
     if (snapshot !== undefined) snapshots.push(snapshot);
   }
-  const what = `${errors.length} old ${errors.length === 1 ? 'backup' : 'backups'} could not be deleted`;
-  return { gone, snapshots, failure: errors.length > 0 ? failureOf(what, errors[0]) : undefined };
+  const summary = `${errors.length} old ${errors.length === 1 ? 'backup' : 'backups'} could not be deleted`;
+  return { gone, snapshots, failure: errors.length > 0 ? failureOf(summary, errors[0]) : undefined };
 }
 
-function failureOf(what: string, error: unknown): string {
-  return `${what}: ${error instanceof Error ? error.message : String(error)}`.slice(0, MAX_FAILURE_LENGTH);
+function failureOf(summary: string, error: unknown): string {
+  return `${summary}: ${error instanceof Error ? error.message : String(error)}`.slice(0, MAX_FAILURE_LENGTH);
 }

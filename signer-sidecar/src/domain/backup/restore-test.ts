@@ -130,7 +130,7 @@ const DISK_FULL = '53100';
 async function verifyDump(
   lines: AsyncIterable<string>,
   publicKeys: readonly string[],
-  what: string,
+  source: string,
   directory: string,
 ): Promise<void> {
   const database = await PGlite.create(directory, { postgresqlconf: SETTINGS });
@@ -144,11 +144,11 @@ async function verifyDump(
       if (header.kind !== 'signer') return;
       const verifier = new AuditVerifier({ publicKey: publicKeys });
       await exportAudit(queries, (line) => verifier.line(line.trimEnd()), { tail: true });
-      assertAuditValid(verifier.end(), `the audit log in ${what}`);
+      assertAuditValid(verifier.end(), `the audit log in ${source}`);
     });
   } catch (error) {
-    if ((error as { code?: string }).code === DISK_FULL) throw outOfMemory(what);
-    throw new Error(`${what}: ${(error as Error).message}`, { cause: error });
+    if ((error as { code?: string }).code === DISK_FULL) throw outOfMemory(source);
+    throw new Error(`${source}: ${(error as Error).message}`, { cause: error });
   } finally {
     await database.close();
     rmSync(directory, { recursive: true, force: true });
@@ -158,17 +158,17 @@ async function verifyDump(
 async function verifyAuditLog(
   lines: AsyncIterable<string>,
   publicKeys: readonly string[],
-  what: string,
+  source: string,
 ): Promise<void> {
-  assertAuditValid(await verifyAudit(lines, { publicKey: publicKeys }), what);
+  assertAuditValid(await verifyAudit(lines, { publicKey: publicKeys }), source);
 }
 
-function assertAuditValid(report: AuditReport, what: string): void {
+function assertAuditValid(report: AuditReport, source: string): void {
   // Accept a log with an intact hash chain that has no checkpoint yet.
   const [fault] = report.faults;
   const unsigned =
     report.checkpoints === 0 && report.faultsTotal === 1 && fault?.what.startsWith('there is no checkpoint');
-  if (!report.ok && !unsigned) throw new Error(`${what}: ${report.faults[0]?.what} (${report.faultsTotal} faults)`);
+  if (!report.ok && !unsigned) throw new Error(`${source}: ${report.faults[0]?.what} (${report.faultsTotal} faults)`);
 }
 
 function drained(stream: PassThrough): Promise<void> {

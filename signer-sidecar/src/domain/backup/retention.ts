@@ -23,18 +23,18 @@ export function expired(
   const sorted = newestFirst(stored, now);
   const lastVerified = sorted.find(({ verified }) => verified);
   const isYoung = ({ time }: Stored) => days !== undefined && now.getTime() - Date.parse(time) < days * DAY_MS;
-  const mayGo = (each: Stored) => each !== lastVerified && !isYoung(each);
+  const isDeletable = (each: Stored) => each !== lastVerified && !isYoung(each);
   if (!restoreTest) {
     const beyond = (restored: boolean) => sorted.filter((each) => each.restored === restored).slice(count);
-    return [...beyond(true), ...beyond(false)].filter(mayGo);
+    return [...beyond(true), ...beyond(false)].filter(isDeletable);
   }
   // Compare positions and not times, because two backups can have the same time.
   const lastRestored = sorted.findIndex(({ restored }) => restored);
   if (lastRestored === -1) return [];
   let restored = 0;
-  return sorted.filter((each, place) => {
+  return sorted.filter((each, index) => {
     if (each.restored) restored += 1;
-    if (place <= lastRestored) return false;
-    return mayGo(each) && restored > (each.restored ? count : count - 1);
+    if (index <= lastRestored) return false;
+    return isDeletable(each) && restored > (each.restored ? count : count - 1);
   });
 }

@@ -111,11 +111,11 @@ export async function waitForGateways(signers: readonly SignerSource[], withinMs
     const agent = agentOf(signer);
     try {
       while (performance.now() < until) {
-        const answered = await request(`${signer.url}/`, { dispatcher: agent }).then(
+        const responded = await request(`${signer.url}/`, { dispatcher: agent }).then(
           ({ body }) => body.dump().then(() => true),
           () => false,
         );
-        if (answered) break;
+        if (responded) break;
         await sleep(2_000);
       }
     } finally {
@@ -127,17 +127,17 @@ export async function waitForGateways(signers: readonly SignerSource[], withinMs
 async function* streamFromGateway(signer: SignerSource, path: string): AsyncGenerator<Uint8Array> {
   const { name, url } = signer;
   const agent = agentOf(signer);
-  const what = `${path.startsWith('/audit') ? 'the audit log' : 'the database'} of signer ${name}`;
+  const description = `${path.startsWith('/audit') ? 'the audit log' : 'the database'} of signer ${name}`;
   try {
     const { statusCode, body } = await request(`${url}${path}`, { dispatcher: agent });
     if (statusCode !== 200) {
       const text = (await body.text()).slice(0, 300);
-      throw new BackupError('SourceUnreadable', `${what}: the gateway returned HTTP ${statusCode} ${text}`);
+      throw new BackupError('SourceUnreadable', `${description}: the gateway returned HTTP ${statusCode} ${text}`);
     }
     yield* body;
   } catch (error) {
     if (error instanceof BackupError) throw error;
-    throw new BackupError('SourceUnreadable', `${what}: ${(error as Error).message}`, { cause: error });
+    throw new BackupError('SourceUnreadable', `${description}: ${(error as Error).message}`, { cause: error });
   } finally {
     await agent.destroy();
   }

@@ -149,8 +149,8 @@ async function tryRestore(config: BackupConfig, destination: Destination): Promi
     const archive = await destination.read(`${config.name}/${ARCHIVE_FILE}`);
     await testRestore(archive, manifest, identity, config);
     if (manifest.chain && config.chain) {
-      const shown = evaluateRestoreTest(config.chain.trialDirectory, manifest.chain);
-      contents = contents.map((content) => (content === 'ChainData' ? shown : content));
+      const verifiedContent = evaluateRestoreTest(config.chain.trialDirectory, manifest.chain);
+      contents = contents.map((content) => (content === 'ChainData' ? verifiedContent : content));
     }
     restoreTriedAt = new Date().toISOString();
     await destination.putText(`${config.name}/${VERIFIED_FILE}`, `${JSON.stringify({ restoreTriedAt })}\n`);

@@ -63,8 +63,8 @@ it.each([
   [{ label: 'twin', serial: '2' }, /^pass.*"2"/],
   [{ label: 'twin' }, /^fail.*spec\.token\.service\.serial/],
   [{ label: 'other' }, /^fail.*reports "hsm" \(serial ""\), "twin"/],
-])('evaluates the token selector %j', (wanted, expected) => {
-  expect(selectToken(tokens, wanted, 'service', false).evaluation.join()).toMatch(expected);
+])('evaluates the token selector %j', (selector, expected) => {
+  expect(selectToken(tokens, selector, 'service', false).evaluation.join()).toMatch(expected);
 });
 
 it('a long report fits a termination message with all its findings', () => {

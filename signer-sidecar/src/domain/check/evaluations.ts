@@ -91,19 +91,21 @@ export function loadAdvice(problem: string, daemon: boolean): string {
 
 export function selectToken(
   tokens: readonly TokenName[],
-  wanted: Pick<CheckConfig['account'], 'label' | 'serial'>,
+  selector: Pick<CheckConfig['account'], 'label' | 'serial'>,
   role: TokenRole,
   daemon: boolean,
 ): { token?: TokenName; evaluation: Evaluation } {
   const show = ({ label, serial }: TokenName): string => `"${label}" (serial "${serial}")`;
   const field = role === 'account' ? 'spec.token' : 'spec.token.service';
-  const found = tokens.filter(({ label, serial }) => label === wanted.label && (wanted.serial ?? serial) === serial);
+  const found = tokens.filter(
+    ({ label, serial }) => label === selector.label && (selector.serial ?? serial) === serial,
+  );
   const [token] = found;
   if (token && found.length === 1) return { token, evaluation: ['pass', `Found ${show(token)}.`] };
   if (token)
     return { evaluation: ['fail', `Several tokens match: ${found.map(show).join(', ')}.`, `Set ${field}.serial.`] };
   if (tokens.length === 0) return { evaluation: ['fail', 'The module reports no tokens.', loadAdvice('', daemon)] };
-  const name = wanted.serial === undefined ? `"${wanted.label}"` : show({ ...wanted, serial: wanted.serial });
+  const name = selector.serial === undefined ? `"${selector.label}"` : show({ ...selector, serial: selector.serial });
   const recreate = role === 'account' ? ' The label is immutable: create the HsmSigner again.' : '';
   return {
     evaluation: [

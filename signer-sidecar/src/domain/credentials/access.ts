@@ -220,12 +220,12 @@ export class Access implements Authorizer {
   }
 
   /** Drops a session's or user's grants immediately. Other gateways notice within seconds. */
-  revoke(what: { session: string } | { user: string }): void {
+  revoke(target: { session: string } | { user: string }): void {
     for (const [key, grant] of this.#grants) {
-      const hit = 'session' in what ? grant.session === what.session : grant.user === what.user;
+      const hit = 'session' in target ? grant.session === target.session : grant.user === target.user;
       if (hit) this.#drop(key, grant);
     }
-    if ('session' in what) this.#organization.hsm.release(what.session);
+    if ('session' in target) this.#organization.hsm.release(target.session);
   }
 }
 

@@ -101,10 +101,11 @@ describe.skipIf(postgresBinaries() === undefined)('secret leaks', () => {
 
   test('serves enrollment, signing, a transfer, a PIN change and a password change', async () => {
     await until(async () => {
-      const begun = await request('admin', 0, 'POST', '/v1/bootstrap', { pin: PIN, password: ADMIN_PASSWORD }).catch(
-        () => undefined,
-      );
-      return begun?.status === 201;
+      const bootstrapped = await request('admin', 0, 'POST', '/v1/bootstrap', {
+        pin: PIN,
+        password: ADMIN_PASSWORD,
+      }).catch(() => undefined);
+      return bootstrapped?.status === 201;
     }, 60_000);
     // The second gateway may still be starting: it then refuses the connection, or answers 503.
     const login = () => request('admin', 1, 'POST', '/v1/sessions', { password: ADMIN_PASSWORD });
@@ -112,8 +113,8 @@ describe.skipIf(postgresBinaries() === undefined)('secret leaks', () => {
     const admin = await login();
     expect(admin.status, JSON.stringify(admin.body)).toBe(201);
     const adminSession = { 'quorum-session': admin.body.secret };
-    const wanted = { issuer: 'https://login.alpha.example', subject: 'alice' };
-    const invited = await request('admin', 1, 'POST', '/v1/users', wanted, adminSession);
+    const invitation = { issuer: 'https://login.alpha.example', subject: 'alice' };
+    const invited = await request('admin', 1, 'POST', '/v1/users', invitation, adminSession);
     const { code } = invited.body;
     expect((await request('alice', 0, 'POST', '/v1/enrolments', { code, password: PASSWORD })).status).toBe(201);
     const opened = await request('alice', 0, 'POST', '/v1/sessions', { password: PASSWORD });
@@ -174,9 +175,9 @@ describe.skipIf(postgresBinaries() === undefined)('secret leaks', () => {
     const log = () => `${output}{"msg":"${encodeURIComponent(PASSWORD)}"}`;
     try {
       const { found } = await searchEverywhere(secrets, [...folders, planted], dump, log);
-      const places = new Set(found.map(({ place }) => place));
+      const locations = new Set(found.map(({ location }) => location));
       for (const place of [file, 'log', 'dump', `/proc/${bystander.pid}/environ`, `/proc/${bystander.pid}/cmdline`]) {
-        expect(places).toContain(place);
+        expect(locations).toContain(place);
       }
     } finally {
       bystander.kill();

@@ -173,8 +173,13 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     // The HSM process checks expiry against its own clock.
     const row = await findSession(env.store, 'alpha', secretHash('session', secret), 0);
     const proof = { kind: 'session' as const, session: { ...row!, expiresAt: Date.now() - 1 }, secret };
-    const asked = other.organization.requestHsm({ op: 'open', proof, credentials: [], hold: { id: 'x', until: now } });
-    await expect(asked).rejects.toMatchObject({ code: 'SESSION_INVALID' });
+    const opening = other.organization.requestHsm({
+      op: 'open',
+      proof,
+      credentials: [],
+      hold: { id: 'x', until: now },
+    });
+    await expect(opening).rejects.toMatchObject({ code: 'SESSION_INVALID' });
   });
 
   it('logs out when the last session expires', async () => {
@@ -223,7 +228,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('treats a wrong password and an unknown user alike: one key derivation and no HSM login', async () => {
     await enrol('ben');
     const other = await startGateway('alpha-wrong');
-    const answers: unknown[] = [];
+    const responses: unknown[] = [];
     const attempts = [
       byPassword('ben', 'not the password'),
       byPassword('who is that', PASSWORD),
@@ -231,12 +236,12 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     ];
     for (const [index, caller] of attempts.entries()) {
       const failed = await Promise.resolve(other.access.open(caller)).catch((error) => error);
-      answers.push({ code: failed.code, message: failed.message, data: failed.data, httpStatus: failed.httpStatus });
+      responses.push({ code: failed.code, message: failed.message, data: failed.data, httpStatus: failed.httpStatus });
       expect(other.derivations()).toBe(index + 1);
     }
-    expect(answers[0]).toMatchObject({ httpStatus: 401, data: { reason: 'wrong_password' } });
-    expect(answers[1]).toEqual(answers[0]);
-    expect(answers[2]).toEqual(answers[0]);
+    expect(responses[0]).toMatchObject({ httpStatus: 401, data: { reason: 'wrong_password' } });
+    expect(responses[1]).toEqual(responses[0]);
+    expect(responses[2]).toEqual(responses[0]);
     expect(other.logins()).toBe(0);
     expect(other.hsm.idle()).toBe(true);
     expect((await audited()).filter(({ purpose }) => purpose.action === 'wrong-password').length).toBeGreaterThan(2);
@@ -342,10 +347,10 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     const { organization } = sidecar;
     const requestHsm = organization.requestHsm.bind(organization);
     organization.requestHsm = (async (request: Parameters<typeof requestHsm>[0]) => {
-      const answer = await requestHsm(request);
+      const result = await requestHsm(request);
       // The password-wrapped key exists but is not stored yet.
       if (request.op === 'redeem') await sidecar.users.setState(requester('admin'), id, 'disable', false);
-      return answer;
+      return result;
     }) as typeof organization.requestHsm;
     try {
       await expect(sidecar.users.enrol(requester('nils'), code, passwordOf('nils'))).rejects.toMatchObject({
@@ -380,13 +385,13 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     const requestHsm = organization.requestHsm.bind(organization);
     let change: Promise<unknown> | undefined;
     organization.requestHsm = (async (request: Parameters<typeof requestHsm>[0]) => {
-      const answer = await requestHsm(request);
+      const result = await requestHsm(request);
       // The session exists but is not stored yet.
       if (request.op === 'create-session') {
         change ??= sidecar.users.changePassword(requester('paul'), passwordOf('paul'), 'another password');
         await change;
       }
-      return answer;
+      return result;
     }) as typeof organization.requestHsm;
     try {
       await expect(openSession('paul')).rejects.toMatchObject({ data: { reason: 'password_changed' } });
@@ -425,9 +430,9 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('does not make a user an administrator when the role is changed in the database', async () => {
     const emil = await enrol('emil');
     const secret = await openSession('emil');
-    const wanted = { issuer: ISSUER, subject: 'mallory', role: 'administrator' as const, seconds: 600 };
+    const invitation = { issuer: ISSUER, subject: 'mallory', role: 'administrator' as const, seconds: 600 };
     const inviting = (access: Parameters<typeof sidecar.users.invite>[1]) =>
-      sidecar.users.invite(requester('emil'), access, wanted);
+      sidecar.users.invite(requester('emil'), access, invitation);
     await expect(inviting({ kind: 'session', secret })).rejects.toMatchObject({
       data: { reason: 'administrator_required' },
     });
@@ -483,10 +488,10 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     const { organization } = sidecar;
     const requestHsm = organization.requestHsm.bind(organization);
     organization.requestHsm = (async (request: Parameters<typeof requestHsm>[0]) => {
-      const answer = await requestHsm(request);
+      const result = await requestHsm(request);
       // The thief's wrapped key exists but is not stored yet.
       if (request.op === 'change-password') await sidecar.users.enrol(requester('ida'), code, 'her new password');
-      return answer;
+      return result;
     }) as typeof organization.requestHsm;
     try {
       const change = sidecar.users.changePassword(requester('ida'), passwordOf('ida'), 'the password of a thief');

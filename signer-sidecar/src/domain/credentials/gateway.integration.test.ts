@@ -116,7 +116,7 @@ describe('JSON-RPC', () => {
 
   test("reads a WebSocket's session from the subprotocol", async () => {
     const opened = await request(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' });
-    const answers: Record<string, { result?: string; error?: { data: { reason: string } } }> = {};
+    const responses: Record<string, { result?: string; error?: { data: { reason: string } } }> = {};
     for (const [name, protocols] of [
       ['with', ['quorum-rpc', `bearer.${alice()}`, `session.${opened.body.secret}`]],
       ['without', ['quorum-rpc', `bearer.${alice()}`]],
@@ -124,7 +124,7 @@ describe('JSON-RPC', () => {
       const socket = new WebSocket(`wss://localhost:${gateway.ports.door}/`, [...protocols], {
         ca: pki.organization.certificatePem,
       });
-      answers[name] = await new Promise((resolve, reject) => {
+      responses[name] = await new Promise((resolve, reject) => {
         socket.on('error', reject);
         socket.on('open', () => socket.send(JSON.stringify(rpc('eth_signTransaction', [transaction()]))));
         socket.on('message', (frame) => resolve(JSON.parse(String(frame))));
@@ -132,8 +132,8 @@ describe('JSON-RPC', () => {
       expect(socket.protocol).toBe('quorum-rpc');
       socket.close();
     }
-    expect(answers.with?.result).toMatch(/^0x/);
-    expect(answers.without?.error?.data.reason).toBe('session_required');
+    expect(responses.with?.result).toMatch(/^0x/);
+    expect(responses.without?.error?.data.reason).toBe('session_required');
   });
 });
 

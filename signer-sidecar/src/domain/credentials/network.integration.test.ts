@@ -45,8 +45,8 @@ async function bootstrapped(): Promise<{ one: TestCredentialServices; secret: st
   return { one, secret };
 }
 
-const hsmLogCount = (what: 'login' | 'refused' | 'logout') =>
-  device.log().filter((line) => line === `${what} ${TOKEN.serial}`).length;
+const hsmLogCount = (event: 'login' | 'refused' | 'logout') =>
+  device.log().filter((line) => line === `${event} ${TOKEN.serial}`).length;
 const tokenFile = () => join(device.directory, 'tokens', TOKEN.serial, 'token');
 const pin = () => readFileSync(tokenFile(), 'utf8').split('\n')[1]!;
 const sign = (at: TestCredentialServices) => at.hsm.sign(at.hsm.keys()[0]!.id, randomBytes(32));
@@ -164,8 +164,8 @@ it('resumes with a session a PIN change that was interrupted after reaching the 
 it("adopts a PIN that was changed with the HSM's own tools, and changes nothing for a wrong PIN", async () => {
   const { one, secret } = await bootstrapped();
   writeFileSync(tokenFile(), `${TOKEN.label}\ncrypto-user:by hand\n`);
-  const adoptPin = (given: string) =>
-    changePin(one.organization, requester('admin'), access(secret), { pin: given, changedAtToken: true });
+  const adoptPin = (provided: string) =>
+    changePin(one.organization, requester('admin'), access(secret), { pin: provided, changedAtToken: true });
   await expect(adoptPin('crypto-user:slip')).rejects.toMatchObject({ httpStatus: 401, data: { reason: 'wrong_pin' } });
   expect(await credentialRows(store, 'alpha')).toMatchObject([{ version: 1 }]);
   expect(await adoptPin('crypto-user:by hand')).toEqual({ version: 2 });
@@ -275,8 +275,8 @@ it('does not overwrite a pending PIN that the token may already have', async () 
   await expect(adoptPin).rejects.toMatchObject({ data: { reason: 'wrong_pin' } });
   expect(await credentialRows(store, 'alpha')).toMatchObject([{ version: 1 }, { version: 2 }]);
   expect(pin()).toBe(lost);
-  const given = { pin: 'crypto-user:of my choice', changedAtToken: false };
-  expect(await changePin(two.organization, requester('admin'), access(secret), given)).toEqual({ version: 3 });
+  const provided = { pin: 'crypto-user:of my choice', changedAtToken: false };
+  expect(await changePin(two.organization, requester('admin'), access(secret), provided)).toEqual({ version: 3 });
   expect(pin()).toBe('crypto-user:of my choice');
   await open(two, secret);
   await sign(two);

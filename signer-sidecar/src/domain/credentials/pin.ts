@@ -38,7 +38,7 @@ export function changePin(
     organization.withProof(requester, access, async (proof) => {
       const [active, interrupted] = await organization.credentials();
       if (active === undefined) throw notInitialized();
-      const context = { organization, asker: requester, proof };
+      const context = { organization, requester, proof };
       if (changedAtToken) return adoptTokenPin(context, active, interrupted, pin);
       if (interrupted === undefined) return change(context, active, await begin(context, active, pin), false);
       // The token may already have the pending PIN, which is stored nowhere else. Finish that change first.
@@ -52,7 +52,7 @@ export function changePin(
 
 interface ChangeContext {
   organization: Organization;
-  asker: Requester;
+  requester: Requester;
   proof: OpenProof;
 }
 
@@ -67,7 +67,7 @@ interface PendingChange {
  * tried once, and an earlier pending change is kept until the PIN proves right.
  */
 async function adoptTokenPin(
-  { organization, asker: requester, proof }: ChangeContext,
+  { organization, requester, proof }: ChangeContext,
   active: CredentialRow,
   interrupted: CredentialRow | undefined,
   pin: string | undefined,
@@ -110,7 +110,7 @@ const notInitialized = () =>
   );
 
 async function begin(
-  { organization, asker: requester, proof }: ChangeContext,
+  { organization, requester, proof }: ChangeContext,
   active: CredentialRow,
   pin: string | undefined,
 ): Promise<PendingChange> {
@@ -171,7 +171,7 @@ const unchangedResumed: ReadonlySet<CredentialErrorCode> = new Set([
 type Applied = CredentialResults['apply-pin'];
 
 async function change(
-  { organization, asker: requester, proof }: ChangeContext,
+  { organization, requester, proof }: ChangeContext,
   active: CredentialRow,
   { credential, mark }: PendingChange,
   resumed: boolean,
@@ -194,10 +194,17 @@ async function apply(
   proof: OpenProof,
   credentials: CredentialRow[],
   changedAtToken: boolean,
-  brought = false,
+  userSupplied = false,
 ): Promise<Applied> {
   const sessions = await openSessions(organization.store, organization.name, organization.now());
-  return organization.requestHsm({ op: 'apply-pin', proof, credentials, sessions, changedAtToken, brought });
+  return organization.requestHsm({
+    op: 'apply-pin',
+    proof,
+    credentials,
+    sessions,
+    changedAtToken,
+    brought: userSupplied,
+  });
 }
 
 /** Activates the new credential and stores the open sessions resealed with it. */

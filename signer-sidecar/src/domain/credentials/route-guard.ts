@@ -19,14 +19,14 @@ export function guardRoute(route: RestRoute, organization: Directory, disabled: 
     if (!caller.identity.scopes.has(ADMIN_SCOPE)) return route.handle(request);
     // Ignoring all=true would pass the caller's own records off as those of all users.
     const isAdministrative = route.scope === ADMIN_SCOPE || query.get('all') === 'true';
-    const standing = await standingOf(organization, caller.identity).catch((error: unknown) => {
+    const adminStatus = await adminStatusOf(organization, caller.identity).catch((error: unknown) => {
       if (isAdministrative) throw error;
       return 'unknown';
     });
-    if (standing === 'disabled') throw userDisabled();
+    if (adminStatus === 'disabled') throw userDisabled();
     if (
-      standing === 'administrator' ||
-      (standing === 'no administrator' && route.administrator === 'requiredIfAnyExists')
+      adminStatus === 'administrator' ||
+      (adminStatus === 'no administrator' && route.administrator === 'requiredIfAnyExists')
     ) {
       return route.handle(request);
     }
@@ -36,7 +36,7 @@ export function guardRoute(route: RestRoute, organization: Directory, disabled: 
   return { ...route, handle };
 }
 
-function standingOf(
+function adminStatusOf(
   organization: Directory,
   identity: Identity,
 ): Promise<'administrator' | 'disabled' | 'other' | 'no administrator'> {

@@ -100,10 +100,10 @@ function enrolmentRoutes(users: Users): RestRoute[] {
       summary: "Enrolls the caller as the first administrator. Requires the account token's PIN and a new password.",
       body: z.strictObject({ pin, password: newPassword }),
       fields: { pin: "The account token's PIN.", password: 'The password to set for the caller.' },
-      answers: { 201: { description: 'The first administrator was created.', body: userSchema } },
+      responses: { 201: { description: 'The first administrator was created.', body: userSchema } },
       async handle(request) {
-        const { pin: given, password: chosen } = request.body;
-        const user = await users.bootstrap(requesterOf('POST /v1/bootstrap', request), given, chosen);
+        const { pin: provided, password: chosen } = request.body;
+        const user = await users.bootstrap(requesterOf('POST /v1/bootstrap', request), provided, chosen);
         return { status: 201, body: userJson(user) };
       },
     }),
@@ -118,7 +118,7 @@ function enrolmentRoutes(users: Users): RestRoute[] {
         password: newPassword,
       }),
       fields: { code: 'The invitation code.', password: 'The password to set for the caller.' },
-      answers: { 201: { description: 'The user is enrolled.', body: userSchema } },
+      responses: { 201: { description: 'The user is enrolled.', body: userSchema } },
       async handle(request) {
         const { code, password: chosen } = request.body;
         const user = await users.enrol(requesterOf('POST /v1/enrolments', request), code, chosen);
@@ -133,10 +133,10 @@ function enrolmentRoutes(users: Users): RestRoute[] {
       summary: "Changes the caller's password and revokes their open sessions.",
       body: z.strictObject({ password, newPassword }),
       fields: { password: 'The current password.', newPassword: 'The new password.' },
-      answers: { 204: { description: 'The password was changed.' } },
+      responses: { 204: { description: 'The password was changed.' } },
       async handle(request) {
-        const { password: given, newPassword: chosen } = request.body;
-        await users.changePassword(requesterOf('POST /v1/password', request), given, chosen);
+        const { password: provided, newPassword: chosen } = request.body;
+        await users.changePassword(requesterOf('POST /v1/password', request), provided, chosen);
         return { status: 204 };
       },
     }),
@@ -165,7 +165,7 @@ function userRoutes(users: Users): RestRoute[] {
         role: 'An administrator can also invite users and change the PIN.',
         seconds: 'The lifetime of the invitation, in seconds.',
       },
-      answers: { 201: { description: 'The invitation was created.', body: invitationSchema } },
+      responses: { 201: { description: 'The invitation was created.', body: invitationSchema } },
       async handle(request) {
         const { caller, body } = request;
         const { code, user, expiresAt } = await users.invite(
@@ -183,7 +183,7 @@ function userRoutes(users: Users): RestRoute[] {
       // Before the bootstrap, the scope alone allows listing users, to show that there is no administrator.
       administrator: 'requiredIfAnyExists',
       summary: "Lists the organization's users.",
-      answers: { 200: { description: 'All users.', body: userListSchema } },
+      responses: { 200: { description: 'All users.', body: userListSchema } },
       async handle() {
         const credentialVersion = await users.credentialVersion();
         return { status: 200, body: { users: (await users.list()).map(userJson), credentialVersion } };
@@ -206,7 +206,7 @@ function userStateRoutes(users: Users): RestRoute[] {
       summary: 'Disables a user and revokes their sessions.',
       params: userParams,
       query: forceQuery,
-      answers: { 200: { description: 'The user was disabled.', body: userSchema } },
+      responses: { 200: { description: 'The user was disabled.', body: userSchema } },
       handle: setState('disable'),
     }),
     route({
@@ -215,7 +215,7 @@ function userStateRoutes(users: Users): RestRoute[] {
       scope: ADMIN_SCOPE,
       summary: 'Enables a disabled user.',
       params: userParams,
-      answers: { 200: { description: 'The user was enabled.', body: userSchema } },
+      responses: { 200: { description: 'The user was enabled.', body: userSchema } },
       handle: setState('enable'),
     }),
     route({
@@ -225,7 +225,7 @@ function userStateRoutes(users: Users): RestRoute[] {
       summary: 'Deletes a user and the credential that their password unlocks.',
       params: userParams,
       query: forceQuery,
-      answers: { 204: { description: 'The user was deleted.' } },
+      responses: { 204: { description: 'The user was deleted.' } },
       async handle(request) {
         await users.remove(requesterOf('DELETE /v1/users/{id}', request), pathId(request), hasFlag(request, 'force'));
         return { status: 204 };
@@ -253,7 +253,7 @@ function pinRoute(organization: Organization): RestRoute {
       pin: 'The new PIN. Defaults to a random PIN that is never revealed.',
       changedAtToken: 'Set to true if the PIN was already changed on the HSM. `pin` is then required.',
     },
-    answers: {
+    responses: {
       200: {
         description: 'The PIN was changed.',
         body: z.strictObject({ version: z.int().meta({ description: 'The version of the stored credential.' }) }),

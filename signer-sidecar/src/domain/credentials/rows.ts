@@ -43,11 +43,11 @@ function userRecord(row: UserColumns): UserRecord {
 export async function findUser(
   queries: Queries,
   organization: string,
-  who: { issuer: string; subject: string },
+  identity: { issuer: string; subject: string },
 ): Promise<UserRecord | undefined> {
   const [row] = await queries.query<UserColumns>(
     `SELECT ${userColumns} FROM users u WHERE u.organization = $1 AND u.issuer = $2 AND u.subject = $3`,
-    [organization, who.issuer, who.subject],
+    [organization, identity.issuer, identity.subject],
   );
   return row && userRecord(row);
 }

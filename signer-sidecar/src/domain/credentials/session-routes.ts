@@ -69,12 +69,12 @@ export function sessionRoutes(sessions: Sessions): RestRoute[] {
       summary: "Opens a session with the caller's password. Send the returned secret in the Quorum-Session header.",
       body: z.strictObject({ password, seconds: lifetime.optional() }),
       fields: { password: "The caller's password.", seconds: 'The requested lifetime of the session, in seconds.' },
-      answers: { 201: { description: 'The session was opened.', body: newSessionSchema } },
+      responses: { 201: { description: 'The session was opened.', body: newSessionSchema } },
       async handle(request) {
-        const { password: given, seconds } = request.body;
+        const { password: provided, seconds } = request.body;
         const { id, secret, expiresAt } = await sessions.open(
           requesterOf('POST /v1/sessions', request),
-          given,
+          provided,
           seconds,
         );
         return { status: 201, body: { id, secret, expiresAt: new Date(expiresAt).toISOString() } };
@@ -86,7 +86,7 @@ export function sessionRoutes(sessions: Sessions): RestRoute[] {
       scope: USER_SCOPE,
       summary: "Lists the caller's open sessions. With ?all=true, an administrator gets those of all users.",
       query: z.object({ all: flagSchema('Return the sessions of all users. Ignored without the scope signer:admin.') }),
-      answers: {
+      responses: {
         200: { description: 'The open sessions.', body: z.strictObject({ sessions: z.array(sessionSchema) }) },
       },
       async handle(request) {
@@ -102,7 +102,7 @@ export function sessionRoutes(sessions: Sessions): RestRoute[] {
       verifiesUser: true,
       summary: 'Closes the session in the Quorum-Session header. All gateways apply this within seconds.',
       credentials: ['session'],
-      answers: { 204: { description: 'The session was closed.' } },
+      responses: { 204: { description: 'The session was closed.' } },
       async handle(request) {
         const { access } = request.caller;
         if (access?.kind !== 'session') throw sessionRequired();
@@ -116,7 +116,7 @@ export function sessionRoutes(sessions: Sessions): RestRoute[] {
       scope: USER_SCOPE,
       summary: "Revokes one of the caller's sessions. An administrator can revoke any user's session.",
       params: z.object({ id: z.uuid().meta({ description: 'A session id from GET /v1/sessions.' }) }),
-      answers: { 204: { description: 'The session was revoked.' } },
+      responses: { 204: { description: 'The session was revoked.' } },
       async handle(request) {
         const id = pathId(request);
         await sessions.revoke(requesterOf('DELETE /v1/sessions/{id}', request), id, isAdministrator(request));

@@ -49,9 +49,9 @@ export class Sessions {
       organization.withPassword(requester, password, async (proof) => {
         if (proof.kind !== 'password') throw sessionInvalid();
         const credentials = await organization.credentials();
-        const life = Math.min(seconds ?? this.limits.defaultSeconds, this.limits.maxSeconds);
-        const wanted = { id: randomUUID(), expiresAt: organization.now() + life * 1000 };
-        const created = await organization.requestHsm({ op: 'create-session', proof, credentials, session: wanted });
+        const lifetimeSeconds = Math.min(seconds ?? this.limits.defaultSeconds, this.limits.maxSeconds);
+        const requested = { id: randomUUID(), expiresAt: organization.now() + lifetimeSeconds * 1000 };
+        const created = await organization.requestHsm({ op: 'create-session', proof, credentials, session: requested });
         const { session, secret } = created;
         try {
           await this.#store(requester, secret, session, await organization.settle(proof, credentials, created));
@@ -59,7 +59,7 @@ export class Sessions {
           organization.hsm.release(session.id);
           throw error;
         }
-        return { ...wanted, secret };
+        return { ...requested, secret };
       }),
     );
   }

@@ -100,6 +100,6 @@ it('stores a keyed hash from which the PIN cannot be guessed', async () => {
     createHmac('sha256', '').update(`refused PIN ${known}`).digest('hex'),
   ]);
   expect(guesses).not.toContain(row!.pin);
-  const elsewhere = new SharedPinMemory(store, () => 'another key');
-  expect(await elsewhere.mayTry(PIN, false)).toBe(true);
+  const withOtherKey = new SharedPinMemory(store, () => 'another key');
+  expect(await withOtherKey.mayTry(PIN, false)).toBe(true);
 });

@@ -13,8 +13,8 @@ export interface Criteria {
 
 export const quantity = (value: number): string => `0x${value.toString(16)}`;
 
-const invalid = (why: string) =>
-  invalidParams(`invalid argument 0: ${why}`, {
+const invalid = (reason: string) =>
+  invalidParams(`invalid argument 0: ${reason}`, {
     action: 'Send one object with address, topics, and either fromBlock and toBlock or blockHash.',
   });
 

@@ -43,11 +43,11 @@ export async function addressKind(node: ChainClient, address: string): Promise<A
   return 'result' in publicHash! && isZero(publicHash) ? 'private' : 'unknown';
 }
 
-function resultOf(answer: UpstreamResponse): string {
-  if ('error' in answer) throw new UpstreamRpcError('eth_call', answer.error);
-  return String(answer.result);
+function resultOf(response: UpstreamResponse): string {
+  if ('error' in response) throw new UpstreamRpcError('eth_call', response.error);
+  return String(response.result);
 }
 
-function isZero(answer: UpstreamResponse): boolean {
-  return /^0x0*$/.test(resultOf(answer));
+function isZero(response: UpstreamResponse): boolean {
+  return /^0x0*$/.test(resultOf(response));
 }

@@ -11,14 +11,14 @@ test('does not retain responses after returning them', async () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   const known = node();
-  const answers: WeakRef<object>[] = [];
+  const responses: WeakRef<object>[] = [];
   const one = async () => {
-    answers.push(new WeakRef(await known.request(async () => ({ result: '0x1' }))));
+    responses.push(new WeakRef(await known.request(async () => ({ result: '0x1' }))));
   };
   for (let time = 0; time < 20; time += 1) await one();
   await new Promise((resolve) => setTimeout(resolve, 10));
   collect();
-  expect(answers.filter((answer) => answer.deref() !== undefined)).toHaveLength(0);
+  expect(responses.filter((response) => response.deref() !== undefined)).toHaveLength(0);
   await known.upstream.close();
 });
 

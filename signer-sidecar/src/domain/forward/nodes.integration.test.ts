@@ -34,8 +34,8 @@ describe('failover between two gateways', () => {
   const hsm = new MemoryHsm(31_337);
   let pki: TestPki;
   let chain: TestChain;
-  let near: TestNode;
-  let far: TestNode;
+  let localNode: TestNode;
+  let remoteNode: TestNode;
   let store: EmbeddedStore;
   let signing: RunningGateway;
   let plain: RunningGateway;
@@ -44,9 +44,9 @@ describe('failover between two gateways', () => {
 
   beforeAll(async () => {
     [pki, chain] = await Promise.all([TestPki.create(), TestChain.start('istanbul')]);
-    near = new TestNode(chain.url);
-    far = new TestNode(chain.url);
-    await Promise.all([near.start(), far.start()]);
+    localNode = new TestNode(chain.url);
+    remoteNode = new TestNode(chain.url);
+    await Promise.all([localNode.start(), remoteNode.start()]);
     const issuer = await makeIssuer();
     token = issuer.token;
     // The largest token that Microsoft Entra ID issues: its size must not matter to forwarding.
@@ -64,7 +64,7 @@ describe('failover between two gateways', () => {
     plain = await startGateway(
       testConfig(pki, {
         issuers: issuer.config,
-        upstream: upstream(far),
+        upstream: upstream(remoteNode),
         doorsFile: gateways('of-plain', []),
         // The first gateway applies the rate limit. Forwarded requests must not count against this one.
         limits: { requestsPerSecond: 1, burst: 1 },
@@ -76,7 +76,7 @@ describe('failover between two gateways', () => {
     signing = await startGateway(
       testConfig(pki, {
         issuers: issuer.config,
-        upstream: upstream(near),
+        upstream: upstream(localNode),
         doorsFile: gateways('of-signing', [{ name: 'alpha-other', url: at(plain) }]),
         limits: { requestsPerSecond: 10_000, burst: 10_000, concurrency: 1_000 },
         signer: testSigner({ name, address, keyId }),
@@ -91,13 +91,13 @@ describe('failover between two gateways', () => {
   afterAll(async () => {
     await Promise.all([signing?.stop(), plain?.stop()]);
     await store?.close();
-    for (const node of [near, far]) node?.kill();
+    for (const node of [localNode, remoteNode]) node?.kill();
     await chain?.stop();
     pki?.remove();
   });
 
   beforeEach(async () => {
-    for (const node of [near, far]) {
+    for (const node of [localNode, remoteNode]) {
       node.kill();
       node.mode = 'well';
       node.blocksBehind = 0;
@@ -105,8 +105,8 @@ describe('failover between two gateways', () => {
     }
     await until(async () => (await gauge(signing, 'quorum_door_nodes_up')) === 2);
     await until(async () => (await gauge(signing, 'quorum_door_own_node_lags')) === 0);
-    near.methods.length = 0;
-    far.methods.length = 0;
+    localNode.methods.length = 0;
+    remoteNode.methods.length = 0;
   });
 
   const request = (gateway: RunningGateway, method: string, params: unknown[] = []) =>
@@ -121,7 +121,7 @@ describe('failover between two gateways', () => {
     until(async () => (await chain.rpc('eth_getTransactionReceipt', [hash])) !== null, 30_000);
 
   test('serves calls, batches, transactions and ethers while the local node is dead', async () => {
-    near.kill();
+    localNode.kill();
     expect((await request(signing, 'eth_blockNumber')).body.result).toMatch(/^0x/);
     const calls = [rpc('eth_chainId', [], 1), rpc('eth_accounts', [], 2), rpc('eth_gasPrice', [], 3)];
     const { body } = await post(signing.ports.door, pki, calls, { token: bearer });
@@ -142,27 +142,27 @@ describe('failover between two gateways', () => {
   });
 
   test('moves pending requests to another node when the local node hangs', async () => {
-    near.mode = 'hangs';
+    localNode.mode = 'hangs';
     await mined((await send()).body.result);
-    expect(far.methods).toContain('eth_sendRawTransaction');
+    expect(remoteNode.methods).toContain('eth_sendRawTransaction');
   });
 
   test('prefers another node when the local node is behind', async () => {
-    near.blocksBehind = 50;
+    localNode.blocksBehind = 50;
     await until(async () => (await gauge(signing, 'quorum_door_own_node_lags')) === 1);
     // Retry: on a busy host the other node can briefly look dead, and user requests then reach the local node. The
     // gateway's own background calls always do.
     await until(async () => {
-      near.methods.length = 0;
-      far.methods.length = 0;
+      localNode.methods.length = 0;
+      remoteNode.methods.length = 0;
       await mined((await send()).body.result);
       const sent = 'eth_sendRawTransaction';
-      return far.methods.includes(sent) && !near.methods.includes(sent);
+      return remoteNode.methods.includes(sent) && !localNode.methods.includes(sent);
     });
   });
 
   test('serves a new subscription from a live node', async () => {
-    near.kill();
+    localNode.kill();
     await until(async () => (await gauge(signing, 'quorum_door_own_node_lags')) === 1);
     const socket = new WebSocket(`wss://localhost:${signing.ports.door}/`, {
       ca: pki.organization.certificatePem,
@@ -180,8 +180,8 @@ describe('failover between two gateways', () => {
   });
 
   test('returns node_unavailable without a forwarding loop when all nodes are down', async () => {
-    near.kill();
-    far.kill();
+    localNode.kill();
+    remoteNode.kill();
     const pass = vi.spyOn(Upstream.prototype, 'pass');
     onTestFinished(() => pass.mockRestore());
     // The address distinguishes this request from the gateways' background calls, which are forwarded too.
@@ -197,8 +197,8 @@ describe('failover between two gateways', () => {
     const before = Number(await chain.rpc('eth_getTransactionCount', [hsm.account.address, 'latest']));
     const sent: Promise<string>[] = [];
     for (let index = 0; index < count; index += 1) {
-      if (index === 20) near.mode = 'swallows';
-      if (index === 40) near.kill();
+      if (index === 20) localNode.mode = 'swallows';
+      if (index === 40) localNode.kill();
       sent.push(send().then(({ body }) => body.result as string));
       await new Promise((resolve) => setTimeout(resolve, 10));
     }
@@ -220,11 +220,11 @@ describe('failover between two gateways', () => {
         gasPrice: 0,
         type: 0,
       });
-      near.mode = 'dies';
+      localNode.mode = 'dies';
       const call = rpc('eth_sendRawTransaction', [raw]);
       const { body } = await post(signing.ports.door, pki, how === 'alone' ? call : [call], { token: bearer });
-      expect(near.methods).toContain('eth_sendRawTransaction');
-      expect(far.methods).toContain('eth_sendRawTransaction');
+      expect(localNode.methods).toContain('eth_sendRawTransaction');
+      expect(remoteNode.methods).toContain('eth_sendRawTransaction');
       const { result } = how === 'alone' ? body : body[0];
       expect(await chain.rpc('eth_getTransactionReceipt', [result])).toMatchObject({
         from: wallet.address.toLowerCase(),
@@ -242,7 +242,7 @@ describe('failover between two gateways', () => {
     for (const method of ['eth_sendTransaction', 'eth_signTransaction', 'eth_sign', 'personal_sign', 'eth_accounts']) {
       expect((await asNode(method, [{}])).status).toBe(403);
     }
-    near.kill();
+    localNode.kill();
     expect((await asNode('eth_blockNumber')).body.error.data.reason).toBe('node_unavailable');
   });
 });

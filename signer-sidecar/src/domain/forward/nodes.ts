@@ -68,8 +68,8 @@ export class KnownNode implements NodeView {
   /** Runs a request, and rejects early if the node goes down meanwhile. */
   async request<Answer>(request: (upstream: Upstream) => Promise<Answer>): Promise<Answer> {
     const { promise, resolve, reject } = Promise.withResolvers<Answer>();
-    const place = this.#free.pop() ?? this.#waiting.length;
-    this.#waiting[place] = reject;
+    const slot = this.#free.pop() ?? this.#waiting.length;
+    this.#waiting[slot] = reject;
     try {
       request(this.upstream).then(resolve, reject);
       return await promise;
@@ -77,8 +77,8 @@ export class KnownNode implements NodeView {
       if (isUnavailable(error)) this.#miss(MISSES, error);
       throw error;
     } finally {
-      this.#waiting[place] = undefined;
-      this.#free.push(place);
+      this.#waiting[slot] = undefined;
+      this.#free.push(slot);
     }
   }
 
@@ -198,8 +198,8 @@ export class Nodes implements ChainClient, CallForwarder {
 
   batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
     return this.#requestInOrder(async (upstream, isFirst) => {
-      const answers = await upstream.batch(calls);
-      return isFirst ? answers : answers.map(unsure);
+      const responses = await upstream.batch(calls);
+      return isFirst ? responses : responses.map(unsure);
     });
   }
 
@@ -213,8 +213,10 @@ export class Nodes implements ChainClient, CallForwarder {
 
   passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
     return this.#requestInOrder(async (upstream, isFirst) => {
-      const answers = await upstream.passBatch(calls);
-      return isFirst ? answers : Promise.all(answers.map((answer, at) => resolveResend(upstream, calls[at]!, answer)));
+      const responses = await upstream.passBatch(calls);
+      return isFirst
+        ? responses
+        : Promise.all(responses.map((response, at) => resolveResend(upstream, calls[at]!, response)));
     });
   }
 
@@ -284,11 +286,11 @@ const SEND = 'eth_sendRawTransaction';
 async function resolveResend(
   upstream: Upstream,
   { id, method, params }: RpcCall,
-  answer: RpcResponse,
+  response: RpcResponse,
 ): Promise<RpcResponse> {
-  if (method !== SEND || !('error' in answer)) return answer;
+  if (method !== SEND || !('error' in response)) return response;
   const hash = await hashIfKnown(upstream, (params as unknown[])[0]);
-  return hash === undefined ? answer : success(id, hash);
+  return hash === undefined ? response : success(id, hash);
 }
 
 /** @returns the hash of a signed transaction if the node has it in a block or its pool, otherwise undefined */

@@ -67,8 +67,8 @@ export class Parties {
   async #catchUp(node: KnownNode): Promise<void> {
     const first = this.#nodes.first();
     if (first === undefined || first === node || !first.up) return;
-    const wanted = Number(await first.request((upstream) => upstream.call('eth_blockNumber', [])).catch(() => 0));
-    for (let tries = 0; tries < CATCH_UP_TRIES && node.up && (node.head?.number ?? 0) < wanted; tries += 1) {
+    const targetBlock = Number(await first.request((upstream) => upstream.call('eth_blockNumber', [])).catch(() => 0));
+    for (let tries = 0; tries < CATCH_UP_TRIES && node.up && (node.head?.number ?? 0) < targetBlock; tries += 1) {
       if (tries > 0) await sleep(CATCH_UP_MS);
       await this.#poll(node);
     }

@@ -39,27 +39,28 @@ export class PayloadGuard extends Upstream {
   }
 
   override async call(method: string, params: unknown[]): Promise<unknown> {
-    const answer = await this.#intercept({ method, params });
-    if (answer === undefined) return super.call(method, params);
-    if ('error' in answer) throw new UpstreamRpcError(method, answer.error);
-    return answer.result;
+    const response = await this.#intercept({ method, params });
+    if (response === undefined) return super.call(method, params);
+    if ('error' in response) throw new UpstreamRpcError(method, response.error);
+    return response.result;
   }
 
   override async pass(call: RpcCall): Promise<string> {
-    const answer = await this.#intercept(call);
-    return answer === undefined ? super.pass(call) : JSON.stringify({ jsonrpc: '2.0', id: call.id, ...answer });
+    const response = await this.#intercept(call);
+    return response === undefined ? super.pass(call) : JSON.stringify({ jsonrpc: '2.0', id: call.id, ...response });
   }
 
   override batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
     return this.#split(
       calls,
       (rest) => super.batch(rest),
-      (_, answer) => answer,
+      (_, response) => response,
     );
   }
 
   override passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
-    const respond = ({ id }: RpcCall, answer: UpstreamResponse) => ({ jsonrpc: '2.0', id, ...answer }) as RpcResponse;
+    const respond = ({ id }: RpcCall, response: UpstreamResponse) =>
+      ({ jsonrpc: '2.0', id, ...response }) as RpcResponse;
     return this.#split(calls, (rest) => super.passBatch(rest), respond);
   }
 
@@ -82,12 +83,14 @@ export class PayloadGuard extends Upstream {
   async #split<Question extends Call, Answer>(
     calls: Question[],
     forward: (rest: Question[]) => Promise<Answer[]>,
-    respond: (call: Question, answer: UpstreamResponse) => Answer,
+    respond: (call: Question, response: UpstreamResponse) => Answer,
   ): Promise<Answer[]> {
-    const answers = await Promise.all(calls.map((call) => this.#intercept(call).catch(refusal)));
-    const rest = calls.filter((_, at) => answers[at] === undefined);
+    const responses = await Promise.all(calls.map((call) => this.#intercept(call).catch(refusal)));
+    const rest = calls.filter((_, at) => responses[at] === undefined);
     const forwarded = rest.length === 0 ? [] : await forward(rest);
-    return answers.map((answer, at) => (answer === undefined ? forwarded.shift()! : respond(calls[at]!, answer)));
+    return responses.map((response, at) =>
+      response === undefined ? forwarded.shift()! : respond(calls[at]!, response),
+    );
   }
 
   /**

@@ -66,8 +66,8 @@ export class PrivateRoute implements PayloadStore {
       // geth exits if it cannot fetch the payload, and a transaction may be sent long after it was stored.
       if (isOwn) await this.#tessera!.lookUp(privateDigest([raw]), true);
       try {
-        const answer = await (isOwn ? this.#sendOwn(node, raw, args) : sendThrough(node, raw, args));
-        return last === undefined ? answer : unsure(answer);
+        const response = await (isOwn ? this.#sendOwn(node, raw, args) : sendThrough(node, raw, args));
+        return last === undefined ? response : unsure(response);
       } catch (error) {
         if (!isUnavailable(error)) throw error;
         last = error;
@@ -93,8 +93,8 @@ export class PrivateRoute implements PayloadStore {
   /** Handles a private transaction that the client signed. Its data must be a digest that Tessera knows. */
   async #raw(params: unknown, fromGateway: boolean): Promise<unknown> {
     const digest = privateDigest(params);
-    const [raw, given] = params as [string, unknown];
-    const args = readPrivateArgs(given);
+    const [raw, rawArgs] = params as [string, unknown];
+    const args = readPrivateArgs(rawArgs);
     if (this.#tessera === undefined) {
       if (fromGateway) throw privateNotAvailable();
       return this.#callMember(this.#members(), 'eth_sendRawPrivateTransaction', [raw, args]);
@@ -108,10 +108,10 @@ export class PrivateRoute implements PayloadStore {
     }
     const { own } = this.#nodes;
     if (own === undefined) throw upstreamUnavailable(new Error('this gateway has no local node'));
-    const answer = await this.#sendOwn(own, raw, args);
-    if (!('error' in answer)) return answer.result;
-    if (ENHANCEMENTS_DISABLED.test(answer.error.message)) throw privacyEnhancementsDisabled(answer.error.message);
-    throw new UpstreamRpcError('eth_sendRawPrivateTransaction', answer.error);
+    const response = await this.#sendOwn(own, raw, args);
+    if (!('error' in response)) return response.result;
+    if (ENHANCEMENTS_DISABLED.test(response.error.message)) throw privacyEnhancementsDisabled(response.error.message);
+    throw new UpstreamRpcError('eth_sendRawPrivateTransaction', response.error);
   }
 
   /**
@@ -120,14 +120,14 @@ export class PrivateRoute implements PayloadStore {
    */
   async #sendOwn(node: KnownNode, raw: string, args: PrivateArgs): Promise<UpstreamResponse> {
     const send = async (method: string, params: unknown[]) => {
-      const [answer] = await node.request((upstream) => upstream.batch([{ method, params }]));
-      return answer!;
+      const [response] = await node.request((upstream) => upstream.batch([{ method, params }]));
+      return response!;
     };
-    const answer = await send('eth_sendRawPrivateTransaction', [raw, args]);
-    const { kind } = outcomeOf(answer);
-    if (kind === 'accepted' || kind === 'taken') return answer;
+    const response = await send('eth_sendRawPrivateTransaction', [raw, args]);
+    const { kind } = outcomeOf(response);
+    if (kind === 'accepted' || kind === 'taken') return response;
     const { distributed } = await this.#tessera!.knows(privateDigest([raw]));
-    return distributed ? send('eth_sendRawTransaction', [raw]) : answer;
+    return distributed ? send('eth_sendRawTransaction', [raw]) : response;
   }
 
   #members(tesseraName?: string): KnownNode[] {
@@ -169,8 +169,8 @@ async function sendAgain(upstream: ChainClient, params: unknown[]): Promise<unkn
 
 async function sendThrough(node: KnownNode, raw: string, args: PrivateArgs): Promise<UpstreamResponse> {
   const call = { method: 'eth_sendRawPrivateTransaction', params: [raw, args] };
-  const [answer] = await node.request((upstream) => upstream.batch([call]));
-  return answer!;
+  const [response] = await node.request((upstream) => upstream.batch([call]));
+  return response!;
 }
 
 function bytesOf(value: unknown): Uint8Array {

@@ -80,14 +80,14 @@ export class PrivateState implements ChainClient, CallForwarder {
   async atParties<Answer>(
     call: Call,
     request: (node: CallForwarder) => Promise<Answer>,
-    agreed: (answers: Answer[]) => Answer | undefined,
+    agreed: (responses: Answer[]) => Answer | undefined,
   ): Promise<Answer> {
     const served = this.#served();
     if (served.length === 0) return this.#nodes.atOneNode(request);
     let refusal: RpcError;
     try {
-      const answer = agreed(await Promise.all(served.map((tessera) => this.#parties.request(tessera, request))));
-      if (answer !== undefined) return answer;
+      const response = agreed(await Promise.all(served.map((tessera) => this.#parties.request(tessera, request))));
+      if (response !== undefined) return response;
       refusal = privateStatesDiffer(served);
     } catch (error) {
       refusal = isPrivateStateUnavailable(error) ? error : rethrow(error);
@@ -114,13 +114,13 @@ export class PrivateState implements ChainClient, CallForwarder {
   }
 
   async call(method: string, params: unknown[]): Promise<unknown> {
-    const [answer] = await this.#route<Call, UpstreamResponse>([{ method, params }], {
+    const [response] = await this.#route<Call, UpstreamResponse>([{ method, params }], {
       send: (node) => node.batch([{ method, params }]),
       none: () => ({ result: null }),
       fail: (_, error) => rethrow(error),
     });
-    if ('error' in answer!) throw new UpstreamRpcError(method, answer.error);
-    return answer!.result;
+    if ('error' in response!) throw new UpstreamRpcError(method, response.error);
+    return response!.result;
   }
 
   /**
@@ -141,32 +141,33 @@ export class PrivateState implements ChainClient, CallForwarder {
   ): Promise<Answer[]> {
     const served = this.#served();
     if (served.length === 0) return adapter.send(this.#nodes, calls);
-    const answers = new Map<Question, Answer>();
+    const responses = new Map<Question, Answer>();
     const sendToFirstNode = async (some: Question[]) => {
       if (some.length === 0) return;
-      for (const [at, answer] of (await adapter.send(this.#nodes, some)).entries()) answers.set(some[at]!, answer);
+      for (const [at, response] of (await adapter.send(this.#nodes, some)).entries())
+        responses.set(some[at]!, response);
     };
     const sendToParties = async (some: Question[]) => {
       if (some.length === 0) return;
       const agreed = await this.#agreed(served, (node) => adapter.send(node, some));
       const rest = some.filter((call, at) => {
-        if (Array.isArray(agreed) && agreed[at] !== undefined) answers.set(call, agreed[at]);
-        return !answers.has(call);
+        if (Array.isArray(agreed) && agreed[at] !== undefined) responses.set(call, agreed[at]);
+        return !responses.has(call);
       });
       const error = Array.isArray(agreed) ? privateStatesDiffer(served) : agreed;
       const verdicts = await Promise.all(rest.map((call) => this.#withoutParty(dependenceOf(call))));
       for (const [at, call] of rest.entries()) {
         if (verdicts[at] !== 'public')
-          answers.set(call, verdicts[at] === 'none' ? adapter.none(call) : adapter.fail(call, error));
+          responses.set(call, verdicts[at] === 'none' ? adapter.none(call) : adapter.fail(call, error));
       }
-      await sendToFirstNode(rest.filter((call) => !answers.has(call)));
+      await sendToFirstNode(rest.filter((call) => !responses.has(call)));
     };
     const direct = await Promise.all(calls.map((call) => this.#needsNoParty(dependenceOf(call), served)));
     await Promise.all([
       sendToFirstNode(calls.filter((_, at) => direct[at])),
       sendToParties(calls.filter((_, at) => !direct[at])),
     ]);
-    return calls.map((call) => answers.get(call)!);
+    return calls.map((call) => responses.get(call)!);
   }
 
   /** Keeps reads of public contracts on the preferred node. If that node is a party anyway, skips the probe. */
@@ -183,8 +184,8 @@ export class PrivateState implements ChainClient, CallForwarder {
   ): Promise<(Answer | undefined)[] | RpcError> {
     try {
       const [one, ...others] = await Promise.all(served.map((tessera) => this.#parties.request(tessera, request)));
-      return one!.map((answer, at) =>
-        others.every((other) => JSON.stringify(other[at]) === JSON.stringify(answer)) ? answer : undefined,
+      return one!.map((response, at) =>
+        others.every((other) => JSON.stringify(other[at]) === JSON.stringify(response)) ? response : undefined,
       );
     } catch (error) {
       return isPrivateStateUnavailable(error) ? error : rethrow(error);
@@ -196,10 +197,10 @@ export class PrivateState implements ChainClient, CallForwarder {
     if (dependence.kind === 'none') return 'public';
     if (dependence.kind === 'always') return 'private';
     if (dependence.kind === 'receipt') {
-      const [answer] = await this.#nodes.batch([{ method: 'eth_getTransactionByHash', params: [dependence.hash] }]);
+      const [response] = await this.#nodes.batch([{ method: 'eth_getTransactionByHash', params: [dependence.hash] }]);
       // A malformed hash: the node refuses the receipt in the same way.
-      if ('error' in answer!) return answer.error.code === -32602 ? 'public' : 'private';
-      const transaction = answer!.result as { v: string; blockNumber: string | null } | null;
+      if ('error' in response!) return response.error.code === -32602 ? 'public' : 'private';
+      const transaction = response!.result as { v: string; blockNumber: string | null } | null;
       if (!transaction?.blockNumber) return 'none';
       return isPrivateV(transaction.v) ? 'private' : 'public';
     }

@@ -168,7 +168,7 @@ test('yields to the event loop during verification', async () => {
 });
 
 /** Statements that corrupt rows which a running check has already verified, and statements that restore them. */
-const old: [what: string, broken: string, mended: string][] = [
+const corruptions: [what: string, broken: string, mended: string][] = [
   [
     'a changed old entry',
     `UPDATE audit SET entry = replace(entry, 'alice', 'malice') WHERE sequence = 2`,
@@ -229,7 +229,7 @@ describe('continuous verification', () => {
     await store.close();
   });
 
-  test.each(old)('reports %s until the log is restored', async (_, broken, mended) => {
+  test.each(corruptions)('reports %s until the log is restored', async (_, broken, repaired) => {
     await vi.waitFor(async () => expect(await faultMetric()).toBe(0), waitOptions);
     await run(broken);
     await vi.waitFor(async () => expect(await faultMetric()).toBeGreaterThan(0), waitOptions);
@@ -237,7 +237,7 @@ describe('continuous verification', () => {
     await grow();
     await check.verifyTail().catch(() => undefined);
     expect(await faultMetric()).toBeGreaterThan(0);
-    await run(mended);
+    await run(repaired);
     await vi.waitFor(async () => expect(await faultMetric()).toBe(0), waitOptions);
   });
 });
@@ -272,9 +272,9 @@ test('drops the fault metric while the history query keeps failing', async () =>
   log.checkpoint();
   await restore(store, log.lines);
   let now = 0;
-  let answers = true;
+  let isResponding = true;
   const query: EmbeddedStore['query'] = (sql, parameters) => {
-    if (!answers && sql.includes('sha256')) return Promise.reject(new Error('canceling statement'));
+    if (!isResponding && sql.includes('sha256')) return Promise.reject(new Error('canceling statement'));
     return store.query(sql, parameters);
   };
   const registry = new Registry();
@@ -283,13 +283,13 @@ test('drops the fault metric while the history query keeps failing', async () =>
   const faultMetric = () => metricOf(registry, 'quorum_signer_audit_faults', {});
   check.start(50);
   await vi.waitFor(async () => expect(await faultMetric()).toBe(0), waitOptions);
-  answers = false;
+  isResponding = false;
   await vi.waitFor(async () => {
     now += 100_000;
     await check.verifyTail();
     expect(await faultMetric()).toBeUndefined();
   }, waitOptions);
-  answers = true;
+  isResponding = true;
   await vi.waitFor(async () => expect(await faultMetric()).toBe(0), waitOptions);
   await check.stop();
 });

@@ -65,8 +65,8 @@ export class AuditCheck {
   /** Faults before `#since`, from the last complete history pass or the current one if it has found more. */
   #oldFaults = 0;
   /** Unix times, in seconds, at which the tail verification and the history pass last completed. */
-  #endAt: number | undefined;
-  #beginningAt: number | undefined;
+  #tailVerifiedAt: number | undefined;
+  #historyVerifiedAt: number | undefined;
   /** Start of the current run of failed history queries. */
   #failingSince: number | undefined;
   #since: SignedCheckpoint | undefined;
@@ -92,8 +92,8 @@ export class AuditCheck {
       help: 'When this gateway last verified the whole audit log. Absent until the first full verification after startup.',
       registers: [parts.registry],
       collect: () => {
-        if (this.#endAt !== undefined && this.#beginningAt !== undefined)
-          verified.set(Math.min(this.#endAt, this.#beginningAt));
+        if (this.#tailVerifiedAt !== undefined && this.#historyVerifiedAt !== undefined)
+          verified.set(Math.min(this.#tailVerifiedAt, this.#historyVerifiedAt));
       },
     });
     verified.remove();
@@ -109,13 +109,13 @@ export class AuditCheck {
   async #repeat(work: () => Promise<number | undefined>, everyMs: number): Promise<void> {
     const { signal } = this.#stopping;
     while (!signal.aborted) {
-      const began = performance.now();
+      const startedAt = performance.now();
       const found = await work().catch((error: unknown) => {
         this.#parts.log.debug({ err: error }, 'failed to verify the audit log; retrying');
         return undefined;
       });
       // A gateway that has just started has neither database nor key yet, so retry sooner.
-      const next = found === undefined ? Math.min(RETRY_MS, everyMs) : everyMs - (performance.now() - began);
+      const next = found === undefined ? Math.min(RETRY_MS, everyMs) : everyMs - (performance.now() - startedAt);
       await sleep(Math.max(next, PAUSE_MS), undefined, { signal, ref: false }).catch(() => undefined);
     }
   }
@@ -158,7 +158,7 @@ export class AuditCheck {
     if (this.#since === undefined) {
       if (!(await this.#isEmpty())) return undefined;
       this.#recordTailFaults(0);
-      this.#endAt = this.#beginningAt = Date.now() / 1000;
+      this.#tailVerifiedAt = this.#historyVerifiedAt = Date.now() / 1000;
       return 0;
     }
     for (;;) {
@@ -166,7 +166,7 @@ export class AuditCheck {
       const found = await this.#verify(this.#since, keys);
       this.#recordTailFaults(found);
       if (found > 0 || this.#since.checkpoint.number === before) {
-        this.#endAt = Date.now() / 1000;
+        this.#tailVerifiedAt = Date.now() / 1000;
         return found;
       }
     }
@@ -221,7 +221,7 @@ export class AuditCheck {
     this.#modifications = await modificationCounters(retrying);
     const hurried = before !== undefined && before !== this.#modifications;
     const pause = this.#createPause();
-    let touchedAt = performance.now();
+    let countersCheckedAt = performance.now();
     let faults = 0;
     let logged = 0;
     const found = (count: number, fault: Fault) => {
@@ -235,8 +235,8 @@ export class AuditCheck {
       if (fault !== undefined) found(count, fault);
       await pause(Math.max(PAUSE_MS, tookMs, hurried ? 0 : (HISTORY_PAUSE_MS * rows) / atOnce));
       // A hurried pass never restarts, so that repeated modifications cannot keep it from finishing.
-      if (hurried || performance.now() - touchedAt < MODIFICATION_CHECK_MS) continue;
-      touchedAt = performance.now();
+      if (hurried || performance.now() - countersCheckedAt < MODIFICATION_CHECK_MS) continue;
+      countersCheckedAt = performance.now();
       if ((await modificationCounters(retrying)) !== this.#modifications) return this.verifyHistory();
     }
     if (faults === 0) {
@@ -249,7 +249,7 @@ export class AuditCheck {
       this.#signature = faults > 0 ? to : Math.max(to - OLD_SIGNATURES, 0);
     }
     this.#oldFaults = faults;
-    this.#beginningAt = Date.now() / 1000;
+    this.#historyVerifiedAt = Date.now() / 1000;
     return faults;
   }
 
@@ -285,7 +285,7 @@ export class AuditCheck {
        WHERE number > (SELECT max(number) - ${BASELINE} FROM audit_checkpoints) ORDER BY number`,
     );
     const all = rows.map(
-      ({ checkpoint, ...pause }) => ({ checkpoint: JSON.parse(checkpoint), ...pause }) as SignedCheckpoint,
+      ({ checkpoint, ...rest }) => ({ checkpoint: JSON.parse(checkpoint), ...rest }) as SignedCheckpoint,
     );
     return all.find(({ checkpoint }) => keys.includes(checkpoint.signedBy.publicKey));
   }

@@ -14,15 +14,15 @@ afterAll(() => store.close());
 
 test.each(LEDGER_QUERIES)(
   'documents each column of ledger_%s in the database and in docs/logging.md',
-  async (question) => {
+  async (queryName) => {
     const rows = await store.query<{ name: string; comment: string | null }>(
       `SELECT a.attname AS name, col_description(a.attrelid, a.attnum) AS comment FROM pg_attribute a
      WHERE a.attrelid = $1::regclass AND a.attnum > 0 AND NOT a.attisdropped`,
-      [`ledger_${question}`],
+      [`ledger_${queryName}`],
     );
     expect(rows.length).toBeGreaterThan(4);
     const page = readFileSync(join(import.meta.dirname, '../../../../docs/logging.md'), 'utf8');
-    const line = page.split('\n').find((one) => one.startsWith(`| \`${question}\` |`))!;
+    const line = page.split('\n').find((one) => one.startsWith(`| \`${queryName}\` |`))!;
     for (const { name, comment } of rows) {
       expect(comment, name).toMatch(/\w/);
       expect(line, name).toContain(`\`${name}\``);

@@ -25,7 +25,7 @@ const count = async (table: string, where = 'true') => {
   const [row] = await store.query<{ n: number }>(`SELECT count(*)::integer AS n FROM ${table} WHERE ${where}`);
   return row!.n;
 };
-const complete = async () => {
+const expectComplete = async () => {
   const head = await chain.head();
   expect(await count('ledger_blocks')).toBe(head + 1);
   expect(await count('(SELECT DISTINCT block FROM ledger_blocks) AS b')).toBe(head + 1);
@@ -51,8 +51,11 @@ describe('ledger observer', () => {
     const faultyNode: ChainClient = {
       call: (method, params) => chain.client.call(method, params),
       batch: async (calls) => {
-        const answers = await chain.client.batch(calls);
-        return answers.map((answer) => ({ ...answer, result: { ...(answer as { result: object }).result, mixHash } }));
+        const responses = await chain.client.batch(calls);
+        return responses.map((response) => ({
+          ...response,
+          result: { ...(response as { result: object }).result, mixHash },
+        }));
       },
     };
     const one = observe(faultyNode, store);
@@ -68,7 +71,7 @@ describe('ledger observer', () => {
     await chain.mine(3);
     const first = observe(chain.client, store);
     await first.settle();
-    const { head } = await complete();
+    const { head } = await expectComplete();
     expect(first.lines.filter(({ event }) => event === 'block')).toHaveLength(head + 1);
     const mined = first.lines.filter(({ event }) => event === 'transaction').slice(-3);
     expect(mined.map(({ from, to, kind, status }) => [from, to, kind, status])).toEqual([
@@ -90,7 +93,7 @@ describe('ledger observer', () => {
       head + 1,
       head + 2,
     ]);
-    await complete();
+    await expectComplete();
   });
 
   test('runs only on the lease holder, and fails over when the lease expires', async () => {
@@ -104,7 +107,7 @@ describe('ledger observer', () => {
     await second.settle();
     await first.settle();
     expect([first.observer.isLeader, second.observer.isLeader]).toEqual([false, true]);
-    await complete();
+    await expectComplete();
     expect(await first.metric('quorum_ledger_leader')).toBe(0);
     expect(await first.metric('quorum_ledger_block')).toBeUndefined();
     const doubled = [...first.lines, ...second.lines]
@@ -124,7 +127,7 @@ describe('ledger observer', () => {
       for (let turn = 0; turn < 60; turn += 1) await observer.step().catch(() => undefined);
     };
     await Promise.all([work(first), work(second)]);
-    const { transactions } = await complete();
+    const { transactions } = await expectComplete();
     const counted = async ({ metric }: typeof first) => (await metric('quorum_ledger_transactions_total')) ?? 0;
     expect((await counted(first)) + (await counted(second))).toBe(transactions);
   });
@@ -139,7 +142,7 @@ describe('ledger observer', () => {
     await one.settle();
     expect(await one.metric('quorum_ledger_block')).toBe(head);
     expect(await one.metric('quorum_ledger_fill_blocks')).toBe(0);
-    await complete();
+    await expectComplete();
     expect(await count('ledger_scans', 'done_at IS NULL')).toBe(1);
   });
 
@@ -155,7 +158,7 @@ describe('ledger observer', () => {
     await new LedgerStore(store).requestRescan(0, head);
     const two = observe(chain.client, store);
     await two.settle();
-    await complete();
+    await expectComplete();
     expect(await two.metric('quorum_ledger_transactions_total')).toBe(0);
     expect(two.lines).toHaveLength(0);
     expect([await one.metric('quorum_ledger_transactions_total'), one.lines.length]).toEqual([before, printed]);
@@ -197,7 +200,7 @@ describe('ledger observer', () => {
     await chain.anvil.rpc('evm_increaseTime', [5]);
     await chain.mine(4);
     await one.settle();
-    await complete();
+    await expectComplete();
     expect(one.lines.filter(({ event }) => event === 'reorganization')).toMatchObject([{ block: fork, depth: 3 }]);
     expect(await count('ledger_events', `event = 'reorganization'`)).toBe(1);
     expect(await one.metric('quorum_ledger_reorganizations_total')).toBe(1);
@@ -212,12 +215,12 @@ describe('ledger observer', () => {
     await one.settle();
     expect(await one.metric('quorum_ledger_transactions_total')).toBe(base + 3);
     expect((await counted())[0]).toBe(blocks + 1);
-    await complete();
+    await expectComplete();
   });
 
   test.each(['was stored', 'was not stored'])(
     'counts a batch once when the database response is lost and the batch %s',
-    async (what) => {
+    async (outcome) => {
       let lose = 0;
       const forgetful = new Proxy(store, {
         get: (target, name) => {
@@ -226,7 +229,7 @@ describe('ledger observer', () => {
             const stores = sql.includes('UPDATE ledger_scans SET next_block');
             if (stores) lose += 1;
             const lost = stores && lose <= 2;
-            const rows = lost && what === 'was not stored' ? [] : await target.query(sql, parameters);
+            const rows = lost && outcome === 'was not stored' ? [] : await target.query(sql, parameters);
             if (lost) throw new CommitUnknownError('the connection was lost');
             return rows;
           };
@@ -236,7 +239,7 @@ describe('ledger observer', () => {
       await chain.mine(2);
       const one = observe(chain.client, forgetful, { retryMs: 5 });
       await one.settle();
-      const { head, transactions } = await complete();
+      const { head, transactions } = await expectComplete();
       expect(lose).toBeGreaterThanOrEqual(2);
       expect(await one.metric('quorum_ledger_transactions_total')).toBe(transactions);
       expect(await one.metric('quorum_ledger_blocks_total')).toBe(head + 1);
@@ -265,10 +268,10 @@ describe('ledger observer with a faulty node', () => {
   const through = (change: (method: string, params: unknown[], result: never) => unknown): ChainClient => ({
     call: async (method, params) => change(method, params, (await chain.client.call(method, params)) as never),
     batch: async (calls) =>
-      (await chain.client.batch(calls)).map((answer, index) =>
-        'error' in answer
-          ? answer
-          : { result: change(calls[index]!.method, calls[index]!.params, answer.result as never) },
+      (await chain.client.batch(calls)).map((response, index) =>
+        'error' in response
+          ? response
+          : { result: change(calls[index]!.method, calls[index]!.params, response.result as never) },
       ),
   });
 
@@ -276,10 +279,10 @@ describe('ledger observer with a faulty node', () => {
     const faultyNode = through((method, _, result) => (method === 'eth_blockNumber' ? '0xffffff' : result));
     const one = observe(faultyNode, store, { skipBlocks: 0x1000000 });
     await one.settle();
-    await complete();
+    await expectComplete();
     await chain.mine(1);
     await one.settle();
-    await complete();
+    await expectComplete();
   });
 
   test('removes nothing when the node claims an old head', async () => {
@@ -290,11 +293,11 @@ describe('ledger observer with a faulty node', () => {
       store,
     );
     await two.settle();
-    await complete();
+    await expectComplete();
   });
 
   test('rejects wrong blocks, missing or mismatched receipts and malformed responses', async () => {
-    const lies: ((method: string, params: unknown[], result: never) => unknown)[] = [
+    const faults: ((method: string, params: unknown[], result: never) => unknown)[] = [
       (method, _, result) => (method === 'eth_getBlockByNumber' ? { ...(result as object), number: '0x777' } : result),
       (method, _, result) => (method === 'eth_getTransactionReceipt' ? null : result),
       (method, _, result) =>
@@ -303,12 +306,12 @@ describe('ledger observer with a faulty node', () => {
         method === 'eth_getBlockByNumber' ? { ...(result as object), hash: '0x"}{"event":"forged' } : result,
       (method) => (method === 'eth_blockNumber' ? 'many' : null),
     ];
-    for (const lie of lies) {
-      const one = observe(through(lie), store);
+    for (const fault of faults) {
+      const one = observe(through(fault), store);
       await expect(one.settle()).rejects.toThrow();
       expect(one.texts.join('\n')).not.toContain('forged');
     }
     await observe(chain.client, store).settle();
-    await complete();
+    await expectComplete();
   });
 });

@@ -47,7 +47,7 @@ export class Observer {
   #scansAt = 0;
   #checking = false;
   #leasedUntil = 0;
-  #leads = false;
+  #isLeader = false;
   #term: number | undefined;
   #retainedAt = 0;
   #stopped = false;
@@ -64,7 +64,7 @@ export class Observer {
   }
 
   get isLeader(): boolean {
-    return this.#leads;
+    return this.#isLeader;
   }
 
   start(): void {
@@ -74,8 +74,8 @@ export class Observer {
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#running;
-    if (this.#leads) await this.#parts.store.release(this.#parts.holder).catch(() => undefined);
-    this.#lead(false);
+    if (this.#isLeader) await this.#parts.store.release(this.#parts.holder).catch(() => undefined);
+    this.#setLeader(false);
   }
 
   async #run(): Promise<void> {
@@ -121,7 +121,7 @@ export class Observer {
       this.#checking = true;
     }
     if (this.#checking) this.#checking = await this.#checkOutcomes(lowest(this.#scans));
-    await this.#retain();
+    await this.#dropExpiredMonths();
     const [head, ...others] = this.#scans as [Scan, ...Scan[]];
     const top = await this.#reader.head();
     if (top - head.next > this.#options.skipBlocks) return this.#skip(head, top);
@@ -164,26 +164,26 @@ export class Observer {
     if (!store.ready()) throw new StoreUnavailableError('the database is not available');
     const now = performance.now();
     // The lease is renewed after a third of its duration. The database decides expiry by its own clock.
-    if (this.#leads && now < this.#leasedUntil) return true;
+    if (this.#isLeader && now < this.#leasedUntil) return true;
     const { leaseSeconds } = this.#options;
     try {
       const term = await store.lease(holder, chainKey, leaseSeconds, earlierChainKeys);
-      if (term !== undefined && !this.#leads) log.info({ term }, 'observing the ledger for the organization');
+      if (term !== undefined && !this.#isLeader) log.info({ term }, 'observing the ledger for the organization');
       this.#term = term;
-      this.#lead(term !== undefined);
+      this.#setLeader(term !== undefined);
     } catch (error) {
-      this.#lead(false);
+      this.#setLeader(false);
       if (error instanceof OtherChainError)
         log.error('the database contains the ledger of another chain; indexing is stopped');
       throw error;
     }
     this.#leasedUntil = now + leaseSeconds * 333;
-    return this.#leads;
+    return this.#isLeader;
   }
 
-  #lead(leads: boolean): void {
-    if (leads !== this.#leads) this.#scans = undefined;
-    this.#leads = leads;
+  #setLeader(leads: boolean): void {
+    if (leads !== this.#isLeader) this.#scans = undefined;
+    this.#isLeader = leads;
     this.#parts.metrics.setLeader(leads);
   }
 
@@ -282,12 +282,12 @@ export class Observer {
     const depth = scan.next - 1 - fork;
     const time = new Date(this.#now()).toISOString();
     const event = { event: 'reorganization', block: fork + 1, depth, was: scan.previous!.hash };
-    const gone = await store.rewind(scan, fork + 1);
+    const removed = await store.rewind(scan, fork + 1);
     await output.write([lineHead(this.#context, time) + JSON.stringify(event).slice(1)]);
     const { node } = this.#parts;
     const id = `${fork + 1}/reorganization/${scan.previous!.hash}`;
     await store.events([{ id, time, event: 'reorganization', node, subject: String(fork + 1), detail: { depth } }]);
-    metrics.reorganized(gone);
+    metrics.reorganized(removed);
     log.warn({ block: fork + 1, depth }, 'the chain was reorganized');
     this.#scans = undefined;
   }
@@ -302,7 +302,7 @@ export class Observer {
     await store.requestRescan(Math.max(last.number - 1_000, 0), last.number + 1);
   }
 
-  async #retain(): Promise<void> {
+  async #dropExpiredMonths(): Promise<void> {
     const now = performance.now();
     if (this.#retainedAt !== 0 && now - this.#retainedAt < RETAIN_EVERY_MS) return;
     this.#retainedAt = now;

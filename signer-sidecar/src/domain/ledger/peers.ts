@@ -179,13 +179,13 @@ export class PeerWatcher {
 }
 
 async function readPeers(chain: ChainClient): Promise<Map<string, Peer>> {
-  const answer = (await chain.call('admin_peers', [])) as {
+  const response = (await chain.call('admin_peers', [])) as {
     enode?: string;
     name?: string;
     network?: { remoteAddress?: string; inbound?: boolean };
   }[];
   const peers = new Map<string, Peer>();
-  for (const { enode, name, network } of answer) {
+  for (const { enode, name, network } of response) {
     const id = idOf(enode);
     if (id === undefined) continue;
     peers.set(id, {

@@ -37,8 +37,8 @@ async function privateReceipts(
   const receipts: (RpcReceipt | null | undefined)[] = [];
   for (let at = 0; at < hashes.length; at += 100) {
     const calls = hashes.slice(at, at + 100).map((hash) => ({ method: 'eth_getTransactionReceipt', params: [hash] }));
-    for (const answer of await batchWithSplitting(state, calls)) {
-      receipts.push('error' in answer ? undefined : (answer.result as RpcReceipt | null));
+    for (const response of await batchWithSplitting(state, calls)) {
+      receipts.push('error' in response ? undefined : (response.result as RpcReceipt | null));
     }
   }
   return receipts;

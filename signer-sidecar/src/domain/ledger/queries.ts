@@ -7,18 +7,18 @@ import type { Queries } from '../../adapters/store/store.ts';
 export async function queryReport(
   store: Queries,
   organization: string,
-  question: LedgerQueryName,
+  queryName: LedgerQueryName,
   { since, until, limit }: { since?: string | undefined; until?: string | undefined; limit: number },
 ): Promise<LedgerQueryResult> {
   const rows = await store.query<Record<string, unknown>>(
-    `SELECT * FROM ledger_${question}_between($1::timestamptz, $2::timestamptz) LIMIT ${limit + 1}`,
+    `SELECT * FROM ledger_${queryName}_between($1::timestamptz, $2::timestamptz) LIMIT ${limit + 1}`,
     [since ?? '-infinity', until ?? 'infinity'],
   );
   const [head] = await store.query<{ next_block: string | number }>(
     `SELECT next_block FROM ledger_scans WHERE kind = 'head'`,
   );
   return {
-    question,
+    question: queryName,
     organization,
     ...(since === undefined ? {} : { since }),
     ...(until === undefined ? {} : { until }),

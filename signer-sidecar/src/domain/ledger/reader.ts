@@ -31,9 +31,9 @@ export class BlockReader {
    */
   async read(from: number, to: number, maxTransactions: number): Promise<FullBlock[]> {
     const numbers = Array.from({ length: to - from + 1 }, (_, index) => from + index);
-    let answers: UpstreamResponse[];
+    let responses: UpstreamResponse[];
     try {
-      answers = await this.#chain.batch(
+      responses = await this.#chain.batch(
         numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [hexOf(number), true] })),
       );
     } catch (error) {
@@ -42,8 +42,8 @@ export class BlockReader {
     }
     const blocks: RpcBlock[] = [];
     let transactions = 0;
-    for (const [index, answer] of answers.entries()) {
-      const block = resultOf(answer) as RpcBlock | null;
+    for (const [index, response] of responses.entries()) {
+      const block = resultOf(response) as RpcBlock | null;
       if (block === null) break;
       if (Number(block.number) !== numbers[index]) {
         throw new MalformedBlockError(`requested block ${numbers[index]}, but the node returned block ${block.number}`);
@@ -78,12 +78,12 @@ export class BlockReader {
     const all: RpcReceipt[] = [];
     for (let at = 0; at < hashes.length; at += RECEIPTS_AT_ONCE) {
       const part = hashes.slice(at, at + RECEIPTS_AT_ONCE);
-      const answers = await batchWithSplitting(
+      const responses = await batchWithSplitting(
         this.#chain,
         part.map((hash) => ({ method: 'eth_getTransactionReceipt', params: [hash] })),
       );
-      for (const answer of answers) {
-        const receipt = resultOf(answer) as RpcReceipt | null;
+      for (const response of responses) {
+        const receipt = resultOf(response) as RpcReceipt | null;
         // The block disappeared between the two requests.
         if (receipt === null) throw new MalformedBlockError('the node returned a block but not its receipts');
         all.push(receipt);
@@ -93,7 +93,7 @@ export class BlockReader {
   }
 }
 
-function resultOf(answer: UpstreamResponse): unknown {
-  if ('error' in answer) throw new MalformedBlockError(`the node returned an error: ${answer.error.message}`);
-  return answer.result ?? null;
+function resultOf(response: UpstreamResponse): unknown {
+  if ('error' in response) throw new MalformedBlockError(`the node returned an error: ${response.error.message}`);
+  return response.result ?? null;
 }

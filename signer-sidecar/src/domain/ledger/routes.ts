@@ -51,7 +51,7 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
     summary: 'Returns a ledger report for a time range: accounts, nodes, rates, contracts, connections or consensus.',
     params: z.object({ question: z.enum(LEDGER_QUERIES).meta({ description: 'The report to return.' }) }),
     query: reportQuery,
-    answers: { 200: { description: 'The report.', body: reportSchema } },
+    responses: { 200: { description: 'The report.', body: reportSchema } },
     handle: async ({ params, query }) => {
       const name = params.question as LedgerQueryName;
       if (!LEDGER_QUERIES.includes(name)) {
@@ -73,7 +73,7 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
     summary: 'Rescans a range of blocks and replaces the data stored for it.',
     body: z.strictObject({ from: z.int().min(0), to: z.int().min(0) }),
     fields: { from: 'The first block to scan.', to: 'The last block to scan, inclusive.' },
-    answers: { 202: { description: 'The rescan was queued.', body: z.strictObject({ id: z.int() }) } },
+    responses: { 202: { description: 'The rescan was queued.', body: z.strictObject({ id: z.int() }) } },
     handle: async ({ body: { from, to } }) => {
       if (to < from)
         throw invalidParams('"to" must not be less than "from"', {

@@ -119,7 +119,7 @@ export class LedgerStore {
     ];
     if (scan.kind !== 'rescan') {
       try {
-        await mustMove(this.#store, parameters);
+        await storeAndAdvance(this.#store, parameters);
         return new Set();
       } catch (error) {
         // Two scans can overlap after a reorganization moved their boundary. Replace the existing rows then.
@@ -128,7 +128,7 @@ export class LedgerStore {
     }
     return this.#store.transaction(async (queries) => {
       const replaced = await removeBlocks(queries, batch[0]!.number, last.number);
-      await mustMove(queries, parameters);
+      await storeAndAdvance(queries, parameters);
       return replaced;
     });
   }
@@ -287,18 +287,18 @@ function toJson(value: object | undefined): string | null {
   return value === undefined ? null : JSON.stringify(value);
 }
 
-async function mustMove(queries: Queries, parameters: unknown[]): Promise<void> {
+async function storeAndAdvance(queries: Queries, parameters: unknown[]): Promise<void> {
   if ((await queries.query(STORE, parameters)).length === 0)
     throw new CursorMovedError('the scan cursor was moved by another writer');
 }
 
 async function removeBlocks(queries: Queries, from: number, to: number): Promise<Set<number>> {
   const range = [from, to];
-  const gone = await queries.query<{ block: string | number }>(
+  const deleted = await queries.query<{ block: string | number }>(
     'DELETE FROM ledger_blocks WHERE block BETWEEN $1 AND $2 RETURNING block',
     range,
   );
   await queries.query('DELETE FROM ledger_transactions WHERE block BETWEEN $1 AND $2', range);
   await queries.query('DELETE FROM ledger_events WHERE block BETWEEN $1 AND $2', range);
-  return new Set(gone.map(({ block }) => Number(block)));
+  return new Set(deleted.map(({ block }) => Number(block)));
 }

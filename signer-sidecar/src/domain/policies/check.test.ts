@@ -55,8 +55,8 @@ describe('policy subjects', () => {
     [{ roles: ['payer'] }, bob, 'users'],
     [{ roles: ['payer'], users: [{ subject: 'bob' }] }, bob, 'allowed'],
     [{ everyone: true as const }, bob, 'allowed'],
-  ])('matches callers against %j', (whom, caller, expected) => {
-    expect(outcome([{ name: 'p', ...whom }], send(), caller)).toBe(expected);
+  ])('matches callers against %j', (subjects, caller, expected) => {
+    expect(outcome([{ name: 'p', ...subjects }], send(), caller)).toBe(expected);
   });
 });
 

@@ -129,8 +129,8 @@ const selectors: PolicyRule = ({ selectors: allowed }, intent) => {
   if (allowed === undefined || intent.kind !== 'transaction' || intent.to === undefined) return undefined;
   const selector = intent.data.length === 2 ? '0x' : intent.data.slice(0, 10);
   if (allowed.has(selector)) return undefined;
-  const what = selector === '0x' ? 'a transaction without data' : `the function ${selector}`;
-  return { rule: 'selectors', message: `${what} is not allowed` };
+  const description = selector === '0x' ? 'a transaction without data' : `the function ${selector}`;
+  return { rule: 'selectors', message: `${description} is not allowed` };
 };
 
 const verifyingContracts: PolicyRule = ({ verifyingContracts: allowed }, intent) => {

@@ -35,7 +35,7 @@ const use = (...list: z.input<typeof policy>[]) => {
   snapshot = compilePolicies(list.map((one) => policy.parse(one)));
 };
 
-class Sidecar {
+class TestGateway {
   readonly signer: Signer;
   readonly hsm: MemoryHsm;
   readonly refusals: string[] = [];
@@ -116,11 +116,11 @@ async function entries(store: Store): Promise<Entry[]> {
 
 describe('one gateway', () => {
   let store: Store;
-  let sidecar: Sidecar;
+  let sidecar: TestGateway;
 
   beforeAll(async () => {
     store = new EmbeddedStore('memory://', log);
-    sidecar = await new Sidecar(store, new MemoryHsm(1), 'n1').start();
+    sidecar = await new TestGateway(store, new MemoryHsm(1), 'n1').start();
   });
   afterAll(async () => {
     await sidecar.signer.stop();
@@ -193,8 +193,8 @@ describe('one gateway', () => {
     }
     use({ name: 'typed', everyone: true, methods: ['eth_signTypedData_v4'], verifyingContracts: [CONTRACT] });
     await sidecar.request('eth_signTypedData_v4', [address, typed]);
-    const elsewhere = { ...typed, domain: { verifyingContract: `0x${'0e'.repeat(20)}` } };
-    const refused = await failed(sidecar.request('eth_signTypedData_v4', [address, elsewhere]));
+    const otherContract = { ...typed, domain: { verifyingContract: `0x${'0e'.repeat(20)}` } };
+    const refused = await failed(sidecar.request('eth_signTypedData_v4', [address, otherContract]));
     expect(refused.data.rule).toBe('verifyingContracts');
     expect(sidecar.hsm.signed).toBe(signed + 1);
   });
@@ -303,14 +303,14 @@ describe('one gateway', () => {
 describe.skipIf(postgresBinaries() === undefined)('two gateways with one Postgres', () => {
   let postgres: TestPostgres;
   const stores: Store[] = [];
-  const sidecars: Sidecar[] = [];
+  const sidecars: TestGateway[] = [];
 
   beforeAll(async () => {
     postgres = await TestPostgres.start();
     for (const node of ['n1', 'n2']) {
       const store = new PostgresStore(postgres.config, log);
       stores.push(store);
-      sidecars.push(await new Sidecar(store, new MemoryHsm(2), node).start());
+      sidecars.push(await new TestGateway(store, new MemoryHsm(2), node).start());
     }
   });
   afterAll(async () => {

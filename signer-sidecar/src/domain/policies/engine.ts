@@ -33,8 +33,10 @@ export class PolicyEngine {
 function assertDeclared({ active, retired }: DeclaredAccounts, name: string): void {
   if (active.includes(name)) return;
   const isRetired = retired.includes(name);
-  const what = isRetired ? 'is retired and can no longer sign' : 'is not in the spec.keys that this gateway has loaded';
-  throw invalidParams(`account ${name} ${what}`, {
+  const problem = isRetired
+    ? 'is retired and can no longer sign'
+    : 'is not in the spec.keys that this gateway has loaded';
+  throw invalidParams(`account ${name} ${problem}`, {
     reason: isRetired ? 'retired_account' : 'unknown_account',
     action: `Use one of the accounts ${active.join(', ')}. If ${name} was just added, check the PoliciesLoaded condition of the HsmSigner.`,
   });

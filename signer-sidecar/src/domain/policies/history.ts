@@ -8,7 +8,7 @@ export class PolicyHistory {
   readonly #queries: Queries;
   readonly #organization: string;
   readonly #file: Pick<PolicyFile, 'snapshot'>;
-  #kept: string | undefined;
+  #storedHash: string | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(queries: Queries, organization: string, file: Pick<PolicyFile, 'snapshot'>) {
@@ -27,12 +27,12 @@ export class PolicyHistory {
 
   /** @throws StoreUnavailableError */
   async record(): Promise<void> {
-    const now = this.#file.snapshot();
-    if (now === undefined || now.hash === this.#kept) return;
+    const snapshot = this.#file.snapshot();
+    if (snapshot === undefined || snapshot.hash === this.#storedHash) return;
     await this.#queries.query(
       'INSERT INTO policies (organization, hash, document) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING',
-      [this.#organization, now.hash, now.document],
+      [this.#organization, snapshot.hash, snapshot.document],
     );
-    this.#kept = now.hash;
+    this.#storedHash = snapshot.hash;
   }
 }

@@ -8,8 +8,8 @@ import { policyRefused } from '../../base/errors.ts';
 import type { Budget, Permit } from './check.ts';
 
 const KEPT_DAYS = 35;
-const FORGET_MS = 3_600_000;
-let forgotAt = Number.NEGATIVE_INFINITY;
+const PRUNE_INTERVAL_MS = 3_600_000;
+let prunedAt = Number.NEGATIVE_INFINITY;
 
 /** The amount that one request charges to its budgets. Discarded if the request is not signed. */
 interface Charge {
@@ -36,7 +36,7 @@ export class DaySpending {
   async charge(id: string, permits: readonly Permit[], value: bigint): Promise<string> {
     const refusals = [];
     for (const { rule, budgets } of permits) {
-      const full = await this.#full(budgets, value);
+      const full = await this.#firstExceeded(budgets, value);
       if (full === undefined) {
         this.#charges.set(id, { budgets, value });
         for (const budget of budgets) this.#add(budget, value);
@@ -47,7 +47,10 @@ export class DaySpending {
     throw policyRefused(refusals);
   }
 
-  async #full(budgets: readonly Budget[], value: bigint): Promise<{ budget: Budget; spent: bigint } | undefined> {
+  async #firstExceeded(
+    budgets: readonly Budget[],
+    value: bigint,
+  ): Promise<{ budget: Budget; spent: bigint } | undefined> {
     for (const budget of budgets) {
       const spent = await this.#read(budget);
       if (spent + value > budget.limit) return { budget, spent };
@@ -95,13 +98,13 @@ export class DaySpending {
         [...sums.values()].map(String),
       ],
     );
-    await this.#forget(keys[0]![1]);
+    await this.#prune(keys[0]![1]);
   }
 
   /** Deletes old totals, at most once an hour. `today` is yyyy-mm-dd. */
-  async #forget(today: string): Promise<void> {
-    if (performance.now() - forgotAt < FORGET_MS) return;
-    forgotAt = performance.now();
+  async #prune(today: string): Promise<void> {
+    if (performance.now() - prunedAt < PRUNE_INTERVAL_MS) return;
+    prunedAt = performance.now();
     const before = new Date(Date.parse(today) - KEPT_DAYS * 86_400_000).toISOString().slice(0, 10);
     await this.#queries.query('DELETE FROM policy_spending WHERE address = $1 AND day < $2', [this.#address, before]);
   }

@@ -6,7 +6,7 @@ import {
   neverLeftToken,
   type SealingKey,
 } from '@quorum-operator/common/contracts/hsm-keys.ts';
-import type { SealingRecord, TokenKey, WantedKey } from '@quorum-operator/common/contracts/token-file.ts';
+import type { RequestedKey, SealingRecord, TokenKey } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Session } from 'graphene-pk11';
 import { HsmError } from '../../adapters/hsm/errors.ts';
 import { generateKey, keysWithAddress, keysWithLabel, readKey } from '../../adapters/hsm/keys.ts';
@@ -15,7 +15,7 @@ import { findImportedKey, hasImportedPrivateKey, MAX_ID_BYTES, optInMissing } fr
 import type { TokenLogin } from './logins.ts';
 
 export interface TokenRequest extends TokenLogin {
-  readonly keys: readonly WantedKey[];
+  readonly keys: readonly RequestedKey[];
   /** Whether the token also needs the key pair that seals Tessera keys. */
   readonly sealing?: boolean;
   /** Makes new keys exportable under a wrapping key, and accepts keys restored from such a backup. */
@@ -37,15 +37,15 @@ const MAX_SEALING_PEM = 2048;
  */
 export function ensureKeys(
   session: Session,
-  wanted: readonly WantedKey[],
+  requested: readonly RequestedKey[],
   known: readonly TokenKey[],
   strict: boolean,
   exportable = false,
 ): { keys: TokenKey[]; made: number; generated: TokenKey[] } {
   const rules = { strict, exportable };
-  const missing = wanted.filter(({ name }) => !known.some((key) => key.name === name));
+  const missing = requested.filter(({ name }) => !known.some((key) => key.name === name));
   // Validate all existing keys before generating any.
-  const kept = known.map((key) => (key.absent ? key : { ...key, ...knownBefore(session, key) }));
+  const kept = known.map((key) => (key.absent ? key : { ...key, ...requireKnownKey(session, key) }));
   const existing = missing.map((key) => existingKey(session, key, rules));
   const absent = missing.filter((_, index) => existing[index] === undefined);
   for (const { label } of absent) generateKey(session, label, randomBytes(16), exportable);
@@ -63,15 +63,15 @@ interface Rules {
 }
 
 /** @returns undefined if the key must be generated */
-function existingKey(session: Session, wanted: WantedKey, rules: Rules): Omit<TokenKey, 'name'> | undefined {
-  const { name, label, address, imported, field } = wanted;
+function existingKey(session: Session, requested: RequestedKey, rules: Rules): Omit<TokenKey, 'name'> | undefined {
+  const { name, label, address, imported, field } = requested;
   if (imported !== undefined) return findImportedKey(session, imported.address, field ?? name, rules.exportable);
   const labelled = address === undefined ? keysWithLabel(session, label) : [];
   if (address === undefined && labelled.length === 0) {
     if (field !== undefined && hasImportedPrivateKey(session, label)) throw optInMissing(field, label);
     return undefined;
   }
-  const key = address === undefined ? only(labelled, label) : knownBefore(session, { name, label, address });
+  const key = address === undefined ? only(labelled, label) : requireKnownKey(session, { name, label, address });
   if (field !== undefined && !originAllowed(key, rules)) throw optInMissing(field, key.label, key.address);
   return { ...requireProtected(key, rules), ...(generatedInToken(key.attributes) ? {} : { restored: true }) };
 }
@@ -81,7 +81,7 @@ function originAllowed({ attributes }: HsmKey | SealingKey, { exportable }: Rule
   return neverLeftToken(attributes) || (exportable && attributes.extractable);
 }
 
-function staysInside(key: HsmKey | SealingKey, rules: Rules): boolean {
+function isConfinedToToken(key: HsmKey | SealingKey, rules: Rules): boolean {
   return isProtected(key.attributes, rules.exportable) && originAllowed(key, rules);
 }
 
@@ -99,7 +99,7 @@ export interface KnownKey {
   readonly id?: string;
 }
 
-function knownBefore(session: Session, known: KnownKey): HsmKey {
+function requireKnownKey(session: Session, known: KnownKey): HsmKey {
   const { name, address } = known;
   const found = findKnownKey(session, known);
   if (found !== undefined) return found;
@@ -119,7 +119,7 @@ function assertIdFits({ id, label }: HsmKey | SealingKey): void {
 function requireProtected(key: HsmKey, rules: Rules): HsmKey {
   assertIdFits(key);
   const { sign, derive, modifiable } = key.attributes;
-  if (staysInside(key, rules) && sign && !(rules.strict && (derive || modifiable))) return key;
+  if (isConfinedToToken(key, rules) && sign && !(rules.strict && (derive || modifiable))) return key;
   throw new HsmError(
     'HSM_FAILURE',
     `Key ${key.label} does not have the required attributes. It has ${JSON.stringify(key.attributes)}.`,
@@ -160,7 +160,7 @@ function assertSealing(key: SealingKey, rules: Rules): void {
     throw new HsmError('HSM_FAILURE', `Key ${label} is too long. Use an RSA key of at most 8192 bits.`);
   }
   const { decrypt, sign, unwrap, modifiable } = attributes;
-  if (staysInside(key, rules) && decrypt && !(rules.strict && (sign || unwrap || modifiable))) return;
+  if (isConfinedToToken(key, rules) && decrypt && !(rules.strict && (sign || unwrap || modifiable))) return;
   throw new HsmError(
     'HSM_FAILURE',
     `Key ${label} does not have the required attributes. It has ${JSON.stringify(attributes)}.`,

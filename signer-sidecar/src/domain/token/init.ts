@@ -69,10 +69,10 @@ function readKnown(data: Record<string, string> | undefined, config: TokenConfig
   if (json === undefined && packed === undefined) return undefined;
   if (json === undefined || (config.softhsm !== undefined && packed === undefined)) {
     const { namespace, name } = config.secret;
-    const lacking = json === undefined ? 'token.json' : 'token.tar.gz';
+    const missing = json === undefined ? 'token.json' : 'token.tar.gz';
     throw new HsmError(
       'ARCHIVE_INVALID',
-      `Secret ${namespace}/${name} is missing ${lacking}. Restore the Secret from a backup.`,
+      `Secret ${namespace}/${name} is missing ${missing}. Restore the Secret from a backup.`,
     );
   }
   const file = JSON.parse(Buffer.from(json, 'base64').toString('utf8')) as TokenFile;

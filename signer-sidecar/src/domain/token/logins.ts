@@ -55,14 +55,14 @@ export function located<Login extends TokenLogin>(module: Module, token: Login):
   const named = tokens.filter((each) => each.label === label);
   const found = named.filter((each) => serial === undefined || each.serial === serial);
   if (found.length === 1) return { ...token, serial: found[0]!.serial };
-  const wanted = serial === undefined ? `label ${label}` : `label ${label} and serial ${serial}`;
+  const selector = serial === undefined ? `label ${label}` : `label ${label} and serial ${serial}`;
   const available = tokens.map(describeToken).join(', ') || 'none';
   if (found.length > 1) {
     throw new HsmError(
       'TOKEN_AMBIGUOUS',
-      `${found.length} tokens have ${wanted}. Set the serial to select one. The module reports ${available}.`,
+      `${found.length} tokens have ${selector}. Set the serial to select one. The module reports ${available}.`,
     );
   }
   const hint = named.length === 0 ? '' : ' Declare a replacement device in spec.token.replacements.';
-  throw new HsmError('TOKEN_NOT_FOUND', `No token has ${wanted}. The module reports ${available}.${hint}`);
+  throw new HsmError('TOKEN_NOT_FOUND', `No token has ${selector}. The module reports ${available}.${hint}`);
 }

@@ -39,12 +39,12 @@ export async function replaceTokens(
   const [account, service] = await findTokens(config, accountPin ?? '');
   // Check the service token first, so that the wrong device never receives the account PIN.
   const serviceKeys = await withLogin(modulePath, service, async (session) => {
-    const wanted = { ...config.service.keys[0]!, address: replacement.serviceAddress };
-    const key = provenKey(session, wanted, exportable);
+    const serviceKey = { ...config.service.keys[0]!, address: replacement.serviceAddress };
+    const key = provenKey(session, serviceKey, exportable);
     const { sealingKey } = replacement;
     const refused = known?.service.sealing?.kind === 'refused' ? known.service.sealing : undefined;
     const sealing = sealingKey === undefined ? refused : await provenSealingKey(session, sealingKey, exportable);
-    return { keys: [{ name: wanted.name, ...key }], ...(sealing && { sealing }) };
+    return { keys: [{ name: serviceKey.name, ...key }], ...(sealing && { sealing }) };
   });
   const { keys, accountProof } =
     accountPin === undefined

@@ -169,9 +169,9 @@ it("fails with a conflict instead of overwriting a concurrent Job's token", asyn
   const secret = memorySecret();
   const read = secret.read.bind(secret);
   secret.read = async () => {
-    const seen = await read();
-    await secret.add({ 'token.json': Buffer.from('{"label":"other"}') }, seen.metadata.resourceVersion);
-    return seen;
+    const current = await read();
+    await secret.add({ 'token.json': Buffer.from('{"label":"other"}') }, current.metadata.resourceVersion);
+    return current;
   };
   await expect(initToken(config(), log, secret)).rejects.toThrow('conflict');
   expect(secret.data['token.json']!.toString()).toBe('{"label":"other"}');

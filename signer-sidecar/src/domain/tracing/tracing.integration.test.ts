@@ -74,18 +74,18 @@ afterAll(async () => {
   pki.remove();
 });
 
-const ask = async (body: unknown, send: Send = { token }, gateway = gateways.tracing) =>
+const callGateway = async (body: unknown, send: Send = { token }, gateway = gateways.tracing) =>
   (await post(gateway.ports.door, pki, body, send)).body;
 const trace = (...params: unknown[]) => rpc('debug_traceTransaction', params);
 
 test('passes only known options to the node, within the limits', async () => {
   const options = { ...CALLS, timeout: '9h', reexec: 9e9, debug: true, overrides: {}, tracerConfig: {} };
-  expect((await ask(trace(PUBLIC, options, 'more'))).result).toEqual({ type: 'CALL' });
+  expect((await callGateway(trace(PUBLIC, options, 'more'))).result).toEqual({ type: 'CALL' });
   expect(debugCalls).toEqual([['debug_traceTransaction', PUBLIC, { ...CALLS, timeout: '60000ms', reexec: 128 }]]);
 });
 
 test.each(['plain', 'validator'] as const)('the %s gateway explains how to enable tracing', async (name) => {
-  const { error } = await ask(trace(PUBLIC, CALLS), { token }, gateways[name]);
+  const { error } = await callGateway(trace(PUBLIC, CALLS), { token }, gateways[name]);
   expect(error).toMatchObject({ code: -32601, data: { action: expect.stringContaining('spec.rpc.tracing.enabled') } });
   expect(debugCalls).toEqual([]);
 });
@@ -93,7 +93,9 @@ test.each(['plain', 'validator'] as const)('the %s gateway explains how to enabl
 test("wildcard scopes and another gateway's certificate do not grant tracing", async () => {
   const wild = await issuer.token('alice', 'rpc://*_* rpc://debug_* rpc://debug rpc://*_traceTransaction');
   for (const send of [{ token: wild }, { client: await pki.issue(pki.organization, nodeUri('node')) }]) {
-    expect((await ask(trace(PUBLIC, CALLS), send)).error.data).toMatchObject({ scope: 'rpc://debug_traceTransaction' });
+    expect((await callGateway(trace(PUBLIC, CALLS), send)).error.data).toMatchObject({
+      scope: 'rpc://debug_traceTransaction',
+    });
   }
   expect(debugCalls).toEqual([]);
 });
@@ -107,8 +109,8 @@ test('other debug methods, scripts, and private or unknown transactions do not r
     trace(MARKER, CALLS),
     trace(UNKNOWN, CALLS),
   ];
-  const answers = await ask([...batch, ...others.map((method) => rpc(method))]);
-  expect(answers.map(({ error }: { error: { data: { reason: string } } }) => error.data.reason)).toEqual([
+  const responses = await callGateway([...batch, ...others.map((method) => rpc(method))]);
+  expect(responses.map(({ error }: { error: { data: { reason: string } } }) => error.data.reason)).toEqual([
     ...['invalid_params', 'private_refused', 'private_refused', 'private_refused', 'node'],
     ...others.map(() => 'method_not_exposed'),
   ]);
@@ -121,7 +123,7 @@ test.each([
   ['many storage slots', 'SLOAD', 2_000],
 ])('refuses an opcode trace with %s after the sizing pass', async (_, op, length) => {
   traced = () => ({ structLogs: Array.from({ length }, () => ({ op, depth: 1 })) });
-  expect((await ask(trace(PUBLIC))).error.data.reason).toBe('answer_too_large');
+  expect((await callGateway(trace(PUBLIC))).error.data.reason).toBe('answer_too_large');
   const bare = { disableMemory: true, disableReturnData: true, disableStack: true, disableStorage: true };
   expect(debugCalls).toEqual([['debug_traceTransaction', PUBLIC, { ...bare, limit: MAX_STEPS + 1, reexec: 128 }]]);
 });
@@ -135,11 +137,11 @@ test("limits the concurrency of a batch's traces and applies one size limit to a
     running -= 1;
     return 'x'.repeat(MAX_RESPONSE_BYTES / 4);
   };
-  const answers = ask(Array.from({ length: 5 }, () => trace(PUBLIC, CALLS)));
+  const responses = callGateway(Array.from({ length: 5 }, () => trace(PUBLIC, CALLS)));
   await until(() => running >= 2);
-  await ask(rpc('eth_chainId'));
+  await callGateway(rpc('eth_chainId'));
   held.resolve();
-  expect((await answers).filter((answer: object) => 'result' in answer)).toHaveLength(3);
+  expect((await responses).filter((response: object) => 'result' in response)).toHaveLength(3);
   expect(most).toBe(2);
 });
 

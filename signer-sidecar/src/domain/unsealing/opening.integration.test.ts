@@ -182,7 +182,7 @@ describe('POST /v1/tessera-keys/open', () => {
     await store.whenReady();
     sealed = sealKey(owner(publicKey), privateKey, sealingKey);
     gateway = await startGateway(gatewayConfig('door'), log, { hsm: new MemoryHsm(4), store });
-    await until(async () => (await ask(sealed, await certificate('tessera', 'alpha-tessera'))).status === 200);
+    await until(async () => (await requestOpen(sealed, await certificate('tessera', 'alpha-tessera'))).status === 200);
   });
   afterAll(async () => {
     await gateway?.stop();
@@ -207,7 +207,7 @@ describe('POST /v1/tessera-keys/open', () => {
   const uri = (role: string, name: string, organization = 'alpha') =>
     `quorum-operator://demo/${organization}/${role}/${name}`;
   const certificate = (role: string, name: string) => pki.issue(pki.organization, uri(role, name));
-  const ask = (body: unknown, client: { certificatePem: string; keyPem: string }) =>
+  const requestOpen = (body: unknown, client: { certificatePem: string; keyPem: string }) =>
     post(gateway.ports.ops, pki, body, { path: OPEN_PATH, client });
   const entries = async (kind = 'tessera-key') =>
     (await store.query<{ entry: string }>('SELECT entry FROM audit ORDER BY writer, sequence'))
@@ -225,11 +225,11 @@ describe('POST /v1/tessera-keys/open', () => {
 
   test('unseals the key for its TesseraNode with an audit entry, and never logs the key', async () => {
     const before = (await entries()).length;
-    const reply = await ask(sealed, await certificate('tessera', 'alpha-tessera'));
+    const reply = await requestOpen(sealed, await certificate('tessera', 'alpha-tessera'));
     expect([reply.status, reply.body]).toEqual([200, { privateKey: privateKey.toString('base64') }]);
-    const made = (await entries()).slice(before);
-    expect(made).toHaveLength(1);
-    expect(made[0]).toMatchObject({
+    const added = (await entries()).slice(before);
+    expect(added).toHaveLength(1);
+    expect(added[0]).toMatchObject({
       who: { issuer: 'quorum-operator', subject: 'tessera/alpha-tessera' },
       method: 'tessera-keys/open',
       verdict: { result: 'allowed' },
@@ -247,53 +247,53 @@ describe('POST /v1/tessera-keys/open', () => {
       ['signer', 'alpha-signer'],
       ['monitoring', 'prometheus'],
     ] as const) {
-      const reply = await ask(sealed, await certificate(role, name));
+      const reply = await requestOpen(sealed, await certificate(role, name));
       expect([role, reply.status, reply.body.reason]).toEqual([role, 403, 'key_refused']);
     }
     const operator = await pki.issue(pki.operator, OPERATOR_URI);
-    expect((await ask(sealed, operator)).status).toBe(403);
+    expect((await requestOpen(sealed, operator)).status).toBe(403);
     const refused = (await entries()).filter(({ verdict }) => verdict.result === 'refused');
     expect(refused).toHaveLength(1);
     expect(refused[0]).toMatchObject({ who: { subject: 'tessera/other-tessera' } });
     // Another organization's certificate, issued by this organization's CA or by its own.
     const wrong = await pki.issue(pki.organization, uri('tessera', 'alpha-tessera', 'bravo'));
-    expect((await ask(sealed, wrong)).status).toBe(401);
+    expect((await requestOpen(sealed, wrong)).status).toBe(401);
     const foreign = await createCa({ commonName: 'bravo', now: new Date(), days: 1 });
-    await expect(ask(sealed, await pki.issue(foreign, uri('tessera', 'alpha-tessera')))).rejects.toThrow();
+    await expect(requestOpen(sealed, await pki.issue(foreign, uri('tessera', 'alpha-tessera')))).rejects.toThrow();
     await expect(post(gateway.ports.ops, pki, sealed, { path: OPEN_PATH })).rejects.toThrow();
   });
 
   test('refuses an envelope that is foreign, modified or malformed', async () => {
     const client = await certificate('tessera', 'alpha-tessera');
-    expect((await ask({ ...sealed, organization: 'bravo' }, client)).status).toBe(403);
-    expect((await ask({ ...sealed, tesseraNode: 'other' }, client)).status).toBe(403);
+    expect((await requestOpen({ ...sealed, organization: 'bravo' }, client)).status).toBe(403);
+    expect((await requestOpen({ ...sealed, tesseraNode: 'other' }, client)).status).toBe(403);
     for (const change of [
       { name: 'second' },
       { publicKey: pair().publicKey },
       { tag: Buffer.alloc(16).toString('base64') },
     ]) {
-      const reply = await ask({ ...sealed, ...change }, client);
+      const reply = await requestOpen({ ...sealed, ...change }, client);
       expect([reply.status, reply.body.reason, reply.body.retryable]).toEqual([422, 'key_not_opened', false]);
     }
     const foreign = generateKeyPairSync('rsa', { modulusLength: 3072 }).publicKey.export({
       type: 'spki',
       format: 'pem',
     });
-    const other = await ask(sealKey(owner(publicKey), privateKey, foreign.toString()), client);
-    const changed = await ask({ ...sealed, name: 'second' }, client);
+    const other = await requestOpen(sealKey(owner(publicKey), privateKey, foreign.toString()), client);
+    const changed = await requestOpen({ ...sealed, name: 'second' }, client);
     expect([other.status, other.text]).toEqual([422, changed.text]);
     for (const body of ['{', {}, { ...sealed, more: 1 }, { ...sealed, nonce: 'AAAA' }, { ...sealed, v: 2 }]) {
-      const reply = await ask(body, client);
+      const reply = await requestOpen(body, client);
       expect([reply.status, reply.text.includes(sealed.ciphertext)]).toEqual([400, false]);
     }
   });
 
   test('rate-limits each TesseraNode separately and returns the wait time', async () => {
     const client = await certificate('tessera', 'busy-tessera');
-    let reply = await ask('{', client);
-    for (let count = 0; count < 80 && reply.status !== 429; count += 1) reply = await ask('{', client);
+    let reply = await requestOpen('{', client);
+    for (let count = 0; count < 80 && reply.status !== 429; count += 1) reply = await requestOpen('{', client);
     expect([reply.status, reply.body]).toMatchObject([429, { retryable: true, retryAfterSeconds: expect.any(Number) }]);
-    expect((await ask('{', await certificate('tessera', 'calm-tessera'))).status).toBe(400);
+    expect((await requestOpen('{', await certificate('tessera', 'calm-tessera'))).status).toBe(400);
   });
 
   test('returns a retryable error without the HSM, and denies the tessera role other endpoints', async () => {

@@ -92,11 +92,11 @@ export class KeyOpening {
     const aesKey = await this.#unwrap(sealed);
     try {
       const privateKey = openKey(sealed, aesKey);
-      const answer = { privateKey: privateKey.toString('base64') };
+      const response = { privateKey: privateKey.toString('base64') };
       privateKey.fill(0);
       const { name, publicKey } = sealed;
       this.#parts.log.info({ tesseraNode: caller.name, name, publicKey }, 'unsealed a Tessera key');
-      return answer;
+      return response;
     } catch (error) {
       // Use the same error for another token's key and a modified one, because the difference would leak information
       // about the key.

@@ -57,12 +57,12 @@ const leaf = (role: string, name: string, of = ca) =>
     usages: ['client', 'server'],
   });
 
-type Answer = { status: number; body: object };
-const opens: Answer = { status: 200, body: { privateKey: raw.toString('base64') } };
+type StandInResponse = { status: number; body: object };
+const opens: StandInResponse = { status: 200, body: { privateKey: raw.toString('base64') } };
 
 /** Starts a stand-in gateway that returns these responses in order and then repeats the last one. */
 async function startGatewayStandIn(
-  answers: Answer[],
+  replies: StandInResponse[],
   role = 'node',
   of = ca,
 ): Promise<{ url: string; asked: string[] }> {
@@ -75,9 +75,9 @@ async function startGatewayStandIn(
       text += chunk;
     });
     request.on('end', () => {
-      const answer = answers.length > 1 ? answers.shift()! : answers[0]!;
+      const reply = replies.length > 1 ? replies.shift()! : replies[0]!;
       asked.push(`${request.method} ${request.url} ${text}`);
-      response.writeHead(answer.status, { 'content-type': 'application/json' }).end(JSON.stringify(answer.body));
+      response.writeHead(reply.status, { 'content-type': 'application/json' }).end(JSON.stringify(reply.body));
     });
   });
   servers.push(server);
@@ -193,8 +193,8 @@ describe('failures', () => {
       /^KeyInvalid: .*wrappedKey/,
     ],
   ])('writes no key and reports the reason when %s', async (_, make, message) => {
-    const made = tesseraKeysConfigSchema.parse(await make());
-    await expect(provideKeys(made, log)).rejects.toThrow(message);
+    const parsed = tesseraKeysConfigSchema.parse(await make());
+    await expect(provideKeys(parsed, log)).rejects.toThrow(message);
     expect(written()).toEqual([]);
   });
 
@@ -220,9 +220,9 @@ test('writes a key from a plain Secret and checks it against its public key', as
 test.each(Object.entries(savedAs))("Tessera's key file saved as %s reaches Tessera as plain JSON", async (_, save) => {
   const privateKeyFile = join(folder, 'plain');
   writeFileSync(privateKeyFile, save(unlockedKeyFile(raw)));
-  const given = config([], { keys: [{ name: 'first', publicKey, source: 'secretRef', privateKeyFile }] });
-  await provideKeys(given, log);
-  expect(JSON.parse(readFileSync(join(given.directory, 'first.key'), 'utf8'))).toEqual(
+  const keysConfig = config([], { keys: [{ name: 'first', publicKey, source: 'secretRef', privateKeyFile }] });
+  await provideKeys(keysConfig, log);
+  expect(JSON.parse(readFileSync(join(keysConfig.directory, 'first.key'), 'utf8'))).toEqual(
     JSON.parse(unlockedKeyFile(raw)),
   );
 });
@@ -238,17 +238,20 @@ describe('the database password', () => {
       configFile: join(folder, 'run/config.json'),
       masterSecretFile: join(folder, 'run/master-secret'),
     };
-    const seen: string[] = [];
+    const secrets: string[] = [];
     for (let start = 0; start < 2; start += 1) {
       await provideKeys(config([], { keys: [], credentials }), log);
-      const made = JSON.parse(readFileSync(credentials.configFile, 'utf8'));
-      expect(made).toEqual({ ...template, jdbc: { ...template.jdbc, password: expect.stringMatching(/^ENC\(.*\)$/) } });
+      const parsed = JSON.parse(readFileSync(credentials.configFile, 'utf8'));
+      expect(parsed).toEqual({
+        ...template,
+        jdbc: { ...template.jdbc, password: expect.stringMatching(/^ENC\(.*\)$/) },
+      });
       const secret = readFileSync(credentials.masterSecretFile, 'utf8');
-      expect(decryptProperty(made.jdbc.password, secret)).toBe('p@ss wörd');
-      expect(() => decryptProperty(made.jdbc.password, `${secret}x`)).toThrow();
-      seen.push(secret);
+      expect(decryptProperty(parsed.jdbc.password, secret)).toBe('p@ss wörd');
+      expect(() => decryptProperty(parsed.jdbc.password, `${secret}x`)).toThrow();
+      secrets.push(secret);
     }
-    expect(new Set(seen).size).toBe(2);
+    expect(new Set(secrets).size).toBe(2);
     rmSync(credentials.passwordFile);
     await expect(provideKeys(config([], { keys: [], credentials }), log)).rejects.toThrow(/^CredentialsMissing: /);
   });

@@ -35,7 +35,7 @@ export async function provideKeys(config: TesseraKeysConfig, log: Logger): Promi
   const until = performance.now() + config.patienceSeconds * 1_000;
   ensureFolder(config.directory);
   for (const key of config.keys) {
-    const privateKey = key.source === 'hsmSealed' ? await unsealed(config, key, until, log) : given(key);
+    const privateKey = key.source === 'hsmSealed' ? await unsealed(config, key, until, log) : readPlainKey(key);
     try {
       write(join(config.directory, `${key.name}.key`), keyFile(privateKey));
       write(join(config.directory, `${key.name}.pub`), Buffer.from(key.publicKey));
@@ -95,7 +95,7 @@ function readSealed({ sealedFile }: Extract<Key, { source: 'hsmSealed' }>): Seal
   throw new KeysError('KeyInvalid', `${sealedFile} is not a valid sealed key: ${fields.join(', ')}`);
 }
 
-function given({ privateKeyFile, publicKey }: Extract<Key, { source: 'secretRef' }>): Buffer {
+function readPlainKey({ privateKeyFile, publicKey }: Extract<Key, { source: 'secretRef' }>): Buffer {
   const text = readKeyFile(privateKeyFile);
   let key: Buffer;
   try {

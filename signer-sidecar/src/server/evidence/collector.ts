@@ -61,7 +61,7 @@ export class EvidenceCollector {
     const { processes, tls, listeners, unixSockets, gateway } = this.#parts;
     const evidence = readEvidence(processes);
     const listening = listeningSockets();
-    const [tried, socketEvidence, gatewayEvidence] = await Promise.all([
+    const [listenerEvidence, socketEvidence, gatewayEvidence] = await Promise.all([
       Promise.all(listeners().map((listener) => probeListener(listener, tls()))),
       unixSockets && Promise.all(unixSockets.map(probeUnixSocket)),
       gateway === undefined ? undefined : probeGateway(gateway),
@@ -72,7 +72,7 @@ export class EvidenceCollector {
     return {
       ...evidence,
       ...(listening === undefined ? {} : { listening }),
-      listeners: tried,
+      listeners: listenerEvidence,
       ...(socketEvidence === undefined ? {} : { unixSockets: socketEvidence }),
       ...(gatewayEvidence === undefined
         ? {}

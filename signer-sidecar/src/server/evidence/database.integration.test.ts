@@ -18,14 +18,14 @@ test.each([
   ['asks for a password', authenticationMessage(10), { outcome: 'asksPassword' }],
   ['has no rule for the client', error('28000'), { outcome: 'refused', error: '28000 words' }],
   ['is starting up', error('57P03'), { outcome: 'unreachable', error: '57P03 words' }],
-])('classifies a server without TLS that %s', async (_, answer, plaintext) => {
+])('classifies a server without TLS that %s', async (_, response, plaintext) => {
   const received: string[] = [];
   const server = createServer((socket) => {
     socket.on('error', () => undefined);
     socket.once('data', (bytes) => {
       const asksTls = bytes.length === 8;
       if (!asksTls) received.push(bytes.toString('latin1', 8));
-      socket.write(asksTls ? 'N' : answer);
+      socket.write(asksTls ? 'N' : response);
     });
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

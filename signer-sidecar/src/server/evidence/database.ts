@@ -29,21 +29,21 @@ export async function probeDatabase(database: DatabaseTarget): Promise<DatabaseE
 function tryStartup({ host, port, name, user }: DatabaseTarget, tls: boolean): Promise<DatabaseLoginResult> {
   return new Promise((resolve) => {
     const plain = connect({ host, port });
-    const end = (answer: DatabaseLoginResult) => {
+    const end = (response: DatabaseLoginResult) => {
       clearTimeout(timer);
       plain.destroy();
-      resolve(answer);
+      resolve(response);
     };
     const failed = (error: unknown) => end({ outcome: 'unreachable', error: String(error).slice(0, 120) });
     const timer = setTimeout(failed, TIMEOUT_MS, 'timed out without a response');
-    const introduce = (socket: Socket) => {
+    const sendStartup = (socket: Socket) => {
       socket.once('data', (bytes: Buffer) => end(classifyResponse(bytes)));
       socket.write(startup(user, name));
     };
     plain.once('error', failed);
     plain.once('close', () => failed('closed without a response'));
     plain.once('connect', () => {
-      if (!tls) return introduce(plain);
+      if (!tls) return sendStartup(plain);
       plain.write(message(SSL_REQUEST));
       plain.once('data', (bytes: Buffer) => {
         if (bytes.toString('latin1', 0, 1) !== 'S')
@@ -59,7 +59,7 @@ function tryStartup({ host, port, name, user }: DatabaseTarget, tls: boolean): P
           if (error.code?.endsWith('ALERT_CERTIFICATE_REQUIRED')) end({ outcome: 'refused', error: error.code });
           else failed(error);
         });
-        secure.once('secureConnect', () => introduce(secure));
+        secure.once('secureConnect', () => sendStartup(secure));
       });
     });
   });

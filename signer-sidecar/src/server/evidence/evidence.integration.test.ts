@@ -92,11 +92,11 @@ describe('readEvidence', () => {
       process('18', 10001, 'sh\0-c\0true\0');
       process('19', 10001, 'geth\0', 'Z');
       mkdirSync(join(proc, 'self'));
-      const wanted = [
+      const selectors = [
         { container: 'geth', uid: 10001, command: 'geth' },
         { container: 'tessera', uid: 10002 },
       ];
-      const evidence = readEvidence(wanted, { proc, root: proc, now: () => new Date(0) });
+      const evidence = readEvidence(selectors, { proc, root: proc, now: () => new Date(0) });
       expect(evidence.time).toBe('1970-01-01T00:00:00.000Z');
       expect(evidence.processes.map(({ container, pid }) => [container, pid])).toEqual([['geth', 17]]);
       expect(evidence.processes[0]).toMatchObject({

@@ -254,10 +254,10 @@ describe('self-tests', () => {
       `INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash)
        VALUES ('0x${'1'.repeat(40)}', 'n', '01', 2, 'g', 'c')`,
     );
-    for (const [leak, mend] of leaks) {
+    for (const [leak, cleanUpSql] of leaks) {
       await own.query(leak, [`with ${CANARY}`, id]);
       expect(await passwords()).toBe(false);
-      await own.query(mend);
+      await own.query(cleanUpSql);
       expect(await passwords()).toBe(true);
     }
     const who = { issuer: 'i', subject: CANARY };

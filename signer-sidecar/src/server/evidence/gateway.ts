@@ -100,18 +100,18 @@ export async function probeBurst({ port, tls }: GatewayTarget, atOnce = 90): Pro
   const burst = caller(port(), tls, { localAddress, agent, timeoutMs: BURST_TIMEOUT_MS });
   const other = caller(port(), tls, { localAddress: OTHERS, agent: false, timeoutMs: BURST_TIMEOUT_MS });
   const meanwhile = other('call from another client', { method: 'eth_chainId', certificate: true });
-  const answers: CallEvidence[] = [];
-  const refusals = () => answers.filter(({ status }) => status === 429 || status === 0).length;
+  const responses: CallEvidence[] = [];
+  const refusals = () => responses.filter(({ status }) => status === 429 || status === 0).length;
   // On a busy host the calls are slow enough for the allowance to refill, so send further waves.
   for (let wave = 0; wave < MAX_WAVES && refusals() === 0; wave += 1) {
     const calls = Array.from({ length: atOnce }, () => burst('burst', { method: 'eth_blockNumber' }));
-    answers.push(...(await Promise.all(calls)));
+    responses.push(...(await Promise.all(calls)));
   }
   const { status } = await meanwhile;
   agent.destroy();
   return {
     time: new Date().toISOString(),
-    sent: answers.length,
+    sent: responses.length,
     refused: refusals(),
     // Any response counts, unless it is a rate limit or overload.
     othersServed: status > 0 && status !== 429 && status !== 503,
@@ -139,7 +139,7 @@ function caller(
   tls: () => OwnTls,
   { localAddress, agent, timeoutMs }: CallerOptions = { localAddress: CALLER, agent: false, timeoutMs: TIMEOUT_MS },
 ) {
-  return (what: string, { method, token, certificate, origin }: Call): Promise<CallEvidence> =>
+  return (label: string, { method, token, certificate, origin }: Call): Promise<CallEvidence> =>
     new Promise((resolve) => {
       const { cert, key } = tls();
       const body = method === undefined ? undefined : JSON.stringify({ jsonrpc: '2.0', id: 1, method, params: [] });
@@ -174,7 +174,7 @@ function caller(
           const allowed = response.headers['access-control-allow-origin'];
           const code = errorCode(text);
           resolve({
-            what,
+            what: label,
             status: response.statusCode ?? 0,
             ...(code === undefined ? {} : { code }),
             ...(typeof allowed === 'string' ? { allowedOrigin: allowed } : {}),
@@ -182,10 +182,10 @@ function caller(
         },
       );
       call.on('timeout', () => {
-        resolve({ what, status: -1 });
+        resolve({ what: label, status: -1 });
         call.destroy();
       });
-      call.on('error', () => resolve({ what, status: 0 }));
+      call.on('error', () => resolve({ what: label, status: 0 }));
       call.end(body);
     });
 }

@@ -21,7 +21,7 @@ afterAll(() => pki.remove());
 const pem = (file: string) => readFileSync(file, 'utf8');
 
 /** Probes a server that presents the organization's certificate and accepts clients of the `trusted` CA. */
-async function tried(trusted: string): Promise<ListenerEvidence> {
+async function probeTrusting(trusted: string): Promise<ListenerEvidence> {
   const { certFile, keyFile, organizationCaFile } = pki.tls;
   const own = { cert: pem(certFile), key: pem(keyFile), organizationCa: pem(organizationCaFile) };
   server = createServer(
@@ -34,7 +34,7 @@ async function tried(trusted: string): Promise<ListenerEvidence> {
 }
 
 test("reports a refusal and the server's certificate for a port that trusts another CA", async () => {
-  const found = await tried(pem(pki.tls.operatorCaFile));
+  const found = await probeTrusting(pem(pki.tls.operatorCaFile));
   expect(found).toMatchObject({
     foreign: true,
     withoutCertificate: { outcome: 'refused' },
@@ -45,6 +45,6 @@ test("reports a refusal and the server's certificate for a port that trusts anot
 });
 
 test("reports acceptance for a port that should trust another CA but trusts the organization's", async () => {
-  const found = await tried(pem(pki.tls.organizationCaFile));
+  const found = await probeTrusting(pem(pki.tls.organizationCaFile));
   expect(found.withCertificate).toMatchObject({ outcome: 'accepted', trusted: true });
 });

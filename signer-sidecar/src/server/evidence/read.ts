@@ -26,12 +26,12 @@ const system: EvidenceSources = { proc: '/proc', root: '/', now: () => new Date(
  * Reads evidence about this container and the pod's other processes from /proc, without privileges or exec. The pod
  * must share its process namespace. A container without a matching process is listed as missing.
  */
-export function readEvidence(wanted: readonly ProcessSelector[], sources: EvidenceSources = system): Evidence {
+export function readEvidence(selectors: readonly ProcessSelector[], sources: EvidenceSources = system): Evidence {
   const pids = readdirSync(sources.proc).filter((name) => /^\d+$/.test(name));
   const processes: ProcessEvidence[] = [];
   const others: OtherProcess[] = [];
   for (const pid of pids) {
-    const container = wanted.find((each) => belongs(join(sources.proc, pid), each));
+    const container = selectors.find((each) => matchesSelector(join(sources.proc, pid), each));
     if (container === undefined) {
       others.push(...readOther(sources.proc, Number(pid)));
       continue;
@@ -45,7 +45,7 @@ export function readEvidence(wanted: readonly ProcessSelector[], sources: Eviden
     time: sources.now().toISOString(),
     own: readOwn(sources.root),
     processes,
-    missing: wanted
+    missing: selectors
       .map((each) => each.container)
       .filter((container) => !processes.some((process) => process.container === container)),
     others: others.slice(0, MAX_OTHERS),
@@ -62,15 +62,15 @@ function readOther(proc: string, pid: number): OtherProcess[] {
 }
 
 /** Reads the UID from `status`, because `/proc/<pid>` is owned by root for non-dumpable processes. */
-function belongs(folder: string, wanted: ProcessSelector): boolean {
+function matchesSelector(folder: string, selectors: ProcessSelector): boolean {
   const status = read(join(folder, 'status'));
   if (status === undefined) return false;
   const uid = /^Uid:\s+(\d+)/m.exec(status)?.[1];
-  if (uid === undefined || Number(uid) !== wanted.uid || /^State:\s+Z/m.test(status)) return false;
-  if (wanted.command === undefined) return true;
+  if (uid === undefined || Number(uid) !== selectors.uid || /^State:\s+Z/m.test(status)) return false;
+  if (selectors.command === undefined) return true;
   return parseCommandLine(read(join(folder, 'cmdline')) ?? '')
     .join(' ')
-    .includes(wanted.command);
+    .includes(selectors.command);
 }
 
 function readProcess(proc: string, pid: number, container: string): ProcessEvidence | undefined {

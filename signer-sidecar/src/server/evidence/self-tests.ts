@@ -73,15 +73,15 @@ export interface SelfTestParts {
 export async function runSelfTests(parts: SelfTestParts, all = true): Promise<SelfTests> {
   if (!all) {
     const [passwords, funds] = await Promise.all([
-      runSelfTest(() => nothingHoldsPasswords(parts)),
-      runSelfTest(() => fundsAreChecked(parts)),
+      runSelfTest(() => testPasswordLeaks(parts)),
+      runSelfTest(() => testFundsCheck(parts)),
     ]);
     return { time: new Date().toISOString(), passwords, funds };
   }
   const [{ passwords, userSecrets }, funds, lowS] = await Promise.all([
-    sealing(parts),
-    runSelfTest(() => fundsAreChecked(parts)),
-    parts.key && runSelfTest(() => signaturesAreLow(parts.key!, parts)),
+    testSealing(parts),
+    runSelfTest(() => testFundsCheck(parts)),
+    parts.key && runSelfTest(() => testLowS(parts.key!, parts)),
   ]);
   return { time: new Date().toISOString(), passwords, userSecrets, funds, ...(lowS === undefined ? {} : { lowS }) };
 }
@@ -95,7 +95,7 @@ async function runSelfTest(test: () => Promise<SelfTest>): Promise<SelfTest> {
 }
 
 /** Seals a dummy PIN under the canary password, checks that neither is in plaintext, and tries a wrong password. */
-async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; userSecrets: SelfTest }> {
+async function testSealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; userSecrets: SelfTest }> {
   const { organization } = parts;
   const password = CANARY;
   const pin = randomBytes(8).toString('hex');
@@ -115,8 +115,8 @@ async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; use
     const stored = Buffer.concat([Buffer.from(sealed), Buffer.from(sealed, 'base64'), Buffer.from(salt)]);
     const inSealed = [password, pin].some((secret) => stored.includes(secret));
     if (inSealed) return { ok: false, shown: 'an encrypted test credential contains its password or PIN in plaintext' };
-    const { ok, shown } = await nothingHoldsPasswords(parts);
-    return { ok, shown: `an encrypted test credential contains neither password nor PIN in plaintext; ${shown}` };
+    const { ok, shown: detail } = await testPasswordLeaks(parts);
+    return { ok, shown: `an encrypted test credential contains neither password nor PIN in plaintext; ${detail}` };
   });
   const userSecrets = await runSelfTest(async () => {
     const opened = openCredential(key, bound, sealed).pin.toString() === pin;
@@ -132,12 +132,12 @@ async function sealing(parts: SelfTestParts): Promise<{ passwords: SelfTest; use
   return { passwords, userSecrets };
 }
 
-async function nothingHoldsPasswords({ queries, audit, written }: SelfTestParts): Promise<SelfTest> {
+async function testPasswordLeaks({ queries, audit, written }: SelfTestParts): Promise<SelfTest> {
   const rows = await rowsWith(queries, CANARY, audit.node);
   const lines = written?.log.leaks ?? 0;
   const files = written === undefined ? 0 : await filesWith(written.folder, CANARY);
-  const shown = `occurrences of the test password: ${rows} in database rows, ${lines} in log lines, ${files} in files`;
-  return { ok: rows + lines + files === 0, shown };
+  const detail = `occurrences of the test password: ${rows} in database rows, ${lines} in log lines, ${files} in files`;
+  return { ok: rows + lines + files === 0, shown: detail };
 }
 
 /** The root file system is read-only, so the gateway can write only to `folder`. */
@@ -182,21 +182,21 @@ function throwsTampered(open: () => unknown): boolean {
   }
 }
 
-async function fundsAreChecked({ queries, chain }: SelfTestParts): Promise<SelfTest> {
+async function testFundsCheck({ queries, chain }: SelfTestParts): Promise<SelfTest> {
   const address = `0x${randomBytes(20).toString('hex')}`;
   try {
     await new Funds(queries, address).check(chain, { native: 1n });
     return { ok: false, shown: `a transfer of 1 wei from the empty account ${address} passed the funds check` };
   } catch (error) {
-    const lacking = error instanceof RpcError && /fund/i.test(error.message);
+    const isFundsError = error instanceof RpcError && /fund/i.test(error.message);
     return {
-      ok: lacking,
+      ok: isFundsError,
       shown: `a transfer of 1 wei from the empty account ${address} was rejected: ${error instanceof Error ? error.message.slice(0, 120) : 'unknown error'}`,
     };
   }
 }
 
-async function signaturesAreLow(key: CheckpointKey, { audit }: SelfTestParts): Promise<SelfTest> {
+async function testLowS(key: CheckpointKey, { audit }: SelfTestParts): Promise<SelfTest> {
   let low = 0;
   const count = 8;
   const account = key.name();

@@ -65,8 +65,8 @@ test.each<[object, TokenRules, string]>([
   [{ oid: ['alice'] }, { claims: { subject: 'oid' } }, 'not a string'],
   [{ email: 'a@b.example', email_verified: false }, { claims: { subject: 'email' } }, 'not verified'],
   [{ email: 'a@b.example', email_verified: 'false' }, { claims: { subject: 'email' } }, 'not verified'],
-])('refuses the claims %j under the rules %j: %s', (claims, rules, why) => {
-  expect(() => user(claims, rules)).toThrow(why);
+])('refuses the claims %j under the rules %j: %s', (claims, rules, message) => {
+  expect(() => user(claims, rules)).toThrow(message);
 });
 
 test("flags omitted groups only if the issuer's rules use groups", () => {

@@ -130,12 +130,12 @@ export class Dispatcher {
 
   /** Never rejects. */
   async dispatch(parsed: ParsedBody, caller: RpcCaller, budget: ResponseBudget): Promise<HttpResponse> {
-    const { body, ...answer } = await budget.run(() =>
+    const { body, ...response } = await budget.run(() =>
       parsed.batch ? this.#batch(parsed.calls, caller, budget) : this.#single(parsed.calls[0]!, caller, budget),
     );
     const exact = (text: string) => exactIds(parsed, text);
-    if (typeof body === 'string') return { ...answer, body: exact(body) };
-    return { ...answer, body: budget.bytes > PARTS_BYTES ? jsonParts(body, exact) : exact(JSON.stringify(body)) };
+    if (typeof body === 'string') return { ...response, body: exact(body) };
+    return { ...response, body: budget.bytes > PARTS_BYTES ? jsonParts(body, exact) : exact(JSON.stringify(body)) };
   }
 
   async #single(call: ParsedBody['calls'][number], caller: RpcCaller, budget: ResponseBudget): Promise<Reply> {
@@ -144,7 +144,7 @@ export class Dispatcher {
       if ('error' in call) throw call.error;
       if (this.#admit(call, caller) === 'passed') {
         await this.#checkRaw(call, caller);
-        const body = await this.#passer(caller).pass(call);
+        const body = await this.#forwarderFor(caller).pass(call);
         this.#metrics.call(call.method, 'ok');
         if (dialect !== 'geth' || !isErrorText(body)) return { status: 200, body: textWithAdvice(call.method, body) };
         const refusal = withAdvice(call.method, { ...JSON.parse(body), id: call.id });
@@ -162,30 +162,30 @@ export class Dispatcher {
 
   /** In each step, forwarded calls go to geth in one request, and local calls run concurrently. */
   async #batch(calls: ParsedBody['calls'], caller: RpcCaller, budget: ResponseBudget): Promise<Reply> {
-    const answers: (RpcResponse | undefined)[] = calls.map(() => undefined);
+    const batchResponses: (RpcResponse | undefined)[] = calls.map(() => undefined);
     const admitted: Admitted[] = [];
     for (const [index, call] of calls.entries()) {
       try {
         if ('error' in call) throw call.error;
         admitted.push({ index, call, where: this.#admit(call, caller) });
       } catch (error) {
-        answers[index] = this.#failed(call, error).response;
+        batchResponses[index] = this.#failed(call, error).response;
       }
     }
     const turns = this.#turnsOf(caller);
-    const answerHere = async ({ index, call }: Admitted) => {
+    const handleLocally = async ({ index, call }: Admitted) => {
       const idempotencyKey = caller.idempotencyKey === undefined ? undefined : `${caller.idempotencyKey}#${index}`;
-      answers[index] = await this.#local(call, { ...caller, idempotencyKey }, turns, budget).catch(
+      batchResponses[index] = await this.#local(call, { ...caller, idempotencyKey }, turns, budget).catch(
         (error) => this.#failed(call, error).response,
       );
     };
     for (const step of stepsOf(admitted)) {
       const passed = step.filter(({ where }) => where === 'passed');
       const local = step.filter(({ where }) => where === 'here');
-      await Promise.all([...local.map(answerHere), this.#passBatch(caller, passed, answers)]);
+      await Promise.all([...local.map(handleLocally), this.#passBatch(caller, passed, batchResponses)]);
     }
     const shaped = calls.map((call, at) =>
-      inDialect(caller.dialect, answers[at]!, 'method' in call ? call.method : undefined),
+      inDialect(caller.dialect, batchResponses[at]!, 'method' in call ? call.method : undefined),
     );
     return { status: 200, body: shaped };
   }
@@ -197,21 +197,21 @@ export class Dispatcher {
   }
 
   /** Another gateway is served only by this pod's node, which prevents forwarding loops. */
-  #passer({ identity }: RpcCaller): CallForwarder {
+  #forwarderFor({ identity }: RpcCaller): CallForwarder {
     return identity.isNode ? this.#nodes.ownOnly() : this.#explained;
   }
 
-  async #passBatch(caller: RpcCaller, calls: Admitted[], answers: (RpcResponse | undefined)[]): Promise<void> {
+  async #passBatch(caller: RpcCaller, calls: Admitted[], batchResponses: (RpcResponse | undefined)[]): Promise<void> {
     const refuse = ({ index, call }: Admitted, error: unknown) => {
-      answers[index] = this.#failed(call, error).response;
+      batchResponses[index] = this.#failed(call, error).response;
     };
     await Promise.all(calls.map((one) => this.#checkRaw(one.call, caller).catch((error) => refuse(one, error))));
-    const passed = calls.filter(({ index }) => answers[index] === undefined);
+    const passed = calls.filter(({ index }) => batchResponses[index] === undefined);
     if (passed.length === 0) return;
     try {
-      const responses = await this.#passer(caller).passBatch(passed.map(({ call }) => call));
+      const responses = await this.#forwarderFor(caller).passBatch(passed.map(({ call }) => call));
       for (const [at, { index, call }] of passed.entries()) {
-        answers[index] = withAdvice(call.method, responses[at]!);
+        batchResponses[index] = withAdvice(call.method, responses[at]!);
         this.#metrics.call(call.method, 'ok');
       }
     } catch (error) {
@@ -279,15 +279,15 @@ export class Dispatcher {
   }
 
   async #payload(call: RpcCall, caller: RpcCaller, budget: ResponseBudget): Promise<RpcResponse> {
-    const text = await budget.borrow(() => this.#passer(caller).pass(call));
+    const text = await budget.borrow(() => this.#forwarderFor(caller).pass(call));
     budget.keep(text.length);
     this.#metrics.call(call.method, 'ok');
     return withAdvice(call.method, { ...JSON.parse(text), id: call.id });
   }
 
-  async #sign(call: RpcCall, given: RpcCaller, turns: Turns): Promise<unknown> {
+  async #sign(call: RpcCall, rpcCaller: RpcCaller, turns: Turns): Promise<unknown> {
     if (this.#signer !== undefined) {
-      const { identity, access, idempotencyKey, remoteAddress, stopWaiting } = given;
+      const { identity, access, idempotencyKey, remoteAddress, stopWaiting } = rpcCaller;
       const granting = identity.scopes.granting(call.method);
       const rules = granting === undefined ? [] : [`scope ${granting}`];
       const turn = call.method === 'eth_sendTransaction' ? turns.next() : undefined;

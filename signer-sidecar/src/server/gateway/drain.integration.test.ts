@@ -49,8 +49,8 @@ describe.skipIf(postgresBinaries() === undefined)('gateway shutdown', () => {
   const cleanUps: (() => unknown)[] = [];
 
   beforeAll(async () => {
-    const made = [TestPki.create(), TestChain.start('istanbul'), TestPostgres.start(), makeIssuer()] as const;
-    [pki, chain, postgres, issuer] = await Promise.all(made);
+    const starting = [TestPki.create(), TestChain.start('istanbul'), TestPostgres.start(), makeIssuer()] as const;
+    [pki, chain, postgres, issuer] = await Promise.all(starting);
     token = await issuer.token('alice', 'rpc://eth_* rpc://eth_sign');
   });
   afterEach(() => Promise.all(cleanUps.splice(0).map((cleanUp) => cleanUp())));
@@ -111,7 +111,8 @@ describe.skipIf(postgresBinaries() === undefined)('gateway shutdown', () => {
     const dispatcher = new Dispatcher({ connect: { ca: pki.organization.certificatePem } });
     const ethers = provider(port, pki, token);
     const headers = { 'content-type': 'application/json', authorization: `Bearer ${token}` };
-    const result = (answer: { result?: string }) => answer.result ?? Promise.reject(new Error(JSON.stringify(answer)));
+    const result = (response: { result?: string }) =>
+      response.result ?? Promise.reject(new Error(JSON.stringify(response)));
     const clients: ((method: string, params: unknown[]) => Promise<string>)[] = [
       async (method, params) => result((await post(port, pki, rpc(method, params), { token, agent })).body),
       async (method, params) => {
@@ -237,14 +238,14 @@ describe.skipIf(postgresBinaries() === undefined)('gateway shutdown', () => {
     const pod = await startPod();
     const headers = { authorization: `Bearer ${token}` };
     const socket = new WebSocket(`wss://localhost:${pod.port}/`, { ca: pki.organization.certificatePem, headers });
-    const answers = new Map<unknown, { result?: string; error?: { data: { reason: string } } }>();
-    socket.on('message', (text) => answers.set(JSON.parse(String(text)).id, JSON.parse(String(text))));
+    const responses = new Map<unknown, { result?: string; error?: { data: { reason: string } } }>();
+    socket.on('message', (text) => responses.set(JSON.parse(String(text)).id, JSON.parse(String(text))));
     const closed = once(socket, 'close');
     const call = async (id: string, method: string, params: unknown[]) => {
-      answers.delete(id);
+      responses.delete(id);
       socket.send(JSON.stringify(rpc(method, params, id)));
-      await until(() => answers.has(id));
-      return answers.get(id)!;
+      await until(() => responses.has(id));
+      return responses.get(id)!;
     };
     await once(socket, 'open');
     await call('subscribe', 'eth_subscribe', ['newHeads']);

@@ -101,11 +101,11 @@ export class Drain {
 
   async #clientsGone(minMs: number): Promise<void> {
     const { quietMs, maxMs } = this.#times;
-    const began = performance.now();
-    if (this.#connections.size > 0) this.#lastRequestAt = began;
-    for (let now = began; now - began < maxMs; now = performance.now()) {
+    const startedAt = performance.now();
+    if (this.#connections.size > 0) this.#lastRequestAt = startedAt;
+    for (let now = startedAt; now - startedAt < maxMs; now = performance.now()) {
       const serving = [...this.#responses.keys()].some((socket) => !this.#gateways.has(socket));
-      if (!serving && now - began >= minMs && now - this.#lastRequestAt >= quietMs) return;
+      if (!serving && now - startedAt >= minMs && now - this.#lastRequestAt >= quietMs) return;
       await sleep(POLL_MS);
     }
   }
@@ -122,9 +122,9 @@ export class Drain {
     // This also closes idle connections, but not new ones whose first request is still on its way.
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     others.end();
-    const began = performance.now();
-    for (let now = began, busyAt = began; now - began < graceMs; now = performance.now()) {
-      if (now - began >= WAITING_SHARE * graceMs) this.#stopWaiting.abort();
+    const startedAt = performance.now();
+    for (let now = startedAt, busyAt = startedAt; now - startedAt < graceMs; now = performance.now()) {
+      if (now - startedAt >= WAITING_SHARE * graceMs) this.#stopWaiting.abort();
       if (this.#responses.size > 0 || others.busy()) busyAt = now;
       else if (this.#connections.size === 0 || now - busyAt >= quietMs) break;
       await sleep(POLL_MS);

@@ -10,16 +10,16 @@ import { isErrorText } from './dialect.ts';
 const CANNOT_PAY = /^(err: )?insufficient funds|^gas required exceeds allowance/i;
 
 export class ExplainedCalls implements CallForwarder {
-  readonly #passer: CallForwarder;
+  readonly #forwarder: CallForwarder;
   readonly #chain: ChainClient;
 
-  constructor(passer: CallForwarder, chain: ChainClient) {
-    this.#passer = passer;
+  constructor(forwarder: CallForwarder, chain: ChainClient) {
+    this.#forwarder = forwarder;
     this.#chain = chain;
   }
 
   async pass(call: RpcCall): Promise<string> {
-    const text = await this.#passer.pass(call);
+    const text = await this.#forwarder.pass(call);
     if (simulatedTransaction(call) === undefined || !isErrorText(text)) return text;
     const response = JSON.parse(text) as RpcResponse;
     const explained = await this.#explain(call, response);
@@ -27,7 +27,7 @@ export class ExplainedCalls implements CallForwarder {
   }
 
   async passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
-    const responses = await this.#passer.passBatch(calls);
+    const responses = await this.#forwarder.passBatch(calls);
     return Promise.all(responses.map((response, at) => this.#explain(calls[at]!, response)));
   }
 

@@ -93,7 +93,7 @@ test('refuses, rate-limits and then drops a flooding address, and serves other a
   const letThrough = async () => {
     const later: (number | 'dropped')[] = [];
     while (later.length < 20) later.push(await send('127.0.5.1'));
-    return later.filter((answer) => answer !== 'dropped').length;
+    return later.filter((response) => response !== 'dropped').length;
   };
   // One connection is admitted every two seconds.
   advance(1_900);

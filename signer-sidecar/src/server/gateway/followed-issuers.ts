@@ -38,7 +38,7 @@ export class FollowedIssuers extends TokenVerifier {
   /** Unknown and removed keys, oldest first, with the `performance.now()` until which tokens wait for them. */
   readonly #missing = new Map<string, number>();
   /** By issuer, the `performance.now()` until which the status requests a key fetch from the operator. */
-  readonly #wanted = new Map<string, number>();
+  readonly #fetchRequests = new Map<string, number>();
   #issuers: readonly IssuersFileEntry[] = [];
   #version: string | undefined;
 
@@ -63,7 +63,7 @@ export class FollowedIssuers extends TokenVerifier {
   }
 
   status(): IssuersStatus {
-    const wanted = [...this.#wanted].filter(([, until]) => until > performance.now()).map(([issuer]) => issuer);
+    const wanted = [...this.#fetchRequests].filter(([, until]) => until > performance.now()).map(([issuer]) => issuer);
     return { version: this.#version, wanted };
   }
 
@@ -99,7 +99,7 @@ export class FollowedIssuers extends TokenVerifier {
     this.#issuers = issuers;
     // A client with a retired key needs a new token, so it gets its 401 at once.
     for (const key of before) if (!this.#has(key)) this.#remember(key, 0);
-    this.#wanted.clear();
+    this.#fetchRequests.clear();
     this.#events.emit('loaded');
   }
 
@@ -119,14 +119,16 @@ export class FollowedIssuers extends TokenVerifier {
     const { waitMs, maxWaiting } = this.#options;
     const until = this.#missing.get(idOf(key)) ?? this.#remember(key, performance.now() + waitMs);
     while (!this.#has(key)) {
-      this.#wanted.set(key.issuer, performance.now() + WANTED_MS);
+      this.#fetchRequests.set(key.issuer, performance.now() + FETCH_REQUEST_MS);
       const leftMs = Math.ceil(until - performance.now());
       if (leftMs <= 0) {
         const action = 'Get a new token. If that also fails, check the IssuerKeysReady condition of this resource.';
         throw badToken('no key of its issuer matches', action);
       }
       if (this.#events.listenerCount('loaded') >= maxWaiting) throw keyPending();
-      await once(this.#events, 'loaded', { signal: AbortSignal.timeout(Math.min(leftMs, WANTED_MS)) }).catch(() => {});
+      await once(this.#events, 'loaded', { signal: AbortSignal.timeout(Math.min(leftMs, FETCH_REQUEST_MS)) }).catch(
+        () => {},
+      );
     }
   }
 
@@ -143,7 +145,7 @@ export class FollowedIssuers extends TokenVerifier {
 }
 
 /** Longer than the operator's poll interval plus its minimum interval between fetches, so that one token is enough for a fetch. */
-const WANTED_MS = 8_000;
+const FETCH_REQUEST_MS = 8_000;
 
 /** Hashed, because a `kid` can be as long as a token. */
 const idOf = ({ issuer, kid }: KeyName): string => hash('sha256', JSON.stringify([issuer, kid]), 'base64');

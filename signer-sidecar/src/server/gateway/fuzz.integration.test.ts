@@ -70,7 +70,7 @@ function fakeGeth(): Server {
     eth_syncing: false,
     net_version: '83210',
   };
-  const answer = ({ id, method, params }: { id: unknown; method: string; params: unknown }) => {
+  const rpcResponse = ({ id, method, params }: { id: unknown; method: string; params: unknown }) => {
     if (JSON.stringify(params).includes('"wrong"')) {
       return { jsonrpc: '2.0', id, error: { code: -32602, message: 'invalid argument 0' } };
     }
@@ -90,7 +90,7 @@ function fakeGeth(): Server {
     }
     const body = JSON.parse(text);
     response.setHeader('content-type', 'application/json');
-    response.end(JSON.stringify(Array.isArray(body) ? body.map(answer) : answer(body)));
+    response.end(JSON.stringify(Array.isArray(body) ? body.map(rpcResponse) : rpcResponse(body)));
   });
 }
 
@@ -217,11 +217,11 @@ function fault({ status, type, text }: Reply): string | undefined {
 function problemFault(status: number, body: Record<string, unknown>): string | undefined {
   if (status < 400 || body.status !== status) return `status ${status} in a problem of ${body.status}`;
   const fields = [body.type, body.title, body.reason, body.action];
-  return fields.every((word) => typeof word === 'string' && word !== '') ? undefined : 'an incomplete problem';
+  return fields.every((field) => typeof field === 'string' && field !== '') ? undefined : 'an incomplete problem';
 }
 
-function rpcFault(answer: unknown): string | undefined {
-  const { error, result } = answer as {
+function rpcFault(rpcResponse: unknown): string | undefined {
+  const { error, result } = rpcResponse as {
     error?: { code: unknown; message: unknown; data?: Record<string, unknown> };
     result?: unknown;
   };
@@ -244,12 +244,12 @@ async function sendAll(cases: Case[]): Promise<void> {
       const one = cases[index]!;
       const found = await send(index, one).then(
         (reply) => {
-          const why = fault(reply);
-          return why === undefined ? undefined : `${why}: ${reply.status} ${reply.text.slice(0, 300)}`;
+          const problem = fault(reply);
+          return problem === undefined ? undefined : `${problem}: ${reply.status} ${reply.text.slice(0, 300)}`;
         },
         (error: Error) => `${error.message}`,
       );
-      if (found !== undefined) faults.push(`${one.name}: ${found} | ${shown(one)}`);
+      if (found !== undefined) faults.push(`${one.name}: ${found} | ${describeCase(one)}`);
     }
   };
   await Promise.all(Array.from({ length: AT_ONCE }, worker));
@@ -259,10 +259,10 @@ async function sendAll(cases: Case[]): Promise<void> {
 
 /** On failure, the latest audit entries show what was signed. */
 async function expectNothingSigned(): Promise<void> {
-  expect(hsm.signed, await lastEntry()).toBe(wanted);
+  expect(hsm.signed, await lastEntry()).toBe(expectedSignatures);
 }
 
-const shown = ({ method, path, headers, body }: Case) =>
+const describeCase = ({ method, path, headers, body }: Case) =>
   JSON.stringify({ method, path, headers, body: body?.toString().slice(0, 400) }).slice(0, 800);
 
 const account = () => hsm.account.address;
@@ -816,7 +816,7 @@ const sample = <T>(arbitrary: fc.Arbitrary<T>, part: number, seed: number) =>
   fc.sample(arbitrary, { numRuns: share(part), seed: SEED + seed });
 
 /** Number of expected signatures. */
-let wanted = 0;
+let expectedSignatures = 0;
 
 async function lastEntry(): Promise<string> {
   const rows = await store.query<{ entry: string }>('SELECT entry FROM audit ORDER BY created_at DESC LIMIT 3');
@@ -827,8 +827,8 @@ async function lastEntry(): Promise<string> {
 async function signsOnce(): Promise<void> {
   const reply = await post(gateway.ports.door, pki, rpc('personal_sign', ['0x01', account()]), { token: good });
   expect(reply.body.result).toMatch(/^0x/);
-  wanted += 1;
-  expect(hsm.signed).toBe(wanted);
+  expectedSignatures += 1;
+  expect(hsm.signed).toBe(expectedSignatures);
 }
 
 describe(`${CASES} cases of bad input`, () => {
@@ -989,12 +989,12 @@ async function frames(cases: Frame[]): Promise<void> {
     while (next < cases.length && faults.length < 5) {
       const one = cases[next]!;
       next += 1;
-      const answer = await exchange(client, one.body);
-      const why =
-        answer.kind === 'text'
-          ? fault({ status: 200, type: 'application/json', text: answer.text })
-          : `no answer: ${answer.kind}`;
-      if (why !== undefined) faults.push(`${one.name}: ${why} | ${one.body.toString().slice(0, 300)}`);
+      const rpcResponse = await exchange(client, one.body);
+      const problem =
+        rpcResponse.kind === 'text'
+          ? fault({ status: 200, type: 'application/json', text: rpcResponse.text })
+          : `no answer: ${rpcResponse.kind}`;
+      if (problem !== undefined) faults.push(`${one.name}: ${problem} | ${one.body.toString().slice(0, 300)}`);
     }
     client.terminate();
   };

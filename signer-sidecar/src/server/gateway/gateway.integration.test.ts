@@ -43,11 +43,11 @@ class RecordingNode {
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk as Buffer);
     const body = JSON.parse(Buffer.concat(chunks).toString());
-    const answer = (call: { id: unknown; method: string; params: unknown }) => {
+    const rpcResponse = (call: { id: unknown; method: string; params: unknown }) => {
       this.calls.push({ method: call.method, params: call.params });
       return { jsonrpc: '2.0', id: call.id, ...this.answer(call.method) };
     };
-    const reply = Array.isArray(body) ? body.map(answer) : answer(body);
+    const reply = Array.isArray(body) ? body.map(rpcResponse) : rpcResponse(body);
     response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(reply));
   });
 
@@ -206,7 +206,7 @@ describe('authentication and authorization', () => {
 
   test('refuses certificates with a wrong role, organization or CA', async () => {
     const untrustedPki = await TestPki.create();
-    for (const [issuingCa, uri, why] of [
+    for (const [issuingCa, uri, message] of [
       [pki.organization, OPERATOR_URI, 'role operator'],
       [pki.organization, nodeUri('node', 'bravo'), 'another organization'],
       [pki.operator, nodeUri('node'), 'roles operator'],
@@ -215,7 +215,7 @@ describe('authentication and authorization', () => {
       const reply = await send(rpc('eth_blockNumber'), { client: await pki.issue(issuingCa, uri) });
       expect(reply.status).toBe(401);
       expect(reply.body.error.data.reason).toBe('invalid_certificate');
-      expect(reply.body.error.message).toContain(why);
+      expect(reply.body.error.message).toContain(message);
     }
     untrustedPki.remove();
   });
@@ -386,7 +386,7 @@ describe('limits', () => {
   });
 
   test('refuses a user who leaves large responses unread, and still serves others', async () => {
-    const answer = vi.spyOn(node, 'answer').mockReturnValue({ result: 'x'.repeat(30 * 1024 * 1024) });
+    const rpcResponse = vi.spyOn(node, 'answer').mockReturnValue({ result: 'x'.repeat(30 * 1024 * 1024) });
     const mallory = await token('mallory', 'rpc://eth_*');
     const body = JSON.stringify(rpc('eth_getLogs', [{}]));
     const head = `POST / HTTP/1.1\r\nhost: x\r\nauthorization: Bearer ${mallory}\r\ncontent-length: ${body.length}\r\n\r\n`;
@@ -403,7 +403,7 @@ describe('limits', () => {
     expect(unread.map((socket) => String(socket.read()).split(' ')[1])).toEqual(['200', '503', '503', '503']);
     expect((await send(rpc('eth_getLogs', [{}]), { token: good })).text.length).toBeGreaterThan(30 * 1024 * 1024);
     for (const socket of unread) socket.destroy();
-    answer.mockRestore();
+    rpcResponse.mockRestore();
   });
 
   test("caps one user's WebSockets, admits other users and frees the slots on close", async () => {
@@ -420,9 +420,9 @@ describe('limits', () => {
     const open: WebSocket[] = [];
     let status: number | undefined;
     while (status === undefined) {
-      for (const made of await Promise.all(Array.from({ length: 32 }, () => connect(mallory)))) {
-        if (typeof made === 'number') status = made;
-        else open.push(made);
+      for (const result of await Promise.all(Array.from({ length: 32 }, () => connect(mallory)))) {
+        if (typeof result === 'number') status = result;
+        else open.push(result);
       }
     }
     expect([status, open.length]).toEqual([429, 768]);
@@ -663,12 +663,12 @@ test('answers 1000 malformed requests with JSON-RPC errors and signs nothing', a
   await fc.assert(
     fc.asyncProperty(text, async (body) => {
       const reply = await send(body, { token: bearer, agent });
-      for (const answer of Array.isArray(reply.body) ? reply.body : [reply.body]) {
-        expect(answer.jsonrpc).toBe('2.0');
-        expect(answer.error.code).toBeTypeOf('number');
-        expect(answer.error.message).not.toBe('');
-        expect(answer.error.data.reason).not.toBe('internal');
-        expect(answer.error.data.action).not.toBe('');
+      for (const rpcResponse of Array.isArray(reply.body) ? reply.body : [reply.body]) {
+        expect(rpcResponse.jsonrpc).toBe('2.0');
+        expect(rpcResponse.error.code).toBeTypeOf('number');
+        expect(rpcResponse.error.message).not.toBe('');
+        expect(rpcResponse.error.data.reason).not.toBe('internal');
+        expect(rpcResponse.error.data.action).not.toBe('');
       }
     }),
     { numRuns: 1000 },

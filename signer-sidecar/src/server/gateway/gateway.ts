@@ -172,7 +172,7 @@ export class Gateway {
     if (identity.isNode) this.#drain.fromGateway(socket);
     const user = limitKey(identity);
     const reader = { user, hasSent: false };
-    const answer = await this.#counted<HttpResponse>(user, async (charge, budget) => {
+    const result = await this.#withinLimits<HttpResponse>(user, async (charge, budget) => {
       const parsed = parseBody(await readChargedBody(request, this.#maxBodyBytes, charge), config.limits.maxBatch);
       this.#spend(user, parsed.calls.length);
       reader.hasSent = hasSend(parsed);
@@ -184,7 +184,7 @@ export class Gateway {
       return dispatcher.dispatch(parsed, caller, budget);
     });
     this.#drain.beforeResponse(response);
-    write(response, answer, { unread: this.#unread, reader });
+    write(response, result, { unread: this.#unread, reader });
   }
 
   async #serveRest(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -194,7 +194,7 @@ export class Gateway {
     const rules = checkScope(route, { identity }, path(request));
     const user = limitKey(identity);
     const reader = { user, hasSent: route.method !== 'GET' };
-    const answer = await this.#counted<HttpResponse>(user, async (charge, budget) => {
+    const result = await this.#withinLimits<HttpResponse>(user, async (charge, budget) => {
       const body = parseRestBody(route, await readChargedBody(request, this.#maxBodyBytes, charge));
       this.#spend(user, 1);
       const {
@@ -223,7 +223,7 @@ export class Gateway {
       return { status, body: text, headers };
     });
     this.#drain.beforeResponse(response);
-    write(response, answer, { unread: this.#unread, reader });
+    write(response, result, { unread: this.#unread, reader });
   }
 
   #spend(user: string | undefined, calls: number): void {
@@ -236,7 +236,10 @@ export class Gateway {
    * Runs one request within the concurrency and memory limits. The caller must charge the response as unread before the
    * next turn of the event loop.
    */
-  async #counted<T>(user: string | undefined, work: (body: Charge, budget: ResponseBudget) => Promise<T>): Promise<T> {
+  async #withinLimits<T>(
+    user: string | undefined,
+    work: (body: Charge, budget: ResponseBudget) => Promise<T>,
+  ): Promise<T> {
     enter(this.#inFlight, user, 'requests in flight');
     const body = this.#bodies.open(user);
     const budget = new ResponseBudget(user);
@@ -332,10 +335,10 @@ export class Gateway {
       socket,
       identity,
       reader,
-      shared: { bodies: this.#bodies, answers: responseMemory, subscriptions: this.#subscriptions },
+      shared: { bodies: this.#bodies, responses: responseMemory, subscriptions: this.#subscriptions },
       openUpstream: () => nodes.openWebSocket(identity.isNode === true),
       log,
-      answer: async (text, subscriptions, closing) => {
+      handleMessage: async (text, subscriptions, closing) => {
         const started = performance.now();
         let parsed: ParsedBody | undefined;
         try {
@@ -344,7 +347,7 @@ export class Gateway {
           parsed = calls;
           if (closing) throw this.#drain.closed ? draining() : upstreamUnavailable(undefined);
           this.#spend(user, calls.calls.length);
-          return await this.#counted(user, async (charge, budget) => {
+          return await this.#withinLimits(user, async (charge, budget) => {
             chargeParsed(charge, cost);
             reader.hasSent ||= hasSend(calls);
             return (await dispatcher.dispatch(calls, { ...caller, subscriptions, filters, stopWaiting }, budget)).body;
@@ -379,7 +382,7 @@ export class Gateway {
   async drain(): Promise<void> {
     await this.#drain.close({
       end: () => {
-        for (const session of this.#sessions) session.closeWhenAnswered(1001, 'the gateway is shutting down');
+        for (const session of this.#sessions) session.closeWhenIdle(1001, 'the gateway is shutting down');
       },
       busy: () => this.#inFlight.count > 0 || this.#sessions.size > 0,
     });
@@ -393,7 +396,7 @@ function limitKey(identity: Identity): string | undefined {
 }
 
 /** @throws RpcError if all slots are taken, or `user` has reached their share */
-function enter(slots: InFlight, user: string | undefined, what: Parameters<typeof overShare>[0]): void {
+function enter(slots: InFlight, user: string | undefined, resource: Parameters<typeof overShare>[0]): void {
   if (slots.enter(user)) return;
-  throw slots.count < slots.limit ? overShare(what, slots.limit) : overloaded(slots.limit);
+  throw slots.count < slots.limit ? overShare(resource, slots.limit) : overloaded(slots.limit);
 }

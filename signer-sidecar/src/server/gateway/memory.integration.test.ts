@@ -103,22 +103,22 @@ describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
 
   test('preserves non-ASCII text and large IDs in a large response', async () => {
     const text = 'é€😀'.repeat(100_000);
-    const [answer, other] = await exchange([rpc('eth_getLogs', [{ text }], '€'), rpc('eth_accounts', [], 2 ** 60)]);
-    expect([answer.id, answer.result === text, other.id]).toEqual(['€', true, 2 ** 60]);
+    const [response, other] = await exchange([rpc('eth_getLogs', [{ text }], '€'), rpc('eth_accounts', [], 2 ** 60)]);
+    expect([response.id, response.result === text, other.id]).toEqual(['€', true, 2 ** 60]);
   });
 
   test('returns the result of a send when a read in the same batch is too large', async () => {
-    const answers = await exchange([send, logs(33 * MIB), send]);
-    expect(outcomes(answers)).toEqual(['ok', 'answer_too_large', 'ok']);
-    expect([answers[0].result, answers[2].result]).toEqual([SENT_HASH, SENT_HASH]);
+    const responses = await exchange([send, logs(33 * MIB), send]);
+    expect(outcomes(responses)).toEqual(['ok', 'answer_too_large', 'ok']);
+    expect([responses[0].result, responses[2].result]).toEqual([SENT_HASH, SENT_HASH]);
   });
 
   test('refuses a large read as retryable while the pool is full, and serves small reads and large sends', async () => {
     const release = fillPool();
     const large = rpc('eth_sendRawTransaction', [`0x${'00'.repeat(MIB)}`]);
-    const answers = await exchange([logs(MIB), large, logs(100_000)]).finally(release);
-    expect(outcomes(answers)).toEqual(['memory_exhausted', 'ok', 'ok']);
-    expect(answers[0].error.data.retryable).toBe(true);
+    const responses = await exchange([logs(MIB), large, logs(100_000)]).finally(release);
+    expect(outcomes(responses)).toEqual(['memory_exhausted', 'ok', 'ok']);
+    expect(responses[0].error.data.retryable).toBe(true);
   });
 
   test('refuses a body with too many JSON values before parsing it', async () => {
@@ -199,8 +199,8 @@ describe('subscription events', () => {
     node.emit(id, 10_000);
     await until(() => responseMemory.bytes > before + 10_000);
     socket.resume();
-    const [answer, event] = await next(2);
-    expect([answer.result.length, event.params.result.length]).toEqual([24 * MIB, 10_000]);
+    const [response, event] = await next(2);
+    expect([response.result.length, event.params.result.length]).toEqual([24 * MIB, 10_000]);
     expect(outcomes(await exchange(send))).toEqual(['ok']);
   });
 
@@ -237,11 +237,11 @@ test("shares a user's 8 pending filters between HTTP and WebSockets, and frees t
   const { result: overHttp } = (await http(pending)).body;
   onTestFinished(async () => void (await http(rpc('eth_uninstallFilter', [overHttp]))));
   const [first, second] = await Promise.all([connect(), connect()]);
-  const answers = await Promise.all([
+  const responses = await Promise.all([
     first.exchange(...Array(30).fill(pending)),
     second.exchange(Array(30).fill(pending)),
   ]);
-  expect(count(answers.flat(2))).toEqual({ ok: 7, too_many_filters: 53 });
+  expect(count(responses.flat(2))).toEqual({ ok: 7, too_many_filters: 53 });
   expect(outcomes((await http(pending)).body)).toEqual(['too_many_filters']);
   for (const { socket } of [first, second]) socket.close();
   await until(async () => (await gauge('websockets')) === 0);
@@ -251,9 +251,11 @@ test("shares a user's 8 pending filters between HTTP and WebSockets, and frees t
 test('limits a WebSocket to 256 subscriptions, even with concurrent calls and batches', async () => {
   const subscribe = rpc('eth_subscribe', ['newHeads']);
   const { exchange } = await connect();
-  const answers = (await exchange(...Array(300).fill(subscribe), ...Array(3).fill(Array(100).fill(subscribe)))).flat();
-  expect(count(answers)).toEqual({ ok: 256, too_many_subscriptions: 344 });
-  const unsubscribe = rpc('eth_unsubscribe', [answers.find(({ result }) => result).result]);
+  const responses = (
+    await exchange(...Array(300).fill(subscribe), ...Array(3).fill(Array(100).fill(subscribe)))
+  ).flat();
+  expect(count(responses)).toEqual({ ok: 256, too_many_subscriptions: 344 });
+  const unsubscribe = rpc('eth_unsubscribe', [responses.find(({ result }) => result).result]);
   await exchange(unsubscribe, unsubscribe, rpc('eth_unsubscribe', ['0x0']));
   expect(count(await exchange(subscribe, subscribe))).toEqual({ ok: 1, too_many_subscriptions: 1 });
 });
@@ -271,11 +273,11 @@ test("limits a user to three quarters of the gateway's 4,096 subscriptions, and 
 
 test('refuses criteria above 64 KiB in filters and subscriptions', async () => {
   const criteria = { address: Array(1_500).fill(`0x${'11'.repeat(20)}`) };
-  const answers = await (await connect()).exchange(
+  const responses = await (await connect()).exchange(
     rpc('eth_newFilter', [criteria]),
     rpc('eth_subscribe', ['logs', criteria]),
   );
-  expect(outcomes(answers)).toEqual(['invalid_params', 'invalid_params']);
+  expect(outcomes(responses)).toEqual(['invalid_params', 'invalid_params']);
 });
 
 test('refuses a WebSocket call above the concurrency limit under its own ID', async () => {

@@ -31,7 +31,7 @@ const routes = [
   ...ledgerRoutes(returning({ query: [{ id: '1', next_block: '8' }] }), 'alpha'),
 ];
 
-test.each(routes)('$method $path responds with the documented status and body', async ({ answers = {}, handle }) => {
+test.each(routes)('$method $path responds with the documented status and body', async ({ responses = {}, handle }) => {
   const { status, body } = await handle({
     params: { id, question: 'accounts' },
     query: new URLSearchParams({ since: now.toISOString() }),
@@ -40,6 +40,6 @@ test.each(routes)('$method $path responds with the documented status and body', 
     remoteAddress: '192.0.2.1',
     host: 'signer.example',
   });
-  expect(Object.keys(answers)).toEqual([String(status)]);
-  expect(answers[status]!.body?.parse(body)).toEqual(body);
+  expect(Object.keys(responses)).toEqual([String(status)]);
+  expect(responses[status]!.body?.parse(body)).toEqual(body);
 });

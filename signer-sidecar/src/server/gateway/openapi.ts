@@ -111,7 +111,17 @@ export function openApiDocument(routes: readonly RestRoute[]): Json {
 }
 
 function operation(definition: RestRoute, components: Components, problem: Json): Json {
-  const { method, path, scope, body, summary, note, fields = {}, credentials = ['none'], answers = {} } = definition;
+  const {
+    method,
+    path,
+    scope,
+    body,
+    summary,
+    note,
+    fields = {},
+    credentials = ['none'],
+    responses: documented = {},
+  } = definition;
   const needsAdministrator = scope === ADMIN_SCOPE && definition.administrator !== 'notRequired';
   const input = (schema: z.ZodType | undefined) => schema && components.of(schema, 'input');
   const parameters = [
@@ -119,9 +129,9 @@ function operation(definition: RestRoute, components: Components, problem: Json)
     ...parametersOf('query', input(definition.query)),
     ...parametersOf('header', input(definition.headers)),
   ];
-  const responses = Object.entries(answers).map(([status, answer]) => [
+  const responses = Object.entries(documented).map(([status, response]) => [
     status,
-    { description: answer.description, ...(answer.body && jsonContent(components.of(answer.body, 'output'))) },
+    { description: response.description, ...(response.body && jsonContent(components.of(response.body, 'output'))) },
   ]);
   return {
     operationId: operationId(method, path),
@@ -148,11 +158,11 @@ function described(schema: Json, fields: Record<string, string>): Json {
   return { ...schema, properties: Object.fromEntries(properties) };
 }
 
-function parametersOf(place: 'path' | 'query' | 'header', object: Json = {}): Json[] {
+function parametersOf(location: 'path' | 'query' | 'header', object: Json = {}): Json[] {
   const { properties = {}, required = [] } = object as { properties?: Record<string, Json>; required?: string[] };
   return Object.entries(properties).map(([name, { description, ...schema }]) => ({
     name,
-    in: place,
+    in: location,
     ...(required.includes(name) ? { required: true } : {}),
     ...(description === undefined ? {} : { description }),
     schema,
@@ -176,7 +186,7 @@ export function openApiRoute(others: readonly RestRoute[]): RestRoute {
     path: '/v1/openapi.json',
     scope: 'rpc://eth_accounts',
     summary: 'Returns this OpenAPI document.',
-    answers: { 200: { description: 'The OpenAPI 3.1 document.', body: z.looseObject({ openapi: z.string() }) } },
+    responses: { 200: { description: 'The OpenAPI 3.1 document.', body: z.looseObject({ openapi: z.string() }) } },
     async handle() {
       document ??= openApiDocument([...others, own]);
       return { status: 200, body: document };

@@ -24,7 +24,7 @@ interface Message {
 export class Outbox {
   readonly #client: WebSocket;
   /** Separate charges, so that an event behind a large response still counts as small. */
-  readonly #answers: Charge;
+  readonly #responses: Charge;
   readonly #events: Charge;
   readonly #idle: NodeJS.Timeout;
   #first: Message | undefined;
@@ -35,13 +35,13 @@ export class Outbox {
 
   constructor(client: WebSocket, pool: MemoryPool, reader: Reader, idleMs: number = IDLE_MS) {
     this.#client = client;
-    this.#answers = pool.open(reader.user);
+    this.#responses = pool.open(reader.user);
     this.#events = pool.open(reader.user);
     const eviction = {
       evict: () => this.#cutOff(),
       overdueAt: () => overdueAt(reader, this.#first?.queuedAt ?? Number.POSITIVE_INFINITY, this.#readAt),
     };
-    for (const charge of [this.#answers, this.#events]) charge.setEviction(eviction);
+    for (const charge of [this.#responses, this.#events]) charge.setEviction(eviction);
     this.#idle = setTimeout(() => this.#inSocket > 0 && this.#cutOff(), idleMs);
     client.on('close', () => this.#drop());
   }
@@ -52,11 +52,11 @@ export class Outbox {
   }
 
   /** Queues a response. Never refuses, because its memory was reserved while it was read from the node. */
-  answer(body: Body, onSent: () => void): void {
+  respond(body: Body, onSent: () => void): void {
     if (this.#client.readyState !== this.#client.OPEN) return;
     const parts = partsOf(body);
-    this.#answers.force(lengthOf(parts) + MESSAGE_BYTES);
-    this.#queue(parts, this.#answers, onSent);
+    this.#responses.force(lengthOf(parts) + MESSAGE_BYTES);
+    this.#queue(parts, this.#responses, onSent);
   }
 
   /** @returns `backlog` if the client has too many unread events, `memory` if the memory budget is exhausted */
@@ -116,7 +116,7 @@ export class Outbox {
     clearTimeout(this.#idle);
     this.#first = undefined;
     this.#last = undefined;
-    this.#answers.release();
+    this.#responses.release();
     this.#events.release();
   }
 }

@@ -36,8 +36,12 @@ class HoldingNode {
       for (const [, raw] of body.matchAll(/"eth_sendRawTransaction","params":\["(0x[0-9a-f]+)"/g))
         this.rawTransactions.push(raw!);
       if (this.holding && body.includes('eth_sendRawTransaction')) return;
-      const answer = await fetch(target, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
-      response.writeHead(200, { 'content-type': 'application/json' }).end(await answer.text());
+      const upstreamResponse = await fetch(target, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body,
+      });
+      response.writeHead(200, { 'content-type': 'application/json' }).end(await upstreamResponse.text());
     });
   }
 }
@@ -154,7 +158,7 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
   });
 
   test('exits with 1 and a reason for invalid arguments or configuration', async () => {
-    for (const [args, why] of [
+    for (const [args, message] of [
       [['door', '--config', '/nowhere/door.json'], '/nowhere/door.json: ENOENT'],
       [['door'], /--config FILE .*missing/],
       [['window', '--config', 'x'], 'subcommand window'],
@@ -164,7 +168,7 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
       bad.stderr.on('data', (chunk) => (stderr += chunk));
       const [code] = (await once(bad, 'close')) as [number];
       expect(code).toBe(1);
-      expect(stderr).toMatch(why);
+      expect(stderr).toMatch(message);
     }
   });
 });

@@ -47,8 +47,8 @@ export function refusalText(error: RpcError, dialect: Dialect | undefined): stri
 
 /** Refuses each call under its own ID, so that a WebSocket client can match the responses. */
 export function refuseCalls(parsed: ParsedBody, error: RpcError, dialect?: Dialect): string {
-  const answers = parsed.calls.map(({ id }) => inDialect(dialect, failure(id, error)));
-  return exactIds(parsed, JSON.stringify(parsed.batch ? answers : answers[0]));
+  const responses = parsed.calls.map(({ id }) => inDialect(dialect, failure(id, error)));
+  return exactIds(parsed, JSON.stringify(parsed.batch ? responses : responses[0]));
 }
 
 /**

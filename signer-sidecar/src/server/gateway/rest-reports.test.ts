@@ -48,14 +48,14 @@ async function signed(text: string): Promise<SignedReport> {
 }
 
 test('signs a statement of the requester and organization, after writing the audit entry', async () => {
-  const answer = await signed(report);
-  expect(answer.statement).toMatchObject({
+  const response = await signed(report);
+  expect(response.statement).toMatchObject({
     organization: 'alpha',
     chainId: 83210,
     node: 'alpha-member',
     requestedBy: { issuer: 'https://login.alpha.example', subject: 'auditor' },
   });
-  expect(reportFault(answer, digestOf(report))).toBeUndefined();
+  expect(reportFault(response, digestOf(report))).toBeUndefined();
   expect(steps).toEqual(['entry', 'sign']);
   expect(entries[0]).toMatchObject({
     method: 'POST /v1/reports/sign',
@@ -65,11 +65,11 @@ test('signs a statement of the requester and organization, after writing the aud
 });
 
 test('detects a changed report, statement or signature', async () => {
-  const answer = await signed(report);
-  expect(reportFault(answer, digestOf(`${report} `))).toMatch(
+  const response = await signed(report);
+  expect(reportFault(response, digestOf(`${report} `))).toMatch(
     new RegExp(`${digestOf(`${report} `)}.*${digestOf(report)}`),
   );
-  const { statement, signature } = answer;
+  const { statement, signature } = response;
   for (const change of [
     { time: '2020-01-01T00:00:00.000Z' },
     { organization: 'bravo' },

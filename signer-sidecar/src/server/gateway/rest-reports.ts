@@ -45,7 +45,7 @@ export function reportRoutes(
       body: signBody,
       summary:
         "Signs a statement of a report's digest, the requester and the time with the service token's key. An audit entry is written first.",
-      answers: { 200: { description: 'The statement and its signature.', body: signedResponse } },
+      responses: { 200: { description: 'The statement and its signature.', body: signedResponse } },
       async handle({ body, caller }) {
         const signedBy = key.name();
         if (signedBy === undefined)

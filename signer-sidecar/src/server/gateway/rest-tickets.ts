@@ -36,7 +36,7 @@ export function ticketRoutes(tickets: Tickets): RestRoute[] {
         'Creates a URL that opens a WebSocket without headers. It allows reads and subscriptions as the caller, but no signing.',
       credentials: ['none', 'session'],
       query: ticketQuery,
-      answers: { 201: { description: 'The ticket was created.', body: ticketResponse } },
+      responses: { 201: { description: 'The ticket was created.', body: ticketResponse } },
       async handle({ query, caller, host }) {
         const { seconds } = parseQuery(ticketQuery, query);
         const url = URL.parse(`wss://${host}/`);
@@ -51,7 +51,7 @@ export function ticketRoutes(tickets: Tickets): RestRoute[] {
       path: '/v1/websocket-tickets',
       scope: SCOPE,
       summary: "Revokes all of the caller's tickets. WebSockets that were opened with them are closed within seconds.",
-      answers: { 204: { description: 'The tickets were revoked.' } },
+      responses: { 204: { description: 'The tickets were revoked.' } },
       async handle({ caller }) {
         await tickets.revoke(caller.identity);
         return { status: 204 };

@@ -115,14 +115,14 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       credentials: ['session', 'password', 'none'],
       headers: z.object({ 'Idempotency-Key': idempotencyKey }),
       body: transferBody,
-      answers: {
+      responses: {
         200: { description: 'The transaction was mined and the funds were transferred.', body: transferResponse },
         202: { description: 'The transaction was signed and sent, but is not mined yet.', body: transferResponse },
       },
       async handle({ body, caller }) {
-        const answer = await transfer(context, body, caller);
-        const location = `/v1/transactions/${answer.id}`;
-        return { status: answer.state === 'mined' ? 200 : 202, body: answer, headers: { location } };
+        const response = await transfer(context, body, caller);
+        const location = `/v1/transactions/${response.id}`;
+        return { status: response.state === 'mined' ? 200 : 202, body: response, headers: { location } };
       },
     }),
     route({
@@ -131,7 +131,7 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       scope: 'rpc://eth_getTransactionByHash',
       summary: `Returns one of the caller's transactions by id or hash. An administrator with the scope ${ADMIN_SCOPE} can get any user's transaction.`,
       params: z.object({ id: z.string().meta({ description: "The transaction's id or hash." }) }),
-      answers: { 200: { description: 'The transaction.', body: transactionResponse } },
+      responses: { 200: { description: 'The transaction.', body: transactionResponse } },
       handle: (request) => getTransaction(context, request),
     }),
     route({
@@ -140,7 +140,7 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       scope: 'rpc://eth_getTransactionByHash',
       summary: "Lists the caller's transactions, newest first.",
       query: listQuery,
-      answers: { 200: { description: 'One page of transactions.', body: listResponse } },
+      responses: { 200: { description: 'One page of transactions.', body: listResponse } },
       handle: (request) => transactionListRoute(context, request),
     }),
     route({
@@ -148,7 +148,7 @@ export function transferRoutes(context: SignerContext): RestRoute[] {
       path: '/v1/accounts',
       scope: 'rpc://eth_accounts',
       summary: "Lists the signer's accounts.",
-      answers: { 200: { description: 'The chain ID and the accounts.', body: accountsResponse } },
+      responses: { 200: { description: 'The chain ID and the accounts.', body: accountsResponse } },
       async handle() {
         const accounts = context.accounts.list().map(({ name, address }) => ({ name, address }));
         return { status: 200, body: { chainId: context.chainConfig.chainId, accounts } };

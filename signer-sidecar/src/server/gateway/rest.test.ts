@@ -5,15 +5,15 @@ import { route } from '../../base/rest-route.ts';
 import { Scopes } from '../../base/scopes.ts';
 import { checkScope, parseRestBody, problem, RestRouter } from './rest.ts';
 
-const answer = async () => ({ status: 200 });
-const get = route({ method: 'GET', path: '/v1/things/{id}', scope: 'rpc://eth_call', summary: '', handle: answer });
+const respond = async () => ({ status: 200 });
+const get = route({ method: 'GET', path: '/v1/things/{id}', scope: 'rpc://eth_call', summary: '', handle: respond });
 const post = route({
   method: 'POST',
   path: '/v1/things',
   scope: 'signer:admin',
   summary: '',
   body: z.strictObject({ password: z.string().max(3), count: z.int() }),
-  handle: answer,
+  handle: respond,
 });
 const router = new RestRouter([get, post]);
 

@@ -69,7 +69,7 @@ class BusyClient {
   readonly agent: Agent;
   readonly failures: string[] = [];
   readonly sockets = new Set<unknown>();
-  answers = 0;
+  responses = 0;
   readonly #done: Promise<void>;
   #stopped = false;
 
@@ -85,7 +85,7 @@ class BusyClient {
         if (reply.status !== 200 || reply.body.result === undefined) this.failures.push(reply.text);
         for (const sockets of Object.values(this.agent.freeSockets))
           for (const socket of sockets ?? []) this.sockets.add(socket);
-        this.answers += 1;
+        this.responses += 1;
       } catch (error) {
         this.failures.push(String(error));
       }
@@ -95,8 +95,8 @@ class BusyClient {
 
   /** Waits for `count` more responses, so that the next step happens under load. */
   async more(count = 10): Promise<void> {
-    const goal = this.answers + count;
-    await until(() => this.answers >= goal);
+    const goal = this.responses + count;
+    await until(() => this.responses >= goal);
   }
 
   async stop(): Promise<void> {
@@ -119,7 +119,7 @@ describe('rotation under a busy keep-alive client', () => {
     }
     await client.stop();
     expect(client.failures).toEqual([]);
-    expect(client.answers).toBeGreaterThan(40);
+    expect(client.responses).toBeGreaterThan(40);
     expect(client.sockets.size).toBe(1);
   });
 

@@ -113,19 +113,19 @@ export class ClientSubscriptions {
 /** One client's WebSocket to a node, opened on first use. Every call settles, at the latest when the socket closes. */
 export class Subscriptions {
   readonly #open: () => WebSocket;
-  readonly #answerMs: number;
+  readonly #responseTimeoutMs: number;
   readonly #pingMs: number;
-  readonly #to: Receiver;
+  readonly #receiver: Receiver;
   readonly #waiting = new Map<number, (response: RpcResponse) => void>();
   #socket: Promise<WebSocket> | undefined;
   #next = 0;
   #closed = false;
 
-  constructor(open: () => WebSocket, answerMs: number, pingMs: number, to: Receiver) {
+  constructor(open: () => WebSocket, responseTimeoutMs: number, pingMs: number, receiver: Receiver) {
     this.#open = open;
-    this.#answerMs = answerMs;
+    this.#responseTimeoutMs = responseTimeoutMs;
     this.#pingMs = pingMs;
-    this.#to = to;
+    this.#receiver = receiver;
   }
 
   async call(call: RpcCall): Promise<RpcResponse> {
@@ -147,7 +147,7 @@ export class Subscriptions {
     const { promise, resolve } = Promise.withResolvers<RpcResponse>();
     this.#waiting.set(id, resolve);
     // A node that does not respond sends no events either, so drop the connection.
-    const late = setTimeout(() => socket.terminate(), this.#answerMs);
+    const late = setTimeout(() => socket.terminate(), this.#responseTimeoutMs);
     socket.send(JSON.stringify({ jsonrpc: '2.0', id, method, params }));
     try {
       return await promise;
@@ -163,7 +163,7 @@ export class Subscriptions {
     let opened = false;
     socket.on('upgrade', (response) =>
       socket.once('open', () =>
-        chargePartialMessages(socket, response.socket, this.#to.openCharge(), () => socket.terminate()),
+        chargePartialMessages(socket, response.socket, this.#receiver.openCharge(), () => socket.terminate()),
       ),
     );
     socket.on('open', () => {
@@ -178,7 +178,7 @@ export class Subscriptions {
       reject(new Error('closed'));
       this.#socket = undefined;
       this.#release();
-      if (opened && !this.#closed) this.#to.lost();
+      if (opened && !this.#closed) this.#receiver.lost();
     });
     return promise;
   }
@@ -197,7 +197,7 @@ export class Subscriptions {
     } catch {
       return;
     }
-    if (message.method === 'eth_subscription') this.#to.notify(frame);
+    if (message.method === 'eth_subscription') this.#receiver.notify(frame);
     else {
       const resolve = this.#waiting.get(message.id as number);
       this.#waiting.delete(message.id as number);

@@ -33,7 +33,7 @@ const READS = 'rpc://eth_* rpc://net_*';
 const hsm = new MemoryHsm(92_000);
 const defaultCas = getCACertificates('default');
 const logged: string[] = [];
-const log = createLogger('trace', 'door', { write: (line) => logged.push(line) });
+const log = createLogger('trace', 'door', { write: (proxy) => logged.push(proxy) });
 
 let pki: TestPki;
 let chain: TestChain;
@@ -154,20 +154,20 @@ describe('unmodified viem', () => {
     'viem receives new heads through gateway %i, and again after its connection is cut',
     async (gateway) => {
       const { url } = await ticketFor(await token('alice', READS));
-      const line = new TcpProxy(port(gateway));
-      const transport = webSocket(at(url, await line.listen()), { reconnect: { delay: 50 } });
+      const proxy = new TcpProxy(port(gateway));
+      const transport = webSocket(at(url, await proxy.listen()), { reconnect: { delay: 50 } });
       const client = createPublicClient({ transport });
       const heads: bigint[] = [];
       const unwatch = client.watchBlocks({ onBlock: ({ number }) => heads.push(number!), onError: () => undefined });
       await until(() => heads.length >= 2);
       expect(await client.getBlockNumber()).toBeGreaterThanOrEqual(heads[0]!);
-      line.cut();
+      proxy.cut();
       const before = heads.length;
       await until(() => heads.length >= before + 2);
-      expect(line.accepted).toBe(2);
+      expect(proxy.accepted).toBe(2);
       unwatch();
       (await client.transport.getRpcClient()).close();
-      line.close();
+      proxy.close();
     },
   );
 
@@ -196,17 +196,22 @@ describe('ticket revocation', () => {
     ["the ticket's session is closed", true, ({ session }: TicketOrigin) => deleteSessions(store, 'id', session)],
     ['the user is disabled', false, ({ user }: TicketOrigin) => setUser(store, user, 'user', 'disabled')],
     ['the user is deleted', false, ({ user }: TicketOrigin) => deleteUser(store, user)],
-  ])('closes the WebSockets at every gateway when %s', async (_, showsSession, end) => {
+  ])('closes the WebSockets at every gateway when %s', async (_, withSession, end) => {
     const [user, session, subject, secret] = [randomUUID(), randomUUID(), randomUUID(), randomUUID()];
     await store.query("INSERT INTO organizations (name, key_version) VALUES ('alpha', 1) ON CONFLICT DO NOTHING");
-    const who = { organization: 'alpha', id: user, issuer: ISSUER, subject, role: 'user' as const };
-    await insertUser(store, who, 'active');
+    const userRef = { organization: 'alpha', id: user, issuer: ISSUER, subject, role: 'user' as const };
+    await insertUser(store, userRef, 'active');
     const expiresAt = Date.now() + 300_000;
     const sealed = { keyVersion: 1, credentialVersion: 1, sealed: '', resealing: '' };
-    await insertSession(store, secretHash('session', secret), { id: session, user: who, expiresAt, ...sealed }, 'one');
+    await insertSession(
+      store,
+      secretHash('session', secret),
+      { id: session, user: userRef, expiresAt, ...sealed },
+      'one',
+    );
     const bearer = await token(subject, READS);
-    const issued = await ticketFor(bearer, '', showsSession ? { 'quorum-session': secret } : {});
-    if (showsSession) expect(issued.expiresAt).toBe(expiresAt);
+    const issued = await ticketFor(bearer, '', withSession ? { 'quorum-session': secret } : {});
+    if (withSession) expect(issued.expiresAt).toBe(expiresAt);
     const sockets = [await open(issued.url), await open(at(issued.url, port(1)))];
     const other = await open((await ticketFor(await token('bob', READS))).url);
     const closed = sockets.map((socket) => once(socket, 'close'));
@@ -327,8 +332,8 @@ test('refuses an unknown ticket with an explanation', async () => {
     code: -32001,
     data: { reason: 'invalid_ticket', action: expect.stringContaining('POST /v1/websocket-tickets') },
   });
-  const elsewhere = JSON.parse((await refusal(at(url, port(2)))).text).error;
-  expect(elsewhere).toMatchObject({
+  const withoutSigner = JSON.parse((await refusal(at(url, port(2)))).text).error;
+  expect(withoutSigner).toMatchObject({
     data: { reason: 'invalid_ticket' },
     message: expect.stringContaining('this gateway'),
   });

@@ -101,8 +101,8 @@ describe('token verification', () => {
     [{ nbf: seconds + 6 }, 'not valid yet'],
     [{ sub: undefined }, '"sub" is missing'],
     [{ sub: '' }, '"sub" is empty'],
-  ])('refuses the claims %j: %s', async (changes, why) => {
-    expect(await refusal(token(changes as Record<string, unknown>))).toContain(why);
+  ])('refuses the claims %j: %s', async (changes, message) => {
+    expect(await refusal(token(changes as Record<string, unknown>))).toContain(message);
   });
 
   test('tolerates five seconds of clock skew', async () => {

@@ -19,15 +19,18 @@ let accepted: WebSocket;
 /** The two ends of the gateway's WebSocket to the node. */
 let upstream: WebSocket;
 let atNode: WebSocket[];
-let answering: boolean;
-let underWay: number;
+let isResponding: boolean;
+let inFlight: number;
 let open: boolean;
 
 const url = (server: WebSocketServer) => `ws://127.0.0.1:${(server.address() as AddressInfo).port}`;
 const subscribe = (id: number) => client.send(JSON.stringify(rpc('eth_subscribe', ['newHeads'], id)));
-const answered = async () => JSON.parse(String((await once(client, 'message'))[0]));
+const nextResponse = async () => JSON.parse(String((await once(client, 'message'))[0]));
 
-async function connect(times: { answerMs?: number; pingMs?: number } = {}, withdrawn?: AbortSignal): Promise<void> {
+async function connect(
+  times: { responseTimeoutMs?: number; pingMs?: number } = {},
+  withdrawn?: AbortSignal,
+): Promise<void> {
   client = new WebSocket(url(front));
   let request: IncomingMessage;
   [accepted, request] = (await once(front, 'connection')) as [WebSocket, IncomingMessage];
@@ -36,7 +39,7 @@ async function connect(times: { answerMs?: number; pingMs?: number } = {}, withd
     client: accepted,
     socket: request.socket,
     reader: { user: 's', hasSent: false },
-    shared: { bodies: bodyMemory(), answers: responseMemory, subscriptions: new InFlight(100) },
+    shared: { bodies: bodyMemory(), responses: responseMemory, subscriptions: new InFlight(100) },
     identity: {
       kind: 'token',
       issuer: 'i',
@@ -50,10 +53,10 @@ async function connect(times: { answerMs?: number; pingMs?: number } = {}, withd
       return upstream;
     },
     log: pino({ level: 'silent' }),
-    answer: async (text, subscriptions) => {
-      underWay += 1;
+    handleMessage: async (text, subscriptions) => {
+      inFlight += 1;
       const response = await subscriptions.call(JSON.parse(text));
-      underWay -= 1;
+      inFlight -= 1;
       return JSON.stringify(response);
     },
     onClose: () => {
@@ -65,7 +68,7 @@ async function connect(times: { answerMs?: number; pingMs?: number } = {}, withd
 }
 
 beforeEach(async () => {
-  [answering, underWay, atNode] = [true, 0, []];
+  [isResponding, inFlight, atNode] = [true, 0, []];
   [node, front] = [1, 2].map(() => new WebSocketServer({ host: '127.0.0.1', port: 0 })) as [
     WebSocketServer,
     WebSocketServer,
@@ -73,7 +76,8 @@ beforeEach(async () => {
   node.on('connection', (socket) => {
     atNode.push(socket);
     socket.on('message', (frame) => {
-      if (answering) socket.send(JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(String(frame)).id, result: '0x1' }));
+      if (isResponding)
+        socket.send(JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(String(frame)).id, result: '0x1' }));
     });
   });
   await Promise.all([node, front].map((server) => server.address() ?? once(server, 'listening')));
@@ -96,48 +100,48 @@ test("closes a WebSocket when its token's key is withdrawn", async () => {
 test('leaves no call pending when a client keeps sending after the node is gone', async () => {
   await connect();
   subscribe(1);
-  expect(await answered()).toEqual({ jsonrpc: '2.0', id: 1, result: '0x1' });
+  expect(await nextResponse()).toEqual({ jsonrpc: '2.0', id: 1, result: '0x1' });
   client.pause(); // The client does not see the close frame.
   atNode[0]!.terminate();
   await until(() => accepted.readyState !== WebSocket.OPEN);
   for (let id = 2; id < 20; id += 1) subscribe(id);
   await until(() => !open);
-  expect(underWay).toBe(0);
+  expect(inFlight).toBe(0);
 });
 
 test("refuses calls immediately while the node's WebSocket is closing", async () => {
   await connect();
   subscribe(1);
-  await answered();
+  await nextResponse();
   atNode[0]!.pause(); // The node never completes the close handshake.
   atNode[0]!.close();
   await until(() => upstream.readyState === WebSocket.CLOSING);
   subscribe(2);
-  expect(await answered()).toMatchObject({ id: 2, error: { data: { reason: 'node_unavailable' } } });
+  expect(await nextResponse()).toMatchObject({ id: 2, error: { data: { reason: 'node_unavailable' } } });
 });
 
 test('closes with 1013 when the node does not respond', async () => {
-  answering = false;
-  await connect({ answerMs: 100 });
+  isResponding = false;
+  await connect({ responseTimeoutMs: 100 });
   subscribe(1);
   expect((await once(client, 'close'))[0]).toBe(1013);
-  expect(underWay).toBe(0);
+  expect(inFlight).toBe(0);
 });
 
 test('settles pending calls when the client disconnects', async () => {
-  answering = false;
+  isResponding = false;
   await connect();
   subscribe(1);
-  await until(() => underWay === 1 && atNode.length === 1);
+  await until(() => inFlight === 1 && atNode.length === 1);
   client.terminate();
   await until(() => !open);
-  await until(() => underWay === 0, 15_000); // Well before the node's response timeout.
+  await until(() => inFlight === 0, 15_000); // Well before the node's response timeout.
 });
 
 test('closes with 1013 when the node stops answering pings', async () => {
   await connect({ pingMs: 200 });
   subscribe(1);
-  await answered();
+  await nextResponse();
   const closed = once(client, 'close', { signal: AbortSignal.timeout(10_000) });
   atNode[0]!.pause();
   expect((await closed)[0]).toBe(1013);

@@ -13,7 +13,7 @@ import type { Reader } from './unread.ts';
 
 const PING_MS = 30_000;
 /** The same timeout as for a call to the node over HTTP. */
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 /** Close codes with their reasons. */
@@ -26,15 +26,15 @@ export interface SessionParts {
   identity: Identity;
   reader: Reader;
   /** Shared by all of the gateway's clients. */
-  shared: { bodies: MemoryPool; answers: MemoryPool; subscriptions: InFlight };
+  shared: { bodies: MemoryPool; responses: MemoryPool; subscriptions: InFlight };
   /** Connects to a node. Throws if there is none. */
   openUpstream(): WebSocket;
   log: Logger;
   /** @param closing whether the WebSocket is about to close, in which case the call must be refused */
-  answer(text: string, subscriptions: NonNullable<RpcCaller['subscriptions']>, closing: boolean): Promise<Body>;
+  handleMessage(text: string, subscriptions: NonNullable<RpcCaller['subscriptions']>, closing: boolean): Promise<Body>;
   onClose(): void;
   /** Timeout for a node's response. */
-  answerMs?: number;
+  responseTimeoutMs?: number;
   /** Time for the client and the node to answer a ping. */
   pingMs?: number;
 }
@@ -52,28 +52,34 @@ export class WebSocketSession {
 
   constructor(parts: SessionParts) {
     this.#parts = parts;
-    const { client, identity, openUpstream, onClose, answerMs = ANSWER_MS, pingMs = PING_MS } = parts;
+    const {
+      client,
+      identity,
+      openUpstream,
+      onClose,
+      responseTimeoutMs = RESPONSE_TIMEOUT_MS,
+      pingMs = PING_MS,
+    } = parts;
     const { socket, reader, shared } = parts;
-    this.#outbox = new Outbox(client, shared.answers, reader);
-    const to = {
+    this.#outbox = new Outbox(client, shared.responses, reader);
+    const receiver = {
       notify: (event: Buffer) => this.#notify(event),
-      openCharge: () => shared.answers.open(reader.user),
-      lost: () => this.closeWhenAnswered(1013, 'the node closed its subscriptions: connect and subscribe again'),
+      openCharge: () => shared.responses.open(reader.user),
+      lost: () => this.closeWhenIdle(1013, 'the node closed its subscriptions: connect and subscribe again'),
     };
     this.#subscriptions = new ClientSubscriptions(
       openUpstream,
-      (open) => new Subscriptions(open, answerMs, pingMs, to),
+      (open) => new Subscriptions(open, responseTimeoutMs, pingMs, receiver),
       { slots: shared.subscriptions, user: reader.user },
     );
     const left = Math.max(identity.expiresAt - Date.now(), 0);
     this.#expiry = setTimeout(() => this.end(), Math.min(left, MAX_TIMEOUT_MS));
-    const withdraw = () =>
-      this.closeWhenAnswered(1008, "the token's key or its issuer's settings changed: connect again");
+    const withdraw = () => this.closeWhenIdle(1008, "the token's key or its issuer's settings changed: connect again");
     if (identity.withdrawn?.aborted) withdraw();
     identity.withdrawn?.addEventListener('abort', withdraw);
     terminateIfSilent(client, pingMs);
     answerPings(client);
-    chargePartialMessages(client, socket, shared.bodies.open(reader.user), () => this.closeWhenAnswered(...NO_MEMORY));
+    chargePartialMessages(client, socket, shared.bodies.open(reader.user), () => this.closeWhenIdle(...NO_MEMORY));
     client.on('message', (frame) => this.#frame(frame as Buffer));
     client.on('error', (error) => parts.log.debug({ err: error }, 'WebSocket error'));
     client.on('close', () => {
@@ -89,19 +95,19 @@ export class WebSocketSession {
     if (this.#parts.client.readyState !== WebSocket.OPEN || this.#full) return;
     this.#unanswered += 1;
     void this.#parts
-      .answer(frame.toString('utf8'), this.#subscriptions, this.#closing !== undefined)
-      .then((body) => this.#answer(body));
+      .handleMessage(frame.toString('utf8'), this.#subscriptions, this.#closing !== undefined)
+      .then((body) => this.#respond(body));
   }
 
-  #answer(body: Body): void {
+  #respond(body: Body): void {
     const { shared, reader } = this.#parts;
     const wasBehind = this.#outbox.isBehind;
-    this.#outbox.answer(body, () => {
+    this.#outbox.respond(body, () => {
       this.#unanswered -= 1;
-      if (this.#closing !== undefined) this.closeWhenAnswered(this.#closing.code, this.#closing.reason);
+      if (this.#closing !== undefined) this.closeWhenIdle(this.#closing.code, this.#closing.reason);
     });
     // Even refusals pile up for a client that sends and does not read.
-    if (wasBehind && shared.answers.isOverdrawn(reader.user)) this.#overflow(...TOO_SLOW);
+    if (wasBehind && shared.responses.isOverdrawn(reader.user)) this.#overflow(...TOO_SLOW);
   }
 
   #notify(event: Buffer): void {
@@ -114,11 +120,11 @@ export class WebSocketSession {
   /** Closes the WebSocket, after the pending responses, so that the client does not miss an event unnoticed. */
   #overflow(code: number, reason: string): void {
     this.#full = true;
-    this.closeWhenAnswered(code, reason);
+    this.closeWhenIdle(code, reason);
   }
 
   /** Closes once the calls in flight are answered. Any call without a response by then was not run. */
-  closeWhenAnswered(code: number, reason: string): void {
+  closeWhenIdle(code: number, reason: string): void {
     this.#closing ??= { code, reason };
     if (this.#unanswered === 0) this.close(code, reason);
   }

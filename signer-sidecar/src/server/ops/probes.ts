@@ -6,11 +6,11 @@ import type { ChainClient } from '../../adapters/geth/upstream.ts';
 const CACHE_MS = 1_000;
 
 function cached(check: () => Promise<boolean>): () => Promise<boolean> {
-  let last: { at: number; answer: Promise<boolean> } | undefined;
+  let last: { at: number; result: Promise<boolean> } | undefined;
   return () => {
     const now = performance.now();
-    if (last === undefined || now - last.at > CACHE_MS) last = { at: now, answer: check() };
-    return last.answer;
+    if (last === undefined || now - last.at > CACHE_MS) last = { at: now, result: check() };
+    return last.result;
   };
 }
 

@@ -258,17 +258,17 @@ export class OpsServer {
       );
     }
     const { method, params } = parsed.data;
-    let answer: ConsensusResponse;
+    let result: ConsensusResponse;
     try {
-      answer = { result: (await this.#parts.chain.call(method, params)) ?? null };
+      result = { result: (await this.#parts.chain.call(method, params)) ?? null };
     } catch (error) {
-      if (error instanceof UpstreamRpcError) answer = { error: error.upstream };
+      if (error instanceof UpstreamRpcError) result = { error: error.upstream };
       else if (error instanceof RpcError)
-        answer = { error: { code: error.code, message: error.message, data: error.data } };
+        result = { error: { code: error.code, message: error.message, data: error.data } };
       else throw error;
     }
-    this.#parts.log.info({ method, ok: 'result' in answer }, 'consensus call by the operator');
-    return json(answer);
+    this.#parts.log.info({ method, ok: 'result' in result }, 'consensus call by the operator');
+    return json(result);
   }
 
   async close(): Promise<void> {

@@ -12,7 +12,7 @@ const SILENT = {
 
 export class DatabaseProbe {
   readonly #send: (publicKey: string) => Promise<DatabaseState>;
-  #pending: { readonly at: number; readonly answer: Promise<DatabaseState> } | undefined;
+  #pending: { readonly at: number; readonly result: Promise<DatabaseState> } | undefined;
   #last: DatabaseState = { state: 'unknown', message: 'Tessera has not responded yet' };
 
   constructor(send: (publicKey: string) => Promise<DatabaseState>) {
@@ -21,15 +21,15 @@ export class DatabaseProbe {
 
   /** @param publicKey one of Tessera's own public keys, in base64 */
   async state(publicKey: string): Promise<DatabaseState> {
-    this.#pending ??= { at: performance.now(), answer: this.#check(publicKey) };
-    const { at, answer } = this.#pending;
+    this.#pending ??= { at: performance.now(), result: this.#check(publicKey) };
+    const { at, result } = this.#pending;
     let timer: NodeJS.Timeout | undefined;
     const timeout = new Promise<undefined>((resolve) => {
       timer = setTimeout(resolve, WAIT_MS, undefined);
     });
-    const answered = await Promise.race([answer, timeout]);
+    const state = await Promise.race([result, timeout]);
     clearTimeout(timer);
-    if (answered) return answered;
+    if (state) return state;
     // Prefer Tessera's own error message to the generic timeout.
     return performance.now() - at < SILENT_MS || this.#last.state === 'unreachable' ? this.#last : SILENT;
   }

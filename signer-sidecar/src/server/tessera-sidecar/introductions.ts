@@ -57,7 +57,7 @@ export class Introductions {
     const { peers, p2p, log } = this.#parts;
     const known = await p2p.partyInfo();
     if (known === undefined) return false;
-    const keys = new Set(known.keys.map(({ key, url }) => `${key} ${normal(url)}`));
+    const keys = new Set(known.keys.map(({ key, url }) => `${key} ${normalizeUrl(url)}`));
     await Promise.all(
       peers.map(async (peer) => {
         const refusal = await this.#introduce(peer, keys).catch((error: Error) => error.message);
@@ -77,14 +77,14 @@ export class Introductions {
   async #introduce({ url }: NamedPeer, known: ReadonlySet<string>): Promise<undefined> {
     const send = this.#parts.clientFor(url);
     const peerInfo = await readPartyInfo(send);
-    const own = peerInfo.keys.filter((each) => normal(each.url) === normal(peerInfo.url));
-    if (own.every((each) => known.has(`${each.key} ${normal(each.url)}`))) return;
+    const own = peerInfo.keys.filter((each) => normalizeUrl(each.url) === normalizeUrl(peerInfo.url));
+    if (own.every((each) => known.has(`${each.key} ${normalizeUrl(each.url)}`))) return;
     const versions = JSON.parse((await send('/version/api')).text) as string[];
     await this.#parts.p2p.introduce({ url: peerInfo.url, peers: [], keys: own }, versions);
   }
 }
 
 /** Tessera treats a URL with and without a trailing slash as the same. */
-function normal(url: string): string {
+function normalizeUrl(url: string): string {
   return URL.canParse(url) ? new URL(url).href : url;
 }

@@ -134,10 +134,10 @@ test('times out a peer whose response never ends', async () => {
   const log = pino({ level: 'silent' });
   const watcher = new TesseraPeers({ known: async () => [{ name: 'bravo-tessera', url }], tls: () => tls, log });
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  const afterAWhile = async <T>(what: Promise<T>): Promise<T> => {
+  const afterAWhile = async <T>(promise: Promise<T>): Promise<T> => {
     await vi.waitFor(() => expect(vi.getTimerCount()).toBeGreaterThan(0));
     vi.advanceTimersByTime(10_000);
-    return what;
+    return promise;
   };
   try {
     const pending = localTessera(url, () => tls)('/partyinfo');

@@ -59,15 +59,15 @@ export class TesseraPeers {
   async poll(): Promise<void> {
     const found = await this.#parts.known();
     if (found === undefined) return;
-    const wanted = new Map<string, string>();
+    const namesByUrl = new Map<string, string>();
     for (const each of found) {
       const url = typeof each === 'string' ? each : each.url;
       const host = hostOf(url);
-      if (host === undefined || wanted.size >= MAX_PEERS) continue;
-      wanted.set(url, typeof each === 'string' ? host : each.name);
+      if (host === undefined || namesByUrl.size >= MAX_PEERS) continue;
+      namesByUrl.set(url, typeof each === 'string' ? host : each.name);
     }
-    for (const url of this.#peers.keys()) if (!wanted.has(url)) this.#peers.delete(url);
-    await Promise.all([...wanted].map(([url, name]) => this.#pollPeer(url, name)));
+    for (const url of this.#peers.keys()) if (!namesByUrl.has(url)) this.#peers.delete(url);
+    await Promise.all([...namesByUrl].map(([url, name]) => this.#pollPeer(url, name)));
   }
 
   async #pollPeer(url: string, name: string): Promise<void> {

@@ -38,19 +38,19 @@ export function q2tRelay(config: RelayConfig, files: Pick<TlsFiles, 'cert' | 'ke
 async function relay(config: RelayConfig, incoming: IncomingMessage, response: ServerResponse): Promise<void> {
   const { method, url: path = '/' } = incoming;
   const headers = { ...incoming.headers, connection: 'close' };
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+  const upstream = await new Promise<IncomingMessage>((resolve, reject) => {
     const call = request({ socketPath: config.socket, method, path, headers, agent: false }, resolve);
     call.on('error', reject);
     response.on('close', () => call.destroy());
     incoming.pipe(call);
   });
-  const { connection: _, ...answerHeaders } = answer.headers;
-  const payloadPath = method === 'GET' && answer.statusCode === 500 ? PAYLOAD_PATH.exec(path)?.[1] : undefined;
+  const { connection: _, ...upstreamHeaders } = upstream.headers;
+  const payloadPath = method === 'GET' && upstream.statusCode === 500 ? PAYLOAD_PATH.exec(path)?.[1] : undefined;
   if (payloadPath === undefined) {
-    response.writeHead(answer.statusCode!, answer.statusMessage, answerHeaders);
-    return pipeline(answer, response);
+    response.writeHead(upstream.statusCode!, upstream.statusMessage, upstreamHeaders);
+    return pipeline(upstream, response);
   }
-  const message = await text(answer);
+  const message = await text(upstream);
   const abandoned = KEY_MISSING.test(message) && (await isForForgottenKey(config, payloadPath));
   response.writeHead(abandoned ? 404 : 500, { 'content-type': 'text/plain' }).end(message);
 }

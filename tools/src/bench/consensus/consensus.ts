@@ -108,7 +108,7 @@ const outages: readonly {
 /** Kills and restarts one of four validators under load. */
 export const outageBench: Bench = {
   figures: outages.flatMap(({ name }) =>
-    ['gap_s', 'lost_transactions', 'return_s'].map((what) => `consensus.away.${slug(name)}.${what}`),
+    ['gap_s', 'lost_transactions', 'return_s'].map((suffix) => `consensus.away.${slug(name)}.${suffix}`),
   ),
   missing,
   async run(log) {
@@ -127,7 +127,7 @@ export const outageBench: Bench = {
         { name: `${prefix}.return_s`, value: result.seconds ?? TIMEOUT_SECONDS },
       );
       const load = perSecond < 1 ? `one in ${Math.round(1 / perSecond)} s` : `${perSecond} a second`;
-      rows.push(`| ${name}, away ${seconds} s | ${load} | ${awayCells(result)} |`);
+      rows.push(`| ${name}, away ${seconds} s | ${load} | ${outageCells(result)} |`);
       log(rows.at(-1)!);
     }
     const head = [
@@ -139,7 +139,7 @@ export const outageBench: Bench = {
   },
 };
 
-function awayCells({ blocks, gap, lost, sent, seconds }: OutageResult): string {
+function outageCells({ blocks, gap, lost, sent, seconds }: OutageResult): string {
   const again = seconds === undefined ? `not in ${TIMEOUT_SECONDS} s` : `${seconds.toFixed(0)} s`;
   return `${blocks} | ${gap} s | ${lost} of ${sent} | ${again}`;
 }

@@ -37,8 +37,8 @@ export const callBench: Bench = {
     const side = async ({ port, pid }: { port: number; pid: number }) => {
       const connections = testBed.use(await Connections.open({ ...gateway.endpoint, port }, IN_FLIGHT));
       const one = async () => {
-        const answer = await connections.post(call);
-        if (!answer.includes(result)) throw new Error(`eth_call gave ${answer}`);
+        const response = await connections.post(call);
+        if (!response.includes(result)) throw new Error(`eth_call gave ${response}`);
       };
       return async (count = CALLS) => {
         const [proxy, node, started] = [treeCpuSeconds(pid), cpuSeconds(chain.pid), performance.now()];

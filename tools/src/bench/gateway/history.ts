@@ -57,8 +57,8 @@ export const historyBench: Bench = {
       log(`history, large/small: ${pairText({ ours, baseline })}`);
     }
     // Sums, because a median would drop the rounds in which a background loop ran.
-    const sum = (who: keyof Pair<Sample>, key: keyof Sample) =>
-      pairs.reduce((total, pair) => total + pair[who][key], 0);
+    const sum = (sideName: keyof Pair<Sample>, key: keyof Sample) =>
+      pairs.reduce((total, pair) => total + pair[sideName][key], 0);
     return [
       {
         name: name.ratio,

@@ -20,7 +20,7 @@ interface Account {
 
 /** Stores `count` mined transactions with nonces from 0, each with its idempotency key, its amount and a valid audit entry. */
 export async function storeHistory(postgres: TestPostgres, account: Account, count: number): Promise<void> {
-  const store = new PostgresStore(postgres.config, pino({ level: 'silent' }), { answerMs: 600_000 });
+  const store = new PostgresStore(postgres.config, pino({ level: 'silent' }), { queryTimeoutMs: 600_000 });
   try {
     await store.whenReady();
     await store.query(

@@ -41,8 +41,8 @@ async function load(chain: ManualChain): Promise<void> {
       const quantities = { nonce: `0x${nonce.toString(16)}`, gas: '0xc350', gasPrice: '0x0' };
       return { method: 'eth_sendTransaction', params: [{ from, to: ManualChain.account(99), data, ...quantities }] };
     });
-    const answers = await chain.client.batch(calls);
-    const refused = answers.find((answer) => 'error' in answer);
+    const responses = await chain.client.batch(calls);
+    const refused = responses.find((response) => 'error' in response);
     if (refused !== undefined) throw new Error(JSON.stringify(refused));
     sent += calls.length;
     if (sent % TRANSACTIONS === 0) await chain.mine();

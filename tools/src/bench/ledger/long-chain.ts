@@ -25,7 +25,7 @@ export class LongChain {
 
   static async start(blocks: number): Promise<LongChain> {
     let head = blocks;
-    const began = Math.floor(Date.now() / 1000) - blocks - 10;
+    const genesisTime = Math.floor(Date.now() / 1000) - blocks - 10;
     const hashOf = (number: number) => `0x${hash('sha256', String(number), 'hex')}`;
     const zeros = (bytes: number) => `0x${'00'.repeat(bytes)}`;
     const blockOf = (number: number) =>
@@ -44,7 +44,7 @@ export class LongChain {
             difficulty: '0x1',
             gasLimit: '0x3938700',
             gasUsed: '0x0',
-            timestamp: `0x${(began + number).toString(16)}`,
+            timestamp: `0x${(genesisTime + number).toString(16)}`,
             extraData: '0x',
             mixHash: zeros(32),
             nonce: zeros(8),
@@ -53,7 +53,7 @@ export class LongChain {
             uncles: [],
             transactions: [],
           };
-    const answer = ({ id, method, params }: Call) => ({
+    const respond = ({ id, method, params }: Call) => ({
       jsonrpc: '2.0',
       id,
       result: method === 'eth_blockNumber' ? `0x${head.toString(16)}` : blockOf(Number(params[0])),
@@ -62,7 +62,7 @@ export class LongChain {
       let text = '';
       for await (const chunk of request) text += chunk;
       const calls = JSON.parse(text) as Call | Call[];
-      response.end(JSON.stringify(Array.isArray(calls) ? calls.map(answer) : answer(calls)));
+      response.end(JSON.stringify(Array.isArray(calls) ? calls.map(respond) : respond(calls)));
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const timer = setInterval(() => {

@@ -53,11 +53,11 @@ async function blocksOnly(top: number): Promise<{ blocks: number; transactions: 
   let [blocks, transactions] = [0, 0];
   while (blocks <= top) {
     const numbers = Array.from({ length: Math.min(4, top - blocks + 1) }, (_, index) => blocks + index);
-    const answers = await chain.batch(
+    const responses = await chain.batch(
       numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [hexOf(number), true] })),
     );
-    for (const answer of answers)
-      transactions += (answer as { result: { transactions: unknown[] } }).result.transactions.length;
+    for (const response of responses)
+      transactions += (response as { result: { transactions: unknown[] } }).result.transactions.length;
     blocks += numbers.length;
   }
   return { blocks, transactions };

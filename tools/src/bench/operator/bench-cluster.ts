@@ -75,8 +75,12 @@ function nodeNames(count: number): NodeName[] {
 /** Creates only the namespaces, for the baseline, which does not reconcile Consortiums. */
 export async function createNamespaces({ client, nodes }: BenchCluster): Promise<void> {
   for (const { namespace: name, consortium, organization } of oneOfEachNamespace(nodes)) {
-    const held = { [labels.consortium]: consortium, [labels.organization]: organization };
-    await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels: held } });
+    const namespaceLabels = { [labels.consortium]: consortium, [labels.organization]: organization };
+    await client.create(NAMESPACES, {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name, labels: namespaceLabels },
+    });
   }
 }
 

@@ -59,7 +59,7 @@ export const bringUpBench: Bench = {
     const rounds: Round[] = [];
     try {
       for (let index = 0; index < ROUNDS; index++) {
-        const { run: ours, template } = await runOurs(bundle);
+        const { run: ours, template } = await runOperator(bundle);
         const baseline = await runBaseline(program, template);
         rounds.push({ ours, baseline });
         log(
@@ -76,7 +76,7 @@ export const bringUpBench: Bench = {
   },
 };
 
-async function runOurs(bundle: Bundle): Promise<{ run: Run; template: Template }> {
+async function runOperator(bundle: Bundle): Promise<{ run: Run; template: Template }> {
   const cluster = await startBenchCluster(NODES);
   try {
     const operator = await startBundledOperator(cluster, bundle);

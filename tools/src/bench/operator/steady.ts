@@ -81,7 +81,7 @@ async function idleFigures(cluster: BenchCluster, { pid }: BundledOperator): Pro
   const cpu = cpuSeconds(pid);
   await sleep(IDLE_MS);
   const cpuPercent = ((cpuSeconds(pid) - cpu) / (IDLE_MS / 1000)) * 100;
-  const written = (await cluster.audit.read()).filter(isOurs);
+  const written = (await cluster.audit.read()).filter(isByOperator);
   const namespaces = new Set(cluster.nodes.map(({ namespace }) => namespace)).size;
   const watches = CLUSTER_WIDE.length + PER_NAMESPACE.length * namespaces;
   const connections = connectionsTo(pid, Number(new URL(cluster.server.url).port));
@@ -93,7 +93,7 @@ async function idleFigures(cluster: BenchCluster, { pid }: BundledOperator): Pro
   ];
 }
 
-const isOurs = ({ user }: AuditEntry) => user.startsWith(`system:serviceaccount:${OPERATOR_NAMESPACE}:`);
+const isByOperator = ({ user }: AuditEntry) => user.startsWith(`system:serviceaccount:${OPERATOR_NAMESPACE}:`);
 
 /** Measures the time from a node's spec update to its StatefulSet update, by the API server's audit timestamps. */
 async function changeFigures({ client, nodes, audit }: BenchCluster, operator: BundledOperator): Promise<Figure[]> {
@@ -139,7 +139,7 @@ async function coldStartFigures(cluster: BenchCluster, operator: BundledOperator
   const seconds = (performance.now() - started) / 1000;
   let writes = 0;
   await cluster.audit.untilQuiet(QUIET_MS, 120_000, (entries) => {
-    writes += entries.filter(isOurs).length;
+    writes += entries.filter(isByOperator).length;
     return true;
   });
   return [

@@ -53,10 +53,11 @@ type Fields = { readonly [key: string]: Fields };
 /** Keeps only the fields that the operator's field manager owns. */
 function applied(object: KubeObject): unknown {
   const managed = (object.metadata as { managedFields?: { manager: string; fieldsV1: Fields }[] }).managedFields ?? [];
-  const ours = managed.find(({ manager }) => manager === FIELD_MANAGER);
-  if (ours === undefined) throw new Error(`${object.kind} ${object.metadata.name} has no fields of ${FIELD_MANAGER}`);
+  const operatorEntry = managed.find(({ manager }) => manager === FIELD_MANAGER);
+  if (operatorEntry === undefined)
+    throw new Error(`${object.kind} ${object.metadata.name} has no fields of ${FIELD_MANAGER}`);
   const { apiVersion, kind, metadata } = object;
-  const own = pick(object, ours.fieldsV1) as { metadata?: object };
+  const own = pick(object, operatorEntry.fieldsV1) as { metadata?: object };
   return {
     ...own,
     apiVersion,
@@ -71,9 +72,9 @@ function pick(value: unknown, fields: Fields): unknown {
   if (keys.length === 0) return value;
   if (Array.isArray(value)) {
     return keys.flatMap((key) => {
-      const wanted = JSON.parse(key.slice(2));
-      if (key.startsWith('v:')) return [wanted];
-      const found = value.find((element) => Object.entries(wanted).every(([name, part]) => element[name] === part));
+      const selector = JSON.parse(key.slice(2));
+      if (key.startsWith('v:')) return [selector];
+      const found = value.find((element) => Object.entries(selector).every(([name, part]) => element[name] === part));
       return found === undefined ? [] : [pick(found, fields[key]!)];
     });
   }

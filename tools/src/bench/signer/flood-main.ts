@@ -12,7 +12,7 @@ const CONNECTIONS = 32;
 /** Number of distinct source addresses. */
 const ADDRESSES = 8;
 /** Delay before retrying a dropped connection, which would otherwise be a busy loop. */
-const AGAIN_MS = 5;
+const RETRY_MS = 5;
 
 const [port, caFile, perSecond] = process.argv.slice(2);
 const ca = readFileSync(caFile!, 'utf8');
@@ -51,7 +51,7 @@ function once(agent: Agent, address: string, index: number): Promise<void> {
     );
     outgoing.on('error', () => {
       counts.dropped += 1;
-      setTimeout(resolve, AGAIN_MS);
+      setTimeout(resolve, RETRY_MS);
     });
     outgoing.end(body);
   });

@@ -26,8 +26,8 @@ function sender(connections: Connections, { before, after }: GeneratorStart): Se
   let nonce = 1;
   return async (batch) => {
     const calls = Array.from({ length: batch }, () => `${before}0x${(nonce++).toString(16)}${after}`).join(',');
-    const answer = await connections.post(batch === 1 ? calls : `[${calls}]`);
-    if (answer.split('"result":').length - 1 !== batch) throw new Error(`the gateway refused: ${answer}`);
+    const response = await connections.post(batch === 1 ? calls : `[${calls}]`);
+    if (response.split('"result":').length - 1 !== batch) throw new Error(`the gateway refused: ${response}`);
   };
 }
 
@@ -55,9 +55,9 @@ async function main(): Promise<void> {
     const { value, done } = await lines.next();
     if (done === true) break;
     const run = JSON.parse(value) as GeneratorRun;
-    const answer: GeneratorResult =
+    const response: GeneratorResult =
       'count' in run ? await all(send, run.count, start.connections) : await atRate(send, run);
-    process.stdout.write(`${JSON.stringify(answer)}\n`);
+    process.stdout.write(`${JSON.stringify(response)}\n`);
   }
 }
 

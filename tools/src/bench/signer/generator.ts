@@ -21,8 +21,8 @@ export function startGenerator(start: GeneratorStart): Generator {
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   const writeLine = (line: unknown) => child.stdin.write(`${JSON.stringify(line)}\n`);
   writeLine(start);
-  const run = async (wanted: GeneratorRun): Promise<GeneratorResult> => {
-    writeLine(wanted);
+  const run = async (request: GeneratorRun): Promise<GeneratorResult> => {
+    writeLine(request);
     const { value, done } = await lines.next();
     if (done === true) throw new Error('the generator ended');
     return JSON.parse(value) as GeneratorResult;

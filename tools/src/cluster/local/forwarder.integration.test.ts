@@ -22,12 +22,12 @@ async function forwarderTo(port: number): Promise<number> {
 }
 
 test('forwards a complete response that starts after the client has half-closed', async () => {
-  const answer = Buffer.alloc(3_000_000, 'a');
+  const response = Buffer.alloc(3_000_000, 'a');
   const inner = await listen(
     createServer({ allowHalfOpen: true }, (socket) => {
       const chunks: Buffer[] = [];
       socket.on('data', (chunk) => chunks.push(chunk));
-      socket.on('end', () => socket.end(Buffer.concat([...chunks, answer])));
+      socket.on('end', () => socket.end(Buffer.concat([...chunks, response])));
     }),
   );
   const socket = connect({ host: '127.0.0.1', port: await forwarderTo(inner), allowHalfOpen: true });
@@ -36,7 +36,7 @@ test('forwards a complete response that starts after the client has half-closed'
   for await (const chunk of socket) received.push(chunk as Buffer);
   const all = Buffer.concat(received);
   expect(all.subarray(0, 8).toString()).toBe('question');
-  expect(all.length).toBe(8 + answer.length);
+  expect(all.length).toBe(8 + response.length);
 });
 
 test('closes the client connection if the target refuses it', async () => {

@@ -17,11 +17,11 @@ export async function pauseImage(catatonit: string): Promise<string> {
     .update(await readFile(catatonit))
     .digest('hex');
   const file = join(cacheDirectory(), 'images', `pause-${hash.slice(0, 12)}.tar`);
-  const there = await access(file).then(
+  const isCached = await access(file).then(
     () => true,
     () => false,
   );
-  if (!there) {
+  if (!isCached) {
     await writeImageArchive(file, {
       name: PAUSE_IMAGE,
       entries: [{ path: 'pause', file: catatonit, mode: 0o755 }],
@@ -35,10 +35,10 @@ export async function pauseImage(catatonit: string): Promise<string> {
 export type Images = (...args: string[]) => Promise<string>;
 
 /** Addresses the first node, or the additional node whose init process has the given pid. */
-export function imagesOf(anchor: ProcessIdentity, first?: number): Images {
+export function imagesOf(anchor: ProcessIdentity, initPid?: number): Images {
   return async (...args) => {
     const ctr = ['ctr', '--address', CONTAINERD_SOCKET, '--namespace', 'k8s.io', 'images', ...args];
-    const [command, ...rest] = [...inside(anchor, first), ...ctr];
+    const [command, ...rest] = [...inside(anchor, initPid), ...ctr];
     return (await run(command!, rest, { env: ENVIRONMENT, timeoutMs: 300_000 })).stdout;
   };
 }

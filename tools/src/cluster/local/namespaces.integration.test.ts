@@ -33,8 +33,8 @@ test.skipIf(!possible)(
         for (const other of all) await linkNodes(anchor, other, { node, first });
         all.push({ node, first });
       }
-      const at = async (place: number, ...command: string[]) => {
-        const [program, ...args] = [...inside(anchor, all[place]!.first), ...command];
+      const at = async (nodeIndex: number, ...command: string[]) => {
+        const [program, ...args] = [...inside(anchor, all[nodeIndex]!.first), ...command];
         return (await promisify(execFile)(program!, args)).stdout;
       };
       for (const [from, { node }] of all.entries()) {

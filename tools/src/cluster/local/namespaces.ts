@@ -56,22 +56,22 @@ export async function startAnchor(
  * Command prefix that enters a cluster's first node, or the additional node whose init process has the given pid in the
  * cluster's pid namespace.
  */
-export function inside(anchor: ProcessIdentity, first?: number): string[] {
+export function inside(anchor: ProcessIdentity, initPid?: number): string[] {
   const enter = ['nsenter', '--target', `${anchor.pid}`, '--mount', '--pid', '--net', '--uts', '--ipc', '--'];
-  if (first === undefined) return enter;
-  return [...enter, 'nsenter', '--target', `${first}`, '--mount', '--net', '--uts', '--ipc', '--'];
+  if (initPid === undefined) return enter;
+  return [...enter, 'nsenter', '--target', `${initPid}`, '--mount', '--net', '--uts', '--ipc', '--'];
 }
 
-async function runInside(place: string[], args: string[], input?: string): Promise<void> {
-  const [command, ...rest] = [...place, ...args];
+async function runInside(nsenter: string[], args: string[], input?: string): Promise<void> {
+  const [command, ...rest] = [...nsenter, ...args];
   await run(command!, rest, { env: ENVIRONMENT, timeoutMs: 20_000, ...(input !== undefined && { input }) });
 }
 
-const firstFile = (node: NodeLayout) => join(node.pids, 'first');
+const initPidFile = (node: NodeLayout) => join(node.pids, 'first');
 
 /** Reads the pid of an additional node's init process, in the cluster's pid namespace. */
 export async function nodeInitPid(node: NodeLayout): Promise<number> {
-  return Number((await readFile(firstFile(node), 'utf8')).trim());
+  return Number((await readFile(initPidFile(node), 'utf8')).trim());
 }
 
 /**
@@ -80,7 +80,7 @@ export async function nodeInitPid(node: NodeLayout): Promise<number> {
  */
 export async function startNodeNamespaces(anchor: ProcessIdentity, node: NodeLayout): Promise<number> {
   const namespaces = ['unshare', '--mount', '--net', '--uts', '--ipc', '--propagation', 'private'];
-  const start = ['setsid', '--fork', 'sh', '-c', 'echo $$ > "$0"; exec "$@" >/dev/null 2>&1', firstFile(node)];
+  const start = ['setsid', '--fork', 'sh', '-c', 'echo $$ > "$0"; exec "$@" >/dev/null 2>&1', initPidFile(node)];
   await runInside(inside(anchor), [...start, ...namespaces, 'sleep', 'infinity']);
   let pid = 0;
   await until(
@@ -116,10 +116,10 @@ export async function prepareMounts(anchor: ProcessIdentity, paths: Layout, cgro
   }
 }
 
-export async function prepareNodeMounts(anchor: ProcessIdentity, node: NodeLayout, first?: number): Promise<void> {
-  const place = inside(anchor, first);
-  const mount = (...args: string[]) => runInside(place, ['mount', ...args]);
-  await runInside(place, ['hostname', node.node]);
+export async function prepareNodeMounts(anchor: ProcessIdentity, node: NodeLayout, initPid?: number): Promise<void> {
+  const nsenter = inside(anchor, initPid);
+  const mount = (...args: string[]) => runInside(nsenter, ['mount', ...args]);
+  await runInside(nsenter, ['hostname', node.node]);
   await mount('--make-rshared', '/'); // container runtimes propagate mounts to pods
   for (const path of ['/run/netns', '/run/containerd']) {
     await mount('-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', path);
@@ -132,7 +132,7 @@ export async function prepareNodeMounts(anchor: ProcessIdentity, node: NodeLayou
 }
 
 /** Creates a node's interfaces and routes. Addresses outside the cluster are unreachable. */
-export async function prepareNetwork(anchor: ProcessIdentity, address: string, first?: number): Promise<void> {
+export async function prepareNetwork(anchor: ProcessIdentity, address: string, initPid?: number): Promise<void> {
   const commands = [
     'link set lo up',
     // The node's address is on one end of a veth pair, because a kernel may lack dummy devices.
@@ -143,8 +143,8 @@ export async function prepareNetwork(anchor: ProcessIdentity, address: string, f
     `route add ${NETWORK.services} dev node0`, // service addresses need a route before they are rewritten
     'route add unreachable default',
   ];
-  await runInside(inside(anchor, first), ['ip', '-batch', '-'], `${commands.join('\n')}\n`);
-  await runInside(inside(anchor, first), ['tee', '/proc/sys/net/ipv4/ip_forward'], '1\n');
+  await runInside(inside(anchor, initPid), ['ip', '-batch', '-'], `${commands.join('\n')}\n`);
+  await runInside(inside(anchor, initPid), ['tee', '/proc/sys/net/ipv4/ip_forward'], '1\n');
 }
 
 interface PlacedNode {
@@ -180,7 +180,7 @@ function routeTo(from: NodeLayout, to: NodeLayout): string[] {
  * only if the kernel has the nftables queue expression, whereas NFQUEUE is always available. Packets wait for a
  * verdict, so none pass while the agent is down. Traffic from the node's root user (probes, API server) is exempt.
  */
-export async function divertPolicyTraffic(anchor: ProcessIdentity, first?: number): Promise<void> {
+export async function divertPolicyTraffic(anchor: ProcessIdentity, initPid?: number): Promise<void> {
   const queue = `-j NFQUEUE --queue-num ${POLICY_QUEUE}`;
   const rules = [
     '*mangle',
@@ -191,5 +191,5 @@ export async function divertPolicyTraffic(anchor: ProcessIdentity, first?: numbe
     `-A INPUT -s ${NETWORK.pods} -m conntrack --ctstate NEW ${queue}`,
     'COMMIT',
   ];
-  await runInside(inside(anchor, first), ['iptables-nft-restore', '--noflush'], `${rules.join('\n')}\n`);
+  await runInside(inside(anchor, initPid), ['iptables-nft-restore', '--noflush'], `${rules.join('\n')}\n`);
 }

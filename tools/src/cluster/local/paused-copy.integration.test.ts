@@ -75,14 +75,14 @@ test('the writer resumes if the copying shell or its caller is killed', async ()
   }
   expect(state()).not.toBe('T');
 
-  const begun = join(root, 'begun');
+  const startedFile = join(root, 'begun');
   const module = new URL('./paused-copy.ts', import.meta.url);
   const program = `import { copyPaused } from '${module}'; await copyPaused(...process.argv.slice(1));`;
   const caller = spawn(process.execPath, ['--input-type=module', '-e', program, folder, copy], {
     stdio: 'inherit',
-    env: { ...process.env, PATH: replaceCp(root, `touch ${begun}; sleep 1`) },
+    env: { ...process.env, PATH: replaceCp(root, `touch ${startedFile}; sleep 1`) },
   });
-  await until(() => existsSync(begun), { timeoutMs: 60_000, everyMs: 10, what: 'the copy to begin' });
+  await until(() => existsSync(startedFile), { timeoutMs: 60_000, everyMs: 10, what: 'the copy to begin' });
   expect(state()).toBe('T');
   caller.kill('SIGKILL');
   await until(() => state() !== 'T', { timeoutMs: 60_000, what: 'the writer to go on' });

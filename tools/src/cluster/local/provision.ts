@@ -34,8 +34,8 @@ export async function provision(
   const body = persistentVolume(claim, storageClass, volumes, node);
   const created = await rest.request('POST', '/api/v1/persistentvolumes', { body });
   if (created.status === 409) return undefined; // already created; the claim is about to be bound
-  const what = `${claim.metadata.namespace}/${claim.metadata.name} ${volumeName(claim)}`;
+  const description = `${claim.metadata.namespace}/${claim.metadata.name} ${volumeName(claim)}`;
   if (created.status >= 300)
-    throw new Error(`cannot create a volume for ${what}: ${created.status} ${created.text.slice(0, 300)}`);
-  return what;
+    throw new Error(`cannot create a volume for ${description}: ${created.status} ${created.text.slice(0, 300)}`);
+  return description;
 }

@@ -40,9 +40,9 @@ test.skipIf(process.env.QUORUM_NIGHTLY !== '1')(
         spec: { ...spec, ...more },
       });
 
-    const said: string[] = [];
+    const logLines: string[] = [];
     const cluster = { ...clusterCommands({ kubeconfig }, () => {}), kubeconfig };
-    const driver = await SnapshotDriver.open(cluster, { volumes, node: 'node' }, (line) => void said.push(line));
+    const driver = await SnapshotDriver.open(cluster, { volumes, node: 'node' }, (line) => void logLines.push(line));
     onTestFinished(async () => {
       await driver.close();
       rest.close();
@@ -72,7 +72,7 @@ test.skipIf(process.env.QUORUM_NIGHTLY !== '1')(
       metadata: { name: 'one' },
       spec: { source: { persistentVolumeClaimName: 'data' } },
     });
-    await becomes(`a snapshot: ${said}`, async () => (await get(`${snapshots}/one`)).status?.readyToUse === true);
+    await becomes(`a snapshot: ${logLines}`, async () => (await get(`${snapshots}/one`)).status?.readyToUse === true);
     const { metadata, status } = await get(`${snapshots}/one`);
     expect(status).toMatchObject({
       restoreSize: '1Gi',
@@ -84,10 +84,11 @@ test.skipIf(process.env.QUORUM_NIGHTLY !== '1')(
     await writeFile(join(volumes, volume, 'geth', 'blocks'), 'after');
     const dataSource = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'one' };
     await claim('restored', { dataSource });
-    const made = `pvc-${(await get(`${claims}/restored`)).metadata.uid}`;
-    const isMade = async () => (await rest.request('GET', `/api/v1/persistentvolumes/${made}`)).status === 200;
-    await becomes(`a volume of it: ${said}`, isMade);
-    const blocks = join(volumes, made, 'geth', 'blocks');
+    const restoredVolume = `pvc-${(await get(`${claims}/restored`)).metadata.uid}`;
+    const isProvisioned = async () =>
+      (await rest.request('GET', `/api/v1/persistentvolumes/${restoredVolume}`)).status === 200;
+    await becomes(`a volume of it: ${logLines}`, isProvisioned);
+    const blocks = join(volumes, restoredVolume, 'geth', 'blocks');
     expect(await readFile(blocks, 'utf8')).toBe('before');
 
     expect(await readdir(join(directory, 'snapshots'))).toEqual([metadata.uid]);

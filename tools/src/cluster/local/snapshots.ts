@@ -132,7 +132,7 @@ export class SnapshotDriver {
       throw new Error(`volume ${volume.metadata.name} belongs to another driver`);
     const { deletionPolicy } = await this.#get<{ deletionPolicy: string }>(`${API}/volumesnapshotclasses/${CLASS}`);
 
-    const began = performance.now();
+    const startedAt = performance.now();
     await rm(this.#folder(uid), { recursive: true, force: true }); // left by an interrupted attempt
     const creationTime = new Date().toISOString();
     await copyPaused(join(this.#location.volumes, volume.metadata.name), this.#folder(uid));
@@ -157,7 +157,9 @@ export class SnapshotDriver {
       restoreSize: volume.spec.capacity?.storage,
       error: null,
     });
-    this.#log(`snapshots: created ${namespace}/${name} from ${source} in ${Math.round(performance.now() - began)} ms`);
+    this.#log(
+      `snapshots: created ${namespace}/${name} from ${source} in ${Math.round(performance.now() - startedAt)} ms`,
+    );
   }
 
   async #restore(claim: PersistentVolumeClaim, snapshots: readonly Snapshot[]): Promise<void> {
@@ -170,13 +172,13 @@ export class SnapshotDriver {
     );
     if (!from) return;
     // Never copy twice: a pod may write to the volume before the claim shows as bound.
-    const made = await this.#rest.request('GET', `/api/v1/persistentvolumes/${volumeName(claim)}`);
-    if (made.status !== 404) return;
+    const existing = await this.#rest.request('GET', `/api/v1/persistentvolumes/${volumeName(claim)}`);
+    if (existing.status !== 404) return;
     const copy = `${this.#folder(from.metadata.uid)}/.`;
-    const what = await provision(this.#rest, claim, this.#location, async (folder) => {
+    const description = await provision(this.#rest, claim, this.#location, async (folder) => {
       await run('cp', ['-a', copy, folder]);
     });
-    if (what) this.#log(`snapshots: restored ${what} from ${dataSource.name}`);
+    if (description) this.#log(`snapshots: restored ${description} from ${dataSource.name}`);
   }
 
   async #reclaim({ metadata, spec }: Content, snapshots: readonly Snapshot[]): Promise<void> {

@@ -55,11 +55,11 @@ export async function register(name: string, directory: string, anchor?: Process
     if (other && other.directory !== directory && other.anchor && isAlive(other.anchor)) {
       throw new Error(`a cluster named ${name} is already running from ${other.directory}. Choose another name`);
     }
-    const made = new Set(await madeMountPoints());
+    const created = new Set(await createdMountPoints());
     for (const path of MOUNT_POINTS) {
-      if (await mkdir(path, { recursive: true })) made.add(path);
+      if (await mkdir(path, { recursive: true })) created.add(path);
     }
-    await writeFile(join(REGISTRY, 'made'), [...made].join('\n'));
+    await writeFile(join(REGISTRY, 'made'), [...created].join('\n'));
     await writeFile(file, JSON.stringify({ directory, anchor } satisfies Registration));
   });
 }
@@ -74,7 +74,7 @@ export async function unregister(name: string): Promise<void> {
       if (registration?.anchor && !isAlive(registration.anchor)) await rm(join(REGISTRY, entry), { force: true });
       else return false;
     }
-    for (const path of await madeMountPoints()) await rmdir(path).catch(() => {}); // not empty: another program uses it
+    for (const path of await createdMountPoints()) await rmdir(path).catch(() => {}); // not empty: another program uses it
     await rm(join(REGISTRY, 'made'), { force: true });
     return true;
   });
@@ -90,7 +90,7 @@ async function readRegistration(file: string): Promise<Registration | undefined>
   return text === undefined ? undefined : (JSON.parse(text) as Registration);
 }
 
-async function madeMountPoints(): Promise<string[]> {
+async function createdMountPoints(): Promise<string[]> {
   const text = await readFile(join(REGISTRY, 'made'), 'utf8').catch(() => '');
   return text.split('\n').filter(Boolean);
 }

@@ -32,7 +32,7 @@ class Provisioner {
    */
   async #follow<T extends KubeObject>(path: string, handle: (object: T) => Promise<void>): Promise<never> {
     for (;;) {
-      const again = new AbortController();
+      const restart = new AbortController();
       try {
         const list = await this.#rest.request('GET', path);
         if (list.status !== 200) throw new Error(`list: status ${list.status}`);
@@ -41,16 +41,16 @@ class Provisioner {
         let queue = Promise.resolve();
         const failed = (error: Error) => {
           log(`${path}: ${error.message}`);
-          again.abort();
+          restart.abort();
         };
         const onEvent = ({ type, object }: { type: string; object: T }) => {
           if (type !== 'ADDED' && type !== 'MODIFIED') return;
-          queue = queue.then(() => (again.signal.aborted ? undefined : handle(object))).catch(failed);
+          queue = queue.then(() => (restart.signal.aborted ? undefined : handle(object))).catch(failed);
         };
         const query = `watch=1&timeoutSeconds=600&resourceVersion=${metadata.resourceVersion}`;
-        await this.#rest.watch(`${path}?${query}`, onEvent, again.signal);
+        await this.#rest.watch(`${path}?${query}`, onEvent, restart.signal);
       } catch (error) {
-        if (!again.signal.aborted) log(`${path}: ${(error as Error).message}`);
+        if (!restart.signal.aborted) log(`${path}: ${(error as Error).message}`);
       }
       await new Promise((resolve) => setTimeout(resolve, 500));
     }
@@ -59,8 +59,8 @@ class Provisioner {
   async #provision(claim: PersistentVolumeClaim): Promise<void> {
     // A claim with a data source must not get an empty volume. snapshots.ts provisions it.
     if (claim.spec.dataSource) return;
-    const made = await provision(this.#rest, claim, { volumes: this.#volumes, node: this.#node });
-    if (made) log(`created ${made}`);
+    const created = await provision(this.#rest, claim, { volumes: this.#volumes, node: this.#node });
+    if (created) log(`created ${created}`);
   }
 
   async #reclaim(volume: PersistentVolume): Promise<void> {

@@ -49,8 +49,8 @@ describe('provisioning', () => {
     ['ignores a bound claim', claim({ spec: { volumeName: 'pvc-x' } }), standard, false],
     ['ignores a claim that is being deleted', claim({ metadata: { deletionTimestamp: 'now' } }), standard, false],
     ['ignores a claim for a block device', claim({ spec: { volumeMode: 'Block' } }), standard, false],
-  ] as const)('%s', (_, what, storageClass, wanted) => {
-    expect(shouldProvision(what, storageClass)).toBe(wanted);
+  ] as const)('%s', (_, volumeClaim, storageClass, expected) => {
+    expect(shouldProvision(volumeClaim, storageClass)).toBe(expected);
   });
 });
 
@@ -91,8 +91,8 @@ describe('reclaiming', () => {
 });
 
 test("a volume is on the claim's selected node, or on the first node if none is selected", () => {
-  const nodeOf = (what: PersistentVolumeClaim) => {
-    const { spec } = persistentVolume(what, standard, '/volumes', 'first');
+  const nodeOf = (volumeClaim: PersistentVolumeClaim) => {
+    const { spec } = persistentVolume(volumeClaim, standard, '/volumes', 'first');
     return JSON.stringify(spec.nodeAffinity);
   };
   const metadata = (annotations: Record<string, string>) => ({

@@ -1,30 +1,40 @@
 import type { BackupContent } from '@quorum-operator/common/api/backup.ts';
-import { fail, lacking, listed, MAX_AGE, notApplicable, pass, read, type Verdict, withAgeLimit } from '../control.ts';
+import {
+  fail,
+  failUnmetRequirement,
+  listed,
+  MAX_AGE,
+  notApplicable,
+  pass,
+  read,
+  type Verdict,
+  withAgeLimit,
+} from '../control.ts';
 import type { BackupObservation, OrganizationObservation } from '../observations.ts';
 
 const MAX_AGE_DAYS = 8;
 const DAY_MS = 86_400_000;
 
 /** The check of the backup destination has its own age limit, independent of the control's. */
-export function backedUp(organization: OrganizationObservation, wanted: BackupContent): Verdict {
+export function backedUp(organization: OrganizationObservation, required: BackupContent): Verdict {
   if (!organization.declared.hosted)
     return notApplicable('the organization runs in another cluster and is backed up there');
   const remedy = 'Create a QuorumBackup for the organization, with a schedule and restoreTest.';
   const observed = read(organization.backups, 'the backups', remedy);
   if (!observed.known) return observed.verdict;
   if (observed.value.length === 0)
-    return lacking('backups', 'the organization has no QuorumBackup', remedy, '', observed.at);
-  const evidence = listed(observed.value.map(shown));
-  const verdicts = observed.value.flatMap((backup) => verdictOf(backup, wanted) ?? []);
+    return failUnmetRequirement('backups', 'the organization has no QuorumBackup', remedy, '', observed.at);
+  const evidence = listed(observed.value.map(formatBackup));
+  const verdicts = observed.value.flatMap((backup) => verdictOf(backup, required) ?? []);
   // One good backup is enough.
   const best = verdicts.find(({ verdict }) => verdict === 'Pass') ?? verdicts[0];
   if (best === undefined)
-    return fail(`no backup holds ${wanted}`, 'Start a new backup with kubectl quorum backup.', evidence, observed.at);
+    return fail(`no backup holds ${required}`, 'Start a new backup with kubectl quorum backup.', evidence, observed.at);
   return withAgeLimit({ maxAgeSeconds: MAX_AGE.store }, { ...best, evidence }, observed.at);
 }
 
 /** Returns undefined if the destination was checked and has no backup with the wanted content. */
-function verdictOf({ name, store }: BackupObservation, wanted: BackupContent): Verdict | undefined {
+function verdictOf({ name, store }: BackupObservation, required: BackupContent): Verdict | undefined {
   const remedy = `Check the status of QuorumBackup ${name} and the Jobs ${name}-look-* in its namespace.`;
   const observed = read(store, `the destination of QuorumBackup ${name}`, remedy);
   if (!observed.known) return observed.verdict;
@@ -33,14 +43,14 @@ function verdictOf({ name, store }: BackupObservation, wanted: BackupContent): V
     const another = 'Start a new backup with kubectl quorum backup. Check who can write to the destination.';
     return fail('the last backup is damaged at its destination', another, '', observed.at);
   }
-  if (!newest?.contents.includes(wanted)) return undefined;
+  if (!newest?.contents.includes(required)) return undefined;
   if (observed.at.getTime() - Date.parse(newest.time) >= MAX_AGE_DAYS * DAY_MS)
     return fail(`the last backup is older than ${MAX_AGE_DAYS} days`, remedy, '', observed.at);
   if (!newest.verified) return fail('the last backup has not passed a complete restore test', remedy, '', observed.at);
   return pass('a recent backup is at its destination and passed a restore test', '', observed.at);
 }
 
-function shown({ name, store }: BackupObservation): string {
+function formatBackup({ name, store }: BackupObservation): string {
   if (store === undefined) return `${name}: not checked yet`;
   if ('error' in store) return `${name}: ${store.error}`;
   const { newest, damaged } = store.value;

@@ -19,18 +19,18 @@ function verify(node: NodeObservation): Verdict {
   if (!observed.known) return observed.verdict;
   const { withoutToken, wrongScope, neverExposed } = observed.value;
   const calls = [withoutToken, wrongScope, ...neverExposed];
-  const evidence = calls.map(shownCall).join(', ');
-  if (hasAnswer(withoutToken) && withoutToken.status !== 401)
+  const evidence = calls.map(formatCall).join(', ');
+  if (hasResponse(withoutToken) && withoutToken.status !== 401)
     return fail('a call without a token is not refused', REMEDY, evidence, observed.at);
   if (isLetThrough(wrongScope, ACCESS_DENIED))
     return fail('a call without the required scope is not refused', REMEDY, evidence, observed.at);
-  const answered = neverExposed
+  const unblocked = neverExposed
     .filter((call) => isLetThrough(call, ACCESS_DENIED, METHOD_NOT_FOUND))
     .map(({ what }) => what);
   if (neverExposed.length === 0) return fail('the blocked methods were not tested', REMEDY, evidence, observed.at);
-  if (answered.length > 0)
-    return fail(`the gateway does not block ${answered.join(', ')}`, REMEDY, evidence, observed.at);
-  if (!calls.every(hasAnswer)) return noAnswer(evidence, observed.at);
+  if (unblocked.length > 0)
+    return fail(`the gateway does not block ${unblocked.join(', ')}`, REMEDY, evidence, observed.at);
+  if (!calls.every(hasResponse)) return noResponse(evidence, observed.at);
   const tracing = node.declared.spec.rpc.tracing?.enabled
     ? '; debug_traceTransaction is enabled and needs a scope that names it'
     : '';
@@ -64,25 +64,25 @@ const METHOD_NOT_FOUND = -32601;
  */
 function isLetThrough(call: CallEvidence, ...codes: readonly number[]): boolean {
   const { status, code } = call;
-  return hasAnswer(call) && status !== 401 && status !== 403 && !(code !== undefined && codes.includes(code));
+  return hasResponse(call) && status !== 401 && status !== 403 && !(code !== undefined && codes.includes(code));
 }
 
 /** False if the connection was closed or timed out, which shows nothing about the gateway's decision. */
-export function hasAnswer({ status }: CallEvidence): boolean {
+export function hasResponse({ status }: CallEvidence): boolean {
   return status > 0;
 }
 
 /** Verdict for test calls without a response. The gateway is starting, stopping or busy, and the next round retries. */
-export function noAnswer(evidence: string, at: Date): Verdict {
+export function noResponse(evidence: string, at: Date): Verdict {
   const remedy = 'Check the log of the gateway, and whether its container has enough CPU.';
   return pending('the gateway does not answer every test call', remedy, evidence, at);
 }
 
-export function shownCall(call: CallEvidence): string {
-  return `${call.what}: ${shownStatus(call)}${call.code === undefined ? '' : ` (${call.code})`}`;
+export function formatCall(call: CallEvidence): string {
+  return `${call.what}: ${formatStatus(call)}${call.code === undefined ? '' : ` (${call.code})`}`;
 }
 
-export function shownStatus({ status }: CallEvidence): string {
+export function formatStatus({ status }: CallEvidence): string {
   if (status === 0) return 'connection closed';
   return status < 0 ? 'no answer' : String(status);
 }

@@ -1,7 +1,7 @@
 import type { CallEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { type Control, fail, MAX_AGE, pass, type Verdict } from '../control.ts';
 import type { NodeObservation } from '../observations.ts';
-import { hasAnswer, noAnswer, readGatewayEvidence, shownStatus } from './client-authorization.ts';
+import { formatStatus, hasResponse, noResponse, readGatewayEvidence } from './client-authorization.ts';
 
 export const clientCors: Control = {
   id: 'client.cors',
@@ -16,11 +16,11 @@ function verify(node: NodeObservation): Verdict {
   if (!gateway.known) return gateway.verdict;
   const { listedOrigin, unlistedOrigin, origins } = gateway.value;
   const remedy = 'List the exact origins in spec.rpc.cors, and check which configuration the gateway runs with.';
-  const shown = (call: CallEvidence & { readonly origin: string }) =>
-    `${call.origin}: ${shownStatus(call)}, Access-Control-Allow-Origin ${call.allowedOrigin ?? 'not set'}`;
+  const formatCall = (call: CallEvidence & { readonly origin: string }) =>
+    `${call.origin}: ${formatStatus(call)}, Access-Control-Allow-Origin ${call.allowedOrigin ?? 'not set'}`;
   const calls = listedOrigin ? [listedOrigin, unlistedOrigin] : [unlistedOrigin];
-  const evidence = calls.map(shown).join('; ');
-  if (hasAnswer(unlistedOrigin) && (unlistedOrigin.allowedOrigin !== undefined || unlistedOrigin.status < 400)) {
+  const evidence = calls.map(formatCall).join('; ');
+  if (hasResponse(unlistedOrigin) && (unlistedOrigin.allowedOrigin !== undefined || unlistedOrigin.status < 400)) {
     return fail('an unlisted web origin is allowed', remedy, evidence, gateway.at);
   }
   const declared = [...node.declared.spec.rpc.cors].sort().join();
@@ -32,7 +32,7 @@ function verify(node: NodeObservation): Verdict {
       gateway.at,
     );
   }
-  if (listedOrigin && hasAnswer(listedOrigin) && listedOrigin.allowedOrigin !== listedOrigin.origin) {
+  if (listedOrigin && hasResponse(listedOrigin) && listedOrigin.allowedOrigin !== listedOrigin.origin) {
     return fail(
       'the gateway does not return a listed origin in Access-Control-Allow-Origin',
       remedy,
@@ -40,6 +40,6 @@ function verify(node: NodeObservation): Verdict {
       gateway.at,
     );
   }
-  if (!calls.every(hasAnswer)) return noAnswer(evidence, gateway.at);
+  if (!calls.every(hasResponse)) return noResponse(evidence, gateway.at);
   return pass('only listed web origins are allowed', evidence, gateway.at);
 }

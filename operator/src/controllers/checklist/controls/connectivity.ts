@@ -15,7 +15,7 @@ export function isLoopback(address: string): boolean {
   return address === '::1' || /^(::ffff:)?127\./.test(address);
 }
 
-export function shownReach({ what, outcome }: ConnectionObservation): string {
+export function formatConnection({ what, outcome }: ConnectionObservation): string {
   return `${what}: ${outcome}`;
 }
 
@@ -36,7 +36,7 @@ export function refusedIngress(
   );
   if (!observed.known) return observed.verdict;
   const { from, control, tries } = observed.value;
-  const evidence = `from probe pod ${from} to ${listed(tries.map(shownReach), 12)}; connectivity check to ${shownReach(control)}`;
+  const evidence = `from probe pod ${from} to ${listed(tries.map(formatConnection), 12)}; connectivity check to ${formatConnection(control)}`;
   if (control.outcome !== 'open') {
     return fail(
       'the probe pod has no network, so its result proves nothing',
@@ -70,7 +70,7 @@ export function refusedEgress(
     'The sidecar runs this probe for the operator. Check that it answers.',
   );
   if (!observed.known) return observed.verdict;
-  const evidence = listed(observed.value.map(shownReach), 12);
+  const evidence = listed(observed.value.map(formatConnection), 12);
   const refused = observed.value.filter((one) => !one.listed);
   const open = refused.filter(({ outcome }) => outcome === 'open');
   if (open.length > 0)
@@ -99,7 +99,7 @@ function outdatedBy(breach: PolicyBreach | undefined, probedAt: Date): Verdict |
  * Checks that listed clients can connect to a pod. Otherwise a blocked ingress probe proves nothing.
  * @returns text for the evidence, or a pending verdict
  */
-export function listedConnect(
+export function verifyListedClientsConnect(
   { pod }: Pick<ReplicaObservation, 'pod'>,
   observed: Observations,
 ): { shown: string } | { verdict: Verdict } {
@@ -109,7 +109,7 @@ export function listedConnect(
       ? egress.value.filter((one) => one.listed && one.target === address).map((one) => ({ ...one, from: name }))
       : [],
   );
-  const shown = listed(tries.map((one) => `from allowed pod ${one.from} to ${shownReach(one)}`));
+  const shown = listed(tries.map((one) => `from allowed pod ${one.from} to ${formatConnection(one)}`));
   if (!allListedDropped(tries)) return { shown };
   return {
     verdict: pending('an allowed pod cannot connect either, so the ingress probe is inconclusive', REMEDY, shown),

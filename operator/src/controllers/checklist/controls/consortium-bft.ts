@@ -3,8 +3,8 @@ import { configurationDifferences } from '@quorum-operator/common/ethereum/confi
 import {
   type Control,
   fail,
+  failUnmetRequirement,
   firstFailure,
-  lacking,
   listed,
   MAX_AGE,
   pass,
@@ -102,11 +102,13 @@ function verify(observed: Observations): Verdict {
             )
           : undefined,
       () =>
-        tolerated < 1 ? lacking('spread', 'no faulty validator is tolerated', REMEDY_SPREAD, evidence, at) : undefined,
+        tolerated < 1
+          ? failUnmetRequirement('spread', 'no faulty validator is tolerated', REMEDY_SPREAD, evidence, at)
+          : undefined,
       () => {
         const over = concentrations(observed, kubeNodes.value, validators, tolerated);
         return over.length > 0
-          ? lacking(
+          ? failUnmetRequirement(
               'spread',
               `one ${[...new Set(over.map(({ what }) => what))].join(' or ')} has more validators than the network tolerates losing`,
               REMEDY_SPREAD,
@@ -137,8 +139,8 @@ function differentSettings(reached: Reached): string[] {
     configurationDifferences(first!.config, config).map((setting) => `${name}: ${setting}`),
   );
   if (found.length > 0 || reported.length === reached.length) return found;
-  const given = new Set(reached.flatMap(({ value }) => value.configHash ?? []));
-  return given.size > 1 ? [...given] : [];
+  const configHashes = new Set(reached.flatMap(({ value }) => value.configHash ?? []));
+  return configHashes.size > 1 ? [...configHashes] : [];
 }
 type Configuration = Parameters<typeof configurationDifferences>[0];
 

@@ -1,5 +1,5 @@
 import { attestationEnds } from '../../../domain/directory/attestations.ts';
-import { attested, type Control, fail, lacking, type Verdict } from '../control.ts';
+import { attested, type Control, fail, failUnmetRequirement, type Verdict } from '../control.ts';
 import type { DocumentObservation, Observations } from '../observations.ts';
 
 export const consortiumDocuments: Control = {
@@ -14,12 +14,12 @@ export const consortiumDocuments: Control = {
 
 function verify({ name, declared }: DocumentObservation, { now }: Observations): Verdict {
   const remedy = `Set spec.documents.${name} of the Consortium: url, sha256, by, date and expires.`;
-  if (declared === undefined) return lacking('declarations', 'the document is not declared', remedy);
+  if (declared === undefined) return failUnmetRequirement('declarations', 'the document is not declared', remedy);
   const { url, sha256, by, date, expires } = declared;
   const evidence = `attested by ${by ?? '(not set)'} on ${date ?? '(not set)'}, expires ${expires ?? '(not set)'}: ${url} (SHA-256 ${sha256})`;
   const [ends] = attestationEnds({ documents: { [name]: declared } });
   if (by === undefined || date === undefined || ends === undefined)
-    return lacking('declarations', 'the document is not attested', remedy, evidence);
+    return failUnmetRequirement('declarations', 'the document is not attested', remedy, evidence);
   if (ends.end <= now) return fail(`the attestation of the document expired on ${expires}`, remedy, evidence);
   if (Date.parse(date) > now.getTime())
     return fail(`the attestation of the document is not valid before ${date}`, remedy, evidence);

@@ -1,5 +1,5 @@
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import { type Control, fail, failUnmetRequirement, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type {
   KubeNodeObservation,
   NodeObservation,
@@ -32,7 +32,7 @@ function verify(
 ): Verdict | undefined {
   const allowed = organizationOf(observed, subject.organization)?.declared.jurisdictions ?? [];
   if (allowed.length === 0) {
-    return lacking(
+    return failUnmetRequirement(
       'declarations',
       'no jurisdiction is declared for the organization',
       'Set organizations[].jurisdictions to the regions where the data of the organization may be kept.',
@@ -44,15 +44,15 @@ function verify(
     'The operator cannot list Kubernetes nodes. Check its log.',
   );
   if (!kubeNodes.known) return kubeNodes.verdict;
-  const check = (pod: Placed) => checkRegions(pod, kubeNodes, allowed);
+  const check = (pod: PodWithVolumes) => checkRegions(pod, kubeNodes, allowed);
   if (subject.kind === 'QuorumNode') return check(subject);
   const pods = subject.kind === 'HsmSigner' ? verifySigner(subject, check) : verdictOfAll(subject.pods, check);
   const data = databaseLocation(subject);
   if (data.kind === 'own' || (pods !== undefined && pods.verdict !== 'Pass')) return pods;
   if (data.kind === 'unseen') return data.verdict;
   if (data.kind === 'seen') {
-    const places = data.pods.flatMap((one) => placesOf(one, kubeNodes.value));
-    const database = verdictOn(places, allowed, data.at);
+    const placements = data.pods.flatMap((one) => placementsOf(one, kubeNodes.value));
+    const database = verdictOn(placements, allowed, data.at);
     if (database.verdict !== 'Pass' || pods === undefined) return database;
     return pass(pods.reason, `${pods.evidence}; ${database.evidence}`, pods.observedAt!, data.at);
   }
@@ -68,23 +68,23 @@ function verify(
  */
 function verifySigner(
   { declared, gateways, databasePod, databaseVolumes }: SignerObservation,
-  check: (pod: Placed) => Verdict,
+  check: (pod: PodWithVolumes) => Verdict,
 ): Verdict | undefined {
   const { placement, database } = declared.spec;
-  const pods: (Placed & { readonly name: string })[] = [
+  const pods: (PodWithVolumes & { readonly name: string })[] = [
     ...(placement === 'Deployment' ? gateways : []),
     ...(database.provision === undefined ? [] : [{ name: 'database', pod: databasePod, volumes: databaseVolumes }]),
   ];
   return pods.length === 0 ? undefined : verdictOfAll(pods, check);
 }
 
-interface Placed {
+interface PodWithVolumes {
   readonly pod?: Reading<PodObservation> | undefined;
   readonly volumes?: Reading<readonly VolumeObservation[]> | undefined;
 }
 
 function checkRegions(
-  { pod: podReading, volumes: volumesReading }: Placed,
+  { pod: podReading, volumes: volumesReading }: PodWithVolumes,
   kubeNodes: { readonly value: readonly KubeNodeObservation[]; readonly at: Date },
   allowed: readonly string[],
 ): Verdict {
@@ -96,20 +96,24 @@ function checkRegions(
       ? { known: true as const, value: [], at: pod.at }
       : read(volumesReading, 'the volumes', 'Check the PersistentVolumeClaims of the pod.');
   if (!volumes.known) return volumes.verdict;
-  const places = placesOf({ pod: pod.value, volumes: volumes.value }, kubeNodes.value);
-  return verdictOn(places, allowed, pod.at, kubeNodes.at, volumes.at);
+  const placements = placementsOf({ pod: pod.value, volumes: volumes.value }, kubeNodes.value);
+  return verdictOn(placements, allowed, pod.at, kubeNodes.at, volumes.at);
 }
 
-interface Place {
+interface RegionPlacement {
   readonly what: string;
   readonly regions: readonly (string | undefined)[];
 }
 
-function verdictOn(places: readonly Place[], allowed: readonly string[], ...times: readonly Date[]): Verdict {
+function verdictOn(
+  placements: readonly RegionPlacement[],
+  allowed: readonly string[],
+  ...times: readonly Date[]
+): Verdict {
   const evidence = listed(
-    places.map(({ what, regions }) => `${what}: ${regions.map((one) => one ?? 'no region').join(', ')}`),
+    placements.map(({ what, regions }) => `${what}: ${regions.map((one) => one ?? 'no region').join(', ')}`),
   );
-  const wrong = places.filter(({ regions }) => regions.some((one) => one === undefined || !allowed.includes(one)));
+  const wrong = placements.filter(({ regions }) => regions.some((one) => one === undefined || !allowed.includes(one)));
   if (wrong.length === 0) return pass(`everything is in ${listed(allowed)}`, evidence, ...times);
   const unknown = wrong.every(({ regions }) => regions.every((one) => one === undefined));
   const reason = unknown
@@ -119,10 +123,10 @@ function verdictOn(places: readonly Place[], allowed: readonly string[], ...time
 }
 
 /** An unscheduled pod can still have volumes. */
-function placesOf(
+function placementsOf(
   { pod, volumes }: { readonly pod: PodObservation; readonly volumes: readonly VolumeObservation[] },
   kubeNodes: readonly KubeNodeObservation[],
-): Place[] {
+): RegionPlacement[] {
   const region = (name: string) => kubeNodes.find((one) => one.name === name)?.region;
   const regionsOf = ({ regions, kubeNodes: on, zones = [] }: VolumeObservation) => {
     if (regions.length > 0) return regions;
@@ -140,6 +144,6 @@ function placesOf(
 
 /** Returns the regions of a zone's hosts. There are several if regions reuse a zone name. */
 function inZone(zone: string, kubeNodes: readonly KubeNodeObservation[]): (string | undefined)[] {
-  const there = kubeNodes.filter((one) => one.zone === zone);
-  return there.length === 0 ? [undefined] : [...new Set(there.map(({ region }) => region))];
+  const zoneNodes = kubeNodes.filter((one) => one.zone === zone);
+  return zoneNodes.length === 0 ? [undefined] : [...new Set(zoneNodes.map(({ region }) => region))];
 }

@@ -1,4 +1,4 @@
-import { type Control, lacking, notApplicable } from '../control.ts';
+import { type Control, failUnmetRequirement, notApplicable } from '../control.ts';
 import { attestation } from './attestations.ts';
 
 /** Compliance with privacy policies cannot be observed, so it needs an attestation. */
@@ -12,7 +12,7 @@ export const consortiumPrivacy: Control = {
     Organization: ({ declared }, observed) => {
       if (!declared.hosted) return notApplicable('the organization runs in another cluster, where it is checked');
       if (declared.privacyPolicy === undefined) {
-        return lacking(
+        return failUnmetRequirement(
           'declarations',
           'the organization declares no privacy policy',
           'Set organizations[].privacyPolicy.',

@@ -2,7 +2,7 @@ import { blockAge, freshBlockLimit } from '../../../domain/consensus/block-age.t
 import {
   type Control,
   fail,
-  lacking,
+  failUnmetRequirement,
   listed,
   MAX_AGE,
   notApplicable,
@@ -28,7 +28,7 @@ function verify({ name, declared }: OrganizationObservation, observed: Observati
   if (own.length === 0) return notApplicable('the organization has no validator');
   const target = declared.sla?.availability;
   if (target === undefined) {
-    return lacking(
+    return failUnmetRequirement(
       'declarations',
       'the organization declares no service level',
       'Set organizations[].sla.availability, in percent.',

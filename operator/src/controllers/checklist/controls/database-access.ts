@@ -15,20 +15,20 @@ export function databaseRefuses(
   if (declared.spec.database.embedded !== undefined) return pass('it connects to no database', 'embedded database', at);
   if (database === undefined) return pending('its database has not been tested yet', REMEDY, '', at);
   const { time, plaintext, withoutCertificate } = database;
-  const shown = `database login without TLS: ${answer(plaintext)}; without a certificate: ${answer(withoutCertificate)}`;
+  const evidence = `database login without TLS: ${formatLoginResult(plaintext)}; without a certificate: ${formatLoginResult(withoutCertificate)}`;
   if (now.getTime() - Date.parse(time) > MAX_AGE.burst * 1000)
-    return fail(`its database was last tested more than ${MAX_AGE.burst} seconds ago`, REMEDY, shown, at);
+    return fail(`its database was last tested more than ${MAX_AGE.burst} seconds ago`, REMEDY, evidence, at);
   const tried = [plaintext, ...(closed.withoutCertificate ? [withoutCertificate] : [])];
-  if (isOpen(plaintext)) return fail('its database accepts connections without TLS', REMEDY, shown, at);
-  if (tried.some(isOpen)) return fail('its database accepts clients without a certificate', REMEDY, shown, at);
+  if (isOpen(plaintext)) return fail('its database accepts connections without TLS', REMEDY, evidence, at);
+  if (tried.some(isOpen)) return fail('its database accepts clients without a certificate', REMEDY, evidence, at);
   if (tried.some(({ outcome }) => outcome === 'unreachable'))
-    return pending('its database has not answered the connection test yet', REMEDY, shown, at);
-  return pass('its database refuses insecure connections', shown, at);
+    return pending('its database has not answered the connection test yet', REMEDY, evidence, at);
+  return pass('its database refuses insecure connections', evidence, at);
 }
 
 const isOpen = ({ outcome }: DatabaseLoginResult) => outcome === 'admitted' || outcome === 'asksPassword';
 
-function answer(one: DatabaseLoginResult): string {
+function formatLoginResult(one: DatabaseLoginResult): string {
   if ('error' in one) return `${one.outcome} (${one.error})`;
   return one.outcome === 'asksPassword' ? 'password requested' : one.outcome;
 }

@@ -14,17 +14,17 @@ export function databaseLocation({ declared, database }: TesseraObservation | Si
   const { clusterRef, postgres }: DeclaredDatabase = declared.spec.database;
   if (clusterRef) {
     const remedy = `Check the CloudNativePG Cluster ${clusterRef.name} and its pods, in the namespace of the TesseraNode.`;
-    return placeOf(database, 'no pod of its database runs', remedy);
+    return locationOf(database, 'no pod of its database runs', remedy);
   }
   if (!postgres) return { kind: 'own' };
   const { host, podLabels } = postgres;
   if (!podLabels || !database) return { kind: 'elsewhere', host };
   const remedy = `Set database.postgres.podLabels to the labels of the pods behind ${host}, and check that they run.`;
-  return placeOf(database, 'no pod has the labels in database.postgres.podLabels', remedy);
+  return locationOf(database, 'no pod has the labels in database.postgres.podLabels', remedy);
 }
 
 /** @param none the reason to report if the database has no pods */
-function placeOf(database: TesseraObservation['database'], none: string, remedy: string): DatabaseLocation {
+function locationOf(database: TesseraObservation['database'], none: string, remedy: string): DatabaseLocation {
   const observed = read(database, 'the pods of its database', remedy);
   if (!observed.known) return { kind: 'unseen', verdict: observed.verdict };
   if (observed.value.length === 0) return { kind: 'unseen', verdict: fail(none, remedy, '', observed.at) };

@@ -1,4 +1,4 @@
-import { type Control, fail, lacking, MAX_AGE, pass, pending, read, type Verdict } from '../control.ts';
+import { type Control, fail, failUnmetRequirement, MAX_AGE, pass, pending, read, type Verdict } from '../control.ts';
 import type { NodeObservation, Observations } from '../observations.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
 
@@ -37,21 +37,21 @@ function verify(node: NodeObservation, { now }: Observations): Verdict {
   const remedy =
     'Check the metrics quorum_door_* of the node. Its limits must refuse one caller and still serve the others.';
   if (burst === undefined) return pending('the rate limit has not been tested yet', remedy, limits, ...times);
-  const shown = `${limits}; refused ${burst.refused} of ${burst.sent} concurrent requests; QoS class ${pod.value.qosClass ?? 'unknown'}`;
+  const summary = `${limits}; refused ${burst.refused} of ${burst.sent} concurrent requests; QoS class ${pod.value.qosClass ?? 'unknown'}`;
   if (now.getTime() - Date.parse(burst.time) > MAX_AGE.burst * 1000) {
-    return fail(`the last rate limit test is older than ${MAX_AGE.burst} seconds`, remedy, shown, ...times);
+    return fail(`the last rate limit test is older than ${MAX_AGE.burst} seconds`, remedy, summary, ...times);
   }
-  if (burst.refused === 0) return fail('a burst of requests is not refused', remedy, shown, ...times);
+  if (burst.refused === 0) return fail('a burst of requests is not refused', remedy, summary, ...times);
   if (!burst.othersServed)
-    return fail('other clients were not served during a burst of requests', remedy, shown, ...times);
+    return fail('other clients were not served during a burst of requests', remedy, summary, ...times);
   if (pod.value.qosClass !== 'Guaranteed') {
-    return lacking(
+    return failUnmetRequirement(
       'resources',
       'the QoS class of the pod is not Guaranteed',
       'Set resources.requests equal to resources.limits, or use environment Production.',
-      shown,
+      summary,
       ...times,
     );
   }
-  return pass('a burst is refused while other clients are served', shown, ...times);
+  return pass('a burst is refused while other clients are served', summary, ...times);
 }

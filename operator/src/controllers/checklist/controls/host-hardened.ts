@@ -2,7 +2,7 @@ import { GATEWAY, HSM_DAEMON, TESSERA_SIDECAR } from '@quorum-operator/common/ba
 import { type Control, fail, listed, MAX_AGE, read, type Verdict } from '../control.ts';
 import type { ReplicaObservation } from '../observations.ts';
 import type { WithPods } from '../transient.ts';
-import { CHECK_POD_REMEDY, everyPod, everyProcess, hardeningShown, notHardened } from './processes.ts';
+import { CHECK_POD_REMEDY, everyPod, everyProcess, formatHardening, hardeningProblem } from './processes.ts';
 
 /** Checks the processes as the kernel reports them, and the pod as the API server reports it. */
 export const hostHardened: Control = {
@@ -47,11 +47,11 @@ function hardened(subject: ReplicaObservation, declared: readonly string[]): Ver
     return fail('the pod has an undeclared container', webhook, listed(added), pod.at);
   }
   return (
-    nonMembers(subject) ??
-    everyProcess(subject, notHardened, {
+    unexpectedProcesses(subject) ??
+    everyProcess(subject, hardeningProblem, {
       reason: 'no process has more privileges than it needs',
       remedy: REMEDY,
-      shown: hardeningShown,
+      shown: formatHardening,
     })
   );
 }
@@ -68,7 +68,7 @@ function declaredDaemon({ evidence }: ReplicaObservation): string[] {
 }
 
 /** Fails if the pod has a process that belongs to none of its programs, such as one started by exec. */
-function nonMembers({ evidence }: ReplicaObservation): Verdict | undefined {
+function unexpectedProcesses({ evidence }: ReplicaObservation): Verdict | undefined {
   const observed = read(evidence, 'the processes in the pod', CHECK_POD_REMEDY);
   if (!observed.known) return observed.verdict;
   const { others, missing } = observed.value;
@@ -76,6 +76,6 @@ function nonMembers({ evidence }: ReplicaObservation): Verdict | undefined {
     return fail('the other processes in the pod are not reported', 'Update the sidecar.', '', observed.at);
   // While a program is missing, the other processes may be its init containers.
   if (others.length === 0 || missing.length > 0) return undefined;
-  const shown = listed(others.map(({ program, uid, pid }) => `${program} (uid ${uid}, pid ${pid})`));
-  return fail('an unexpected process runs in the pod', REMEDY, shown, observed.at);
+  const evidenceText = listed(others.map(({ program, uid, pid }) => `${program} (uid ${uid}, pid ${pid})`));
+  return fail('an unexpected process runs in the pod', REMEDY, evidenceText, observed.at);
 }

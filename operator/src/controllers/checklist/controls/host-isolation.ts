@@ -1,5 +1,15 @@
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import { type Control, fail, lacking, MAX_AGE, notApplicable, pass, pending, read, type Verdict } from '../control.ts';
+import {
+  type Control,
+  fail,
+  failUnmetRequirement,
+  MAX_AGE,
+  notApplicable,
+  pass,
+  pending,
+  read,
+  type Verdict,
+} from '../control.ts';
 import type { NodeObservation, Observations, PodObservation } from '../observations.ts';
 import { attestation, observedAndAttested } from './attestations.ts';
 import { databaseLocation } from './database-location.ts';
@@ -14,7 +24,7 @@ export const hostIsolation: Control = {
   verify: { QuorumNode: verify },
 };
 
-interface Place {
+interface Placement {
   readonly part: string;
   readonly pod: string;
   readonly kubeNode: string | undefined;
@@ -35,13 +45,13 @@ function verify(node: NodeObservation, observed: Observations): Verdict {
   }
   if (others.length === 0) return notApplicable('it has neither Tessera nor a database that the operator runs');
   if (tessera?.declared.spec.database.embedded !== undefined) {
-    return lacking(
+    return failUnmetRequirement(
       'spread',
       'Tessera uses an embedded database, on its own host',
       'Set database.postgres of the TesseraNode.',
     );
   }
-  const places: Place[] = [];
+  const placements: Placement[] = [];
   for (const [part, reading] of [['geth', node.pod] as const, ...others]) {
     const pod = read(
       reading,
@@ -49,32 +59,32 @@ function verify(node: NodeObservation, observed: Observations): Verdict {
       CHECK_POD_REMEDY,
     );
     if (!pod.known) return pod.verdict;
-    places.push({ part, pod: pod.value.name, kubeNode: pod.value.kubeNode, at: pod.at });
+    placements.push({ part, pod: pod.value.name, kubeNode: pod.value.kubeNode, at: pod.at });
   }
   const payloads = tessera && databaseLocation(tessera);
   if (payloads?.kind === 'unseen') return payloads.verdict;
   if (payloads?.kind === 'seen') {
     const placed = payloads.pods.filter(({ pod }) => pod.kubeNode !== undefined);
     const part = `database of ${tessera!.name}`;
-    places.push(...placed.map(({ pod }) => ({ part, pod: pod.name, kubeNode: pod.kubeNode, at: payloads.at })));
+    placements.push(...placed.map(({ pod }) => ({ part, pod: pod.name, kubeNode: pod.kubeNode, at: payloads.at })));
   }
-  const verdict = onSeparateHosts(places);
+  const verdict = onSeparateHosts(placements);
   if (verdict.verdict !== 'Pass' || payloads?.kind !== 'elsewhere') return verdict;
   const claim = `that the database ${payloads.host} runs on separate hosts`;
   return observedAndAttested(verdict, attestation(observed, 'host.isolation', node.organization, claim));
 }
 
 /** Pods of the same component may share a Kubernetes node. */
-function onSeparateHosts(places: readonly Place[]): Verdict {
-  const times = places.map(({ at }) => at);
-  const evidence = places
+function onSeparateHosts(placements: readonly Placement[]): Verdict {
+  const times = placements.map(({ at }) => at);
+  const evidence = placements
     .map(({ part, pod, kubeNode }) => `${part} (${pod}) on ${kubeNode ?? 'no Kubernetes node'}`)
     .join(', ');
-  if (places.some(({ kubeNode }) => kubeNode === undefined))
+  if (placements.some(({ kubeNode }) => kubeNode === undefined))
     return pending('a pod has not been scheduled yet', CHECK_POD_REMEDY, evidence, ...times);
-  const byKubeNode = Map.groupBy(places, ({ kubeNode }) => kubeNode);
+  const byKubeNode = Map.groupBy(placements, ({ kubeNode }) => kubeNode);
   if ([...byKubeNode.values()].some((here) => new Set(here.map(({ part }) => part)).size > 1)) {
-    return lacking(
+    return failUnmetRequirement(
       'spread',
       'geth, Tessera or a database share a Kubernetes node',
       'Use environment Production with enough Kubernetes nodes. Set pod anti-affinity on external database pods.',

@@ -1,11 +1,11 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
 import { type Control, fail, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type { NodeObservation, Observations } from '../observations.ts';
-import { isLoopback, listedConnect, refusedIngress } from './connectivity.ts';
+import { isLoopback, refusedIngress, verifyListedClientsConnect } from './connectivity.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
 
 const LOOPBACK_ONLY: readonly number[] = [ports.gethHttp, ports.gethWebSocket, ports.gethMetrics];
-const MAY_LISTEN: readonly number[] = [ports.door, ports.ops, ports.probes, ports.peer];
+const MAY_LISTEN: readonly number[] = [ports.gateway, ports.ops, ports.probes, ports.peer];
 
 export const hostRpcFirewall: Control = {
   id: 'host.rpc-firewall',
@@ -22,32 +22,34 @@ function verify(node: NodeObservation, observed: Observations): Verdict {
   const { listening } = evidence.value;
   if (listening === undefined)
     return fail('the open ports of the pod cannot be read', 'Update the sidecar.', '', evidence.at);
-  const shown = listed(
+  const sockets = listed(
     listening.map(({ address, port }) => `${address}:${port}`),
     16,
   );
   const open = listening.filter(({ address, port }) => !isLoopback(address) && !MAY_LISTEN.includes(port));
   const remedy = 'An unexpected process listens in the pod. Delete the pod, and find out what started the process.';
   if (open.length > 0) {
-    const which = open.map(({ port }) => port);
-    const rpc = which.some((port) => LOOPBACK_ONLY.includes(port));
+    const openPorts = open.map(({ port }) => port);
+    const rpc = openPorts.some((port) => LOOPBACK_ONLY.includes(port));
     const reason = rpc ? 'geth listens beyond loopback' : 'an undeclared port is open in the pod';
-    return fail(reason, remedy, shown, evidence.at);
+    return fail(reason, remedy, sockets, evidence.at);
   }
-  const outside = refusedIngress(
+  const ingress = refusedIngress(
     node.ingressProbe,
-    [ports.door, ports.gethHttp, ports.gethWebSocket],
+    [ports.gateway, ports.gethHttp, ports.gethWebSocket],
     observed.policyBreach,
   );
-  if (outside.verdict !== 'Pass') return outside;
+  if (ingress.verdict !== 'Pass') return ingress;
   // The operator is a listed client and has just connected. Another node of the organization may have too.
-  const allowed = listedConnect(node, observed);
+  const allowed = verifyListedClientsConnect(node, observed);
   if ('verdict' in allowed) return allowed.verdict;
-  const answered = ['the operator is an allowed client and can connect', allowed.shown].filter(Boolean).join('; ');
+  const allowedEvidence = ['the operator is an allowed client and can connect', allowed.shown]
+    .filter(Boolean)
+    .join('; ');
   return pass(
     'unauthorized clients cannot connect, and geth listens on loopback',
-    `${outside.evidence}; ${answered}; listening: ${shown}`,
+    `${ingress.evidence}; ${allowedEvidence}; listening: ${sockets}`,
     evidence.at,
-    outside.observedAt!,
+    ingress.observedAt!,
   );
 }

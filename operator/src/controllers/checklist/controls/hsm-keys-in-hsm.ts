@@ -67,31 +67,32 @@ function verifyToken(signer: SignerObservation, restored: Set<string>): Verdict 
       observedAt: gateways.at,
     };
   const evidence: string[] = [];
-  const versatile = new Set<string>();
+  const multiPurpose = new Set<string>();
   for (const { node, keys = [], ...gateway } of found) {
     for (const { name, address, keyId, isRetired } of accountsOf(gateway)) {
       const key = keys.find(({ id }) => sameText(id, keyId));
-      const lacks = `the token no longer has key ${name}`;
+      const missingKeyReason = `the token no longer has key ${name}`;
       const isImported = imports.some(({ imported }) => sameText(imported!.address, address));
       const remedy = isImported ? IMPORT_REMEDY : REMEDY;
       if (key === undefined) {
         if (isRetired) continue;
-        return fail(lacks, remedy, node, gateways.at);
+        return fail(missingKeyReason, remedy, node, gateways.at);
       }
-      const shown = `key ${name} on ${node}: ${key.attributes === undefined ? 'attributes unknown' : attributesShown(key.attributes)}`;
-      const wrong = wrongWith(name, key.attributes, exportable, isImported || exportable || replaced);
-      if (wrong !== undefined) return fail(wrong, remedy, shown, gateways.at);
-      if (!sameText(key.address, address) && !isRetired) return fail(lacks, remedy, shown, gateways.at);
-      evidence.push(shown);
+      const keyEvidence = `key ${name} on ${node}: ${key.attributes === undefined ? 'attributes unknown' : formatAttributes(key.attributes)}`;
+      const wrong = keyProblem(name, key.attributes, exportable, isImported || exportable || replaced);
+      if (wrong !== undefined) return fail(wrong, remedy, keyEvidence, gateways.at);
+      if (!sameText(key.address, address) && !isRetired)
+        return fail(missingKeyReason, remedy, keyEvidence, gateways.at);
+      evidence.push(keyEvidence);
       if (!isImported && !generatedInToken(key.attributes)) restored.add(name);
-      if (key.attributes.signOnly === false && !isRetired) versatile.add(name);
+      if (key.attributes.signOnly === false && !isRetired) multiPurpose.add(name);
     }
   }
   const origin =
     imports.length === 0
       ? 'all keys were generated in the token and never leave it'
       : `the keys in use were generated in the token; imported and retired: ${listed(imports.map(({ name }) => name))}`;
-  return pass(`${origin}${versatileHint([...versatile])}`, listed(evidence), gateways.at);
+  return pass(`${origin}${multiPurposeHint([...multiPurpose])}`, listed(evidence), gateways.at);
 }
 
 /** Includes retired accounts, which may still own assets. */
@@ -103,14 +104,14 @@ function accountsOf({ accounts, retired = [] }: Pick<SignerStatus, 'accounts' | 
 }
 
 /** Only a hint: a key that can do more than sign is equally safe, and its account must work until it is rotated. */
-function versatileHint(names: readonly string[]): string {
+function multiPurposeHint(names: readonly string[]): string {
   if (names.length === 0) return '';
   return `; keys that may do more than sign: ${listed(names)} (rotate these accounts, see docs/hsm.md)`;
 }
 
 const sameText = (one: string, other: string) => one.toLowerCase() === other.toLowerCase();
 
-function wrongWith(
+function keyProblem(
   name: string,
   attributes: HsmKeyAttributes | undefined,
   exportable: boolean,
@@ -122,5 +123,5 @@ function wrongWith(
   return undefined;
 }
 
-const attributesShown = ({ sensitive, extractable, local, signOnly }: HsmKeyAttributes) =>
+const formatAttributes = ({ sensitive, extractable, local, signOnly }: HsmKeyAttributes) =>
   `sensitive ${sensitive}, extractable ${extractable}, local ${local}, signOnly ${signOnly ?? 'unknown'}`;

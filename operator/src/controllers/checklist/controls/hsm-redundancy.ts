@@ -1,5 +1,5 @@
 import type { ReplicationObservation, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
-import { type Control, fail, lacking, MAX_AGE, pass, type Verdict } from '../control.ts';
+import { type Control, fail, failUnmetRequirement, MAX_AGE, pass, type Verdict } from '../control.ts';
 import type { Observations, SignerObservation } from '../observations.ts';
 import { attestation, observedAndAttested } from './attestations.ts';
 import { backedUp } from './backups.ts';
@@ -23,11 +23,11 @@ function verify(signer: SignerObservation, observed: Observations): Verdict {
   const gateways = readSignerStatuses(signer);
   if (!gateways.known) return gateways.verdict;
   const { provision, embedded, postgres } = signer.declared.spec.database;
-  const databases = [...new Set(gateways.value.flatMap(({ database }) => (database ? placeOf(database) : [])))];
+  const databases = [...new Set(gateways.value.flatMap(({ database }) => (database ? hostOrKind(database) : [])))];
   const down = gateways.value.filter(({ databaseReady }) => !databaseReady).map(({ node }) => node);
   const replication = bestReplication(gateways.value.flatMap((gateway) => gateway.replication ?? []));
   const follows = replication !== undefined && replication.following > 0;
-  const evidence = `database ${databases.join(' and ') || 'not reported'}, ${replicationShown(replication)}`;
+  const evidence = `database ${databases.join(' and ') || 'not reported'}, ${formatReplication(replication)}`;
   if (down.length > 0)
     return fail(
       'a gateway does not reach the database',
@@ -50,7 +50,7 @@ function verify(signer: SignerObservation, observed: Observations): Verdict {
       gateways.at,
     );
   if ((provision ?? embedded) !== undefined) {
-    return lacking(
+    return failUnmetRequirement(
       'databases',
       'its database is not replicated',
       'Set database.postgres of the HsmSigner to a server that is replicated and backed up.',
@@ -71,7 +71,7 @@ function verify(signer: SignerObservation, observed: Observations): Verdict {
   return pass('database and HSM are redundant', `${evidence}; ${backup.evidence}; ${hsm.evidence}`, gateways.at);
 }
 
-function placeOf(database: NonNullable<SignerStatus['database']>): string {
+function hostOrKind(database: NonNullable<SignerStatus['database']>): string {
   return database.kind === 'postgres' ? database.host : database.kind;
 }
 
@@ -80,7 +80,7 @@ function bestReplication(observed: readonly ReplicationObservation[]): Replicati
   return [...observed].sort((a, b) => b.following - a.following || (a.lagBytes ?? 0) - (b.lagBytes ?? 0))[0];
 }
 
-function replicationShown(observed: ReplicationObservation | undefined): string {
+function formatReplication(observed: ReplicationObservation | undefined): string {
   if (observed === undefined) return 'replication status unknown';
   const { connected, following, lagBytes } = observed;
   if (following > 0) return `streaming replicas: ${following}, smallest lag: ${lagBytes ?? 0} bytes`;

@@ -1,6 +1,6 @@
 import { type Control, fail, listed, MAX_AGE, pass, pending, type Verdict } from '../control.ts';
 import type { GatewayObservation, SignerObservation } from '../observations.ts';
-import { hasAnswer, noAnswer, readGatewayEvidence, shownCall } from './client-authorization.ts';
+import { formatCall, hasResponse, noResponse, readGatewayEvidence } from './client-authorization.ts';
 import { verdictOfAll } from './processes.ts';
 
 /** Each gateway must refuse a well-formed JWT of an unknown issuer. Its service login must not sign for accounts. */
@@ -45,8 +45,8 @@ function refusesForeignToken(observed: GatewayObservation): Verdict {
   const { foreignToken } = gateway.value;
   if (foreignToken === undefined)
     return fail('no gateway has been tested with a foreign token', 'Update the sidecar.', '', gateway.at);
-  const evidence = shownCall(foreignToken);
-  if (!hasAnswer(foreignToken)) return noAnswer(evidence, gateway.at);
+  const evidence = formatCall(foreignToken);
+  if (!hasResponse(foreignToken)) return noResponse(evidence, gateway.at);
   const remedy = 'Check spec.issuers and the configuration of the gateway.';
   if (foreignToken.status !== 401)
     return fail('a gateway accepts a token of an unknown issuer', remedy, evidence, gateway.at);

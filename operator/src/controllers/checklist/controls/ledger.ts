@@ -1,4 +1,4 @@
-import { fail, lacking, listed, notApplicable, pass, pending, type Verdict } from '../control.ts';
+import { fail, failUnmetRequirement, listed, notApplicable, pass, pending, type Verdict } from '../control.ts';
 import type { GatewayObservation, MetricsObservation, Observations, OrganizationObservation } from '../observations.ts';
 import { isRestarting } from '../transient.ts';
 import { nodesOfOrganization } from './lookups.ts';
@@ -33,7 +33,7 @@ export function verifyLedgerQuery(
     if (observers.length === 0) {
       const names = listed(nodes.map(({ name }) => name));
       if (!observed.signers.some((signer) => signer.organization === organization.name))
-        return lacking(
+        return failUnmetRequirement(
           'signers',
           'the organization has no HsmSigner, so no gateway observes the ledger',
           REMEDY,
@@ -63,10 +63,10 @@ export function verifyLedgerQuery(
     }
   }
   const queried = at === 'observer' ? observers : scraped;
-  const answers = queried.flatMap(({ node, metrics }) =>
+  const results = queried.flatMap(({ node, metrics }) =>
     formatSeries(metrics, series).map((text) => `${node.name} ${text}`),
   );
-  if (answers.length === 0 && query === 'accounts' && queried.every(({ metrics }) => nothingSent(metrics))) {
+  if (results.length === 0 && query === 'accounts' && queried.every(({ metrics }) => hasNoTransactions(metrics))) {
     // A gateway's metrics count only from its own start. Queries over the whole ledger use the database.
     return pass(
       `the ${query} query returns a result`,
@@ -74,8 +74,8 @@ export function verifyLedgerQuery(
       oldest,
     );
   }
-  if (answers.length === 0) return fail(`the ${query} query returns no result`, REMEDY, '', oldest);
-  return pass(`the ${query} query returns a result`, listed(answers), oldest);
+  if (results.length === 0) return fail(`the ${query} query returns no result`, REMEDY, '', oldest);
+  return pass(`the ${query} query returns a result`, listed(results), oldest);
 }
 
 /** Whether a signing gateway is restarting. If it was the observer, a gateway takes over within seconds. */
@@ -97,7 +97,7 @@ export function scrapeOf(
   return metrics !== undefined && 'value' in metrics ? [{ node, metrics: metrics.value, at: metrics.at }] : [];
 }
 
-function nothingSent(metrics: MetricsObservation): boolean {
+function hasNoTransactions(metrics: MetricsObservation): boolean {
   const counts = [...metrics].filter(([series]) => series.startsWith('quorum_ledger_transactions_total'));
   return counts.length > 0 && counts.every(([, count]) => count === 0);
 }

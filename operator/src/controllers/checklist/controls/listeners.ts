@@ -8,7 +8,7 @@ const MIN_VALID_DAYS = 3;
 /** Sidecars report the gateway's listener as `door`. */
 const portName = (listener: string) => `the ${listener === GATEWAY ? 'gateway' : listener} port`;
 
-export function wrongWithListener(listener: ListenerEvidence, now: Date): string | undefined {
+export function listenerProblem(listener: ListenerEvidence, now: Date): string | undefined {
   const { mutual, foreign, withoutCertificate, withCertificate, oldProtocol, plaintext } = listener;
   const name = portName(listener.name);
   if (plaintext === 'answered') return `${name} answers without TLS`;
@@ -16,7 +16,7 @@ export function wrongWithListener(listener: ListenerEvidence, now: Date): string
   if (mutual && withoutCertificate.outcome === 'accepted') return `${name} accepts clients without a certificate`;
   if (oldProtocol.outcome === 'accepted') return `${name} accepts TLS older than 1.2`;
   if (foreign && withCertificate?.outcome === 'accepted') return `${name} accepts a certificate from another CA`;
-  const handshake = serverShown(listener);
+  const handshake = serverHandshake(listener);
   if (handshake === undefined) return `${name} does not complete a TLS handshake`;
   if (!/^TLSv1\.[23]$/.test(handshake.protocol)) return `${name} uses ${handshake.protocol}`;
   if (!handshake.trusted) return `the certificate of ${name} is not from the CA of the organization`;
@@ -25,7 +25,7 @@ export function wrongWithListener(listener: ListenerEvidence, now: Date): string
   return undefined;
 }
 
-function serverShown({ mutual, foreign, withoutCertificate, withCertificate }: ListenerEvidence) {
+function serverHandshake({ mutual, foreign, withoutCertificate, withCertificate }: ListenerEvidence) {
   const handshake = mutual ? withCertificate : withoutCertificate;
   if (handshake?.outcome === 'accepted') return handshake;
   // In TLS 1.3 a server presents its certificate before it checks the client's.
@@ -40,18 +40,23 @@ export function listenersVerdict(
 ): Verdict {
   const remedy =
     'Check condition CertificatesValid and the log of the sidecar. If another process answers on the port, delete the pod.';
-  const evidence = listeners.map(shown).join('; ');
+  const evidence = listeners.map(formatListener).join('; ');
   const missing = needed.filter((name) => !listeners.some((one) => one.name === name));
   if (missing.length > 0)
     return fail(`the sidecar did not test ${missing.map(portName).join(', ')}`, remedy, evidence, at);
-  const wrong = listeners
-    .filter(({ name }) => needed.includes(name))
-    .flatMap((one) => wrongWithListener(one, now) ?? []);
+  const wrong = listeners.filter(({ name }) => needed.includes(name)).flatMap((one) => listenerProblem(one, now) ?? []);
   if (wrong.length > 0) return fail(wrong.join(', '), remedy, evidence, at);
   return pass('every port requires TLS 1.2 or later and has a valid certificate', evidence, at);
 }
 
-function shown({ name, port, foreign, withoutCertificate, withCertificate, plaintext }: ListenerEvidence): string {
+function formatListener({
+  name,
+  port,
+  foreign,
+  withoutCertificate,
+  withCertificate,
+  plaintext,
+}: ListenerEvidence): string {
   const parts = [`no client certificate ${handshake(withoutCertificate)}`];
   if (withCertificate !== undefined)
     parts.push(`client certificate${foreign ? ' from another CA' : ''} ${handshake(withCertificate)}`);

@@ -1,4 +1,4 @@
-import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import { type Control, fail, failUnmetRequirement, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type { Observations } from '../observations.ts';
 import { attestation, observedAndAttested } from './attestations.ts';
 
@@ -18,14 +18,14 @@ function verify(observed: Observations): Verdict {
   const alerts = read(observed.cluster.alerts, 'the alert rules', remedy);
   if (!alerts.known) return alerts.verdict;
   if (alerts.value === undefined)
-    return lacking('platform', 'the alert rules of the operator are not installed', remedy, '', alerts.at);
+    return failUnmetRequirement('platform', 'the alert rules of the operator are not installed', remedy, '', alerts.at);
   const known = alerts.value;
   const missing = NEEDED.filter((name) => !known.includes(name));
   const evidence = `alert rules (${known.length}): ${listed(known, 12)}`;
   if (missing.length > 0) return fail(`the cluster has no rule for ${missing.join(', ')}`, remedy, evidence, alerts.at);
-  const there = pass('the consensus alert rules are installed', evidence, alerts.at);
+  const installed = pass('the consensus alert rules are installed', evidence, alerts.at);
   return observedAndAttested(
-    there,
+    installed,
     attestation(observed, 'logs.alerts', '', 'that Prometheus evaluates the alert rules'),
   );
 }

@@ -16,17 +16,21 @@ type All<S, T> =
 export function readAll<S extends Named, T>(
   subjects: readonly S[],
   of: (subject: S) => Reading<T> | undefined,
-  what: string,
+  description: string,
 ): All<S, T> {
   const remedy = 'Check the pods and the log of the operator.';
-  if (subjects.length === 0) return { known: false, verdict: pending(`${what} could not be observed yet`, remedy) };
+  if (subjects.length === 0)
+    return { known: false, verdict: pending(`${description} could not be observed yet`, remedy) };
   const readings = subjects.map((subject) => ({ of: subject, reading: of(subject) }));
-  const lacking = readings.filter(({ reading }) => reading === undefined || 'error' in reading);
-  if (lacking.length > 0) {
-    const why = lacking.map(
+  const unavailable = readings.filter(({ reading }) => reading === undefined || 'error' in reading);
+  if (unavailable.length > 0) {
+    const errors = unavailable.map(
       ({ of: { name }, reading }) => `${name}: ${reading && 'error' in reading ? reading.error : 'not observed yet'}`,
     );
-    return { known: false, verdict: fail(`${what} cannot be observed for every pod`, remedy, listed(why, 4)) };
+    return {
+      known: false,
+      verdict: fail(`${description} cannot be observed for every pod`, remedy, listed(errors, 4)),
+    };
   }
   const value = readings.flatMap(({ of: subject, reading }) =>
     reading !== undefined && 'value' in reading ? [{ of: subject, value: reading.value, at: reading.at }] : [],
@@ -104,14 +108,14 @@ export function verifyPeersAreMembers(
   );
   if (nonMembers.length === 0) return undefined;
   const remedy = 'Identify the peer, remove it with admin_removePeer, and find out why it was admitted.';
-  const shown = [evidence, listed(nonMembers)].filter(Boolean).join('; ');
+  const peerEvidence = [evidence, listed(nonMembers)].filter(Boolean).join('; ');
   const silent = observed.nodes.filter((node) => reported(node).enodeId === undefined).map(({ name }) => name);
   const unknown = [...silent, ...observed.leaving];
   if (unknown.length > 0) {
-    const who = `${shown}; unknown node keys: ${listed(unknown)}`;
-    return pending('a peer may be a starting or stopping node whose key is not known yet', remedy, who, at);
+    const pendingEvidence = `${peerEvidence}; unknown node keys: ${listed(unknown)}`;
+    return pending('a peer may be a starting or stopping node whose key is not known yet', remedy, pendingEvidence, at);
   }
-  return fail('a peer is not a member of the consortium', remedy, shown, at);
+  return fail('a peer is not a member of the consortium', remedy, peerEvidence, at);
 }
 
 export function hasOtherOrganizations(organization: string, observed: Observations): boolean {

@@ -1,4 +1,4 @@
-import { fail, lacking, listed, read, type Verdict } from '../control.ts';
+import { fail, failUnmetRequirement, listed, read, type Verdict } from '../control.ts';
 import type { NodeObservation, Observations } from '../observations.ts';
 import { findRelease, isCurrent, isStandIn } from '../releases.ts';
 import { attestation } from './attestations.ts';
@@ -11,7 +11,7 @@ export function patched(control: string, node: NodeObservation, observed: Observ
   if (version === undefined) return fail('geth does not report its version', CHECK_POD_REMEDY, '', status.at);
   if (isStandIn(version)) {
     const remedy = 'Set spec.image of the QuorumNode to a GoQuorum image.';
-    return lacking('client', 'a stand-in runs instead of GoQuorum', remedy, version, status.at);
+    return failUnmetRequirement('client', 'a stand-in runs instead of GoQuorum', remedy, version, status.at);
   }
   const release = findRelease(version);
   if (release === undefined) {

@@ -34,7 +34,7 @@ export function verdictOfAll<P extends Pick<ReplicaObservation, 'name'>>(
 
 export function everyProcess(
   subject: Pick<ReplicaObservation, 'evidence'>,
-  wrongWith: (process: ProcessEvidence, evidence: Evidence) => string | undefined,
+  problemOf: (process: ProcessEvidence, evidence: Evidence) => string | undefined,
   texts: { readonly reason: string; readonly remedy: string; readonly shown: (process: ProcessEvidence) => string },
 ): Verdict {
   const observed = read(subject.evidence, 'the processes in the pod', CHECK_POD_REMEDY);
@@ -44,8 +44,8 @@ export function everyProcess(
     return fail(`no process of container ${listed(missing)} was found`, CHECK_POD_REMEDY, '', observed.at);
   }
   const wrong = processes.flatMap((process) => {
-    const what = wrongWith(process, observed.value);
-    return what === undefined ? [] : [`${process.container}: ${what}`];
+    const problem = problemOf(process, observed.value);
+    return problem === undefined ? [] : [`${process.container}: ${problem}`];
   });
   const evidence = listed(processes.map((process) => `${process.container} ${texts.shown(process)}`));
   if (wrong.length > 0) return fail(listed([...new Set(wrong)]), texts.remedy, evidence, observed.at);
@@ -54,7 +54,7 @@ export function everyProcess(
 
 const NO_CAPABILITIES = /^0*$/;
 
-export function notHardened(process: ProcessEvidence, evidence: Evidence): string | undefined {
+export function hardeningProblem(process: ProcessEvidence, evidence: Evidence): string | undefined {
   const { uid, capabilities, noNewPrivileges, seccomp } = process;
   if ([uid.real, uid.effective, uid.saved, uid.filesystem].includes(0)) return 'runs as root';
   for (const [set, bits] of Object.entries(capabilities)) {
@@ -68,11 +68,17 @@ export function notHardened(process: ProcessEvidence, evidence: Evidence): strin
   return undefined;
 }
 
-export function hardeningShown({ uid, capabilities, noNewPrivileges, seccomp, readOnlyRoot }: ProcessEvidence): string {
+export function formatHardening({
+  uid,
+  capabilities,
+  noNewPrivileges,
+  seccomp,
+  readOnlyRoot,
+}: ProcessEvidence): string {
   return `uid ${uid.effective}, CapEff ${capabilities.effective}, NoNewPrivs ${noNewPrivileges ? 1 : 0}, Seccomp ${seccomp}${readOnlyRoot === undefined ? '' : `, root file system ${readOnlyRoot ? 'read-only' : 'writable'}`}`;
 }
 
-export function dumpsCores({ coreLimit, coredumpFilter }: ProcessEvidence): string | undefined {
+export function coreDumpProblem({ coreLimit, coredumpFilter }: ProcessEvidence): string | undefined {
   if (coreLimit === undefined) return 'RLIMIT_CORE cannot be read';
   if (coreLimit.soft !== 0) return 'RLIMIT_CORE is not 0';
   if (coredumpFilter !== undefined && !/^0+$/.test(coredumpFilter)) return 'coredump_filter is not 0';

@@ -1,5 +1,5 @@
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import { fail, lacking, pass, read, type Verdict } from '../control.ts';
+import { fail, failUnmetRequirement, pass, read, type Verdict } from '../control.ts';
 import type { HostAgentObservation, PodObservation } from '../observations.ts';
 import { CHECK_POD_REMEDY } from './processes.ts';
 
@@ -13,7 +13,7 @@ export function verifyHostAgent(
   const observed = read(agents, `the ${what}`, remedy);
   if (!observed.known) return observed.verdict;
   if (observed.value === undefined)
-    return lacking('platform', `no ${what} is configured`, remedy, '', pod.at, observed.at);
+    return failUnmetRequirement('platform', `no ${what} is configured`, remedy, '', pod.at, observed.at);
   const { kubeNode } = pod.value;
   const here = observed.value.filter((one) => one.kubeNode === kubeNode);
   const evidence = here.map(({ name, ready }) => `${name} ${ready ? 'ready' : 'not ready'}`).join(', ');

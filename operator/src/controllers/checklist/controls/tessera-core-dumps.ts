@@ -2,7 +2,7 @@ import type { ProcessEvidence } from '@quorum-operator/common/contracts/evidence
 import { heapOpenings, isJava } from '@quorum-operator/common/contracts/jvm.ts';
 import { type Control, MAX_AGE, type Verdict } from '../control.ts';
 import type { WithPods } from '../transient.ts';
-import { dumpsCores, everyPod, everyProcess } from './processes.ts';
+import { coreDumpProblem, everyPod, everyProcess } from './processes.ts';
 
 export const tesseraCoreDumps: Control = {
   id: 'tessera.core-dumps',
@@ -21,11 +21,13 @@ const texts = {
 };
 
 function verify(subject: WithPods): Verdict | undefined {
-  return everyPod(subject, (pod) => everyProcess(pod, (process) => dumpsCores(process) ?? dumpsHeap(process), texts));
+  return everyPod(subject, (pod) =>
+    everyProcess(pod, (process) => coreDumpProblem(process) ?? heapDumpProblem(process), texts),
+  );
 }
 
 /** The container clears the JVM's option variables at startup, so the arguments are the complete options. */
-function dumpsHeap({ command }: ProcessEvidence): string | undefined {
+function heapDumpProblem({ command }: ProcessEvidence): string | undefined {
   const opened = isJava(command) ? heapOpenings(command) : [];
   return opened.length > 0 ? `JVM options expose the heap: ${opened.join(', ')}` : undefined;
 }

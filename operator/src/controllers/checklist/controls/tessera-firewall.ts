@@ -4,7 +4,7 @@ import { vaultIsOpenToAll, vaultLocation } from '@quorum-operator/common/api/tes
 import { ports } from '@quorum-operator/common/base/names.ts';
 import { type Control, fail, listed, MAX_AGE, pass, type Verdict } from '../control.ts';
 import type { Observations, TesseraPodObservation } from '../observations.ts';
-import { listedConnect, refusedEgress, refusedIngress } from './connectivity.ts';
+import { refusedEgress, refusedIngress, verifyListedClientsConnect } from './connectivity.ts';
 import { verdictOfAll } from './processes.ts';
 
 export const tesseraFirewall: Control = {
@@ -38,7 +38,7 @@ function verify(pod: TesseraPodObservation, observed: Observations): Verdict {
   if (out.verdict !== 'Pass') return out;
   const into = refusedIngress(ingressProbe, [ports.tesseraPeer, ports.tesseraQ2T], observed.policyBreach);
   if (into.verdict !== 'Pass') return into;
-  const allowed = listedConnect(pod, observed);
+  const allowed = verifyListedClientsConnect(pod, observed);
   if ('verdict' in allowed) return allowed.verdict;
   return pass(
     'unlisted connections are blocked in both directions',

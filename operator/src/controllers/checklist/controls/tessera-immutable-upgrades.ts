@@ -1,4 +1,4 @@
-import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import { type Control, fail, failUnmetRequirement, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type { NodeObservation, ReplicaObservation, TesseraObservation } from '../observations.ts';
 import { CHECK_POD_REMEDY, everyPod } from './processes.ts';
 
@@ -12,10 +12,10 @@ export const tesseraImmutableUpgrades: Control = {
 };
 
 function verify(subject: NodeObservation | TesseraObservation): Verdict | undefined {
-  return everyPod(subject, (pod) => declaredRuns(pod, subject));
+  return everyPod(subject, (pod) => verifyDigests(pod, subject));
 }
 
-function declaredRuns(
+function verifyDigests(
   { pod: reading }: ReplicaObservation,
   { declared }: NodeObservation | TesseraObservation,
 ): Verdict {
@@ -42,11 +42,17 @@ function declaredRuns(
       pod.at,
     );
   if (unpinned.length > 0)
-    return lacking('digests', `the image of ${listed(unpinned)} is not pinned by digest`, remedy, evidence, pod.at);
-  const wanted = /@(sha256:[0-9a-f]{64})$/.exec(declared.spec.image ?? '')?.[1];
+    return failUnmetRequirement(
+      'digests',
+      `the image of ${listed(unpinned)} is not pinned by digest`,
+      remedy,
+      evidence,
+      pod.at,
+    );
+  const declaredDigest = /@(sha256:[0-9a-f]{64})$/.exec(declared.spec.image ?? '')?.[1];
   const runs = pod.value.containers.find(({ name }) => name === main);
   if (runs?.digest === undefined) return fail(`container ${main} is not running`, CHECK_POD_REMEDY, evidence, pod.at);
-  if (wanted !== undefined && runs.digest !== wanted)
+  if (declaredDigest !== undefined && runs.digest !== declaredDigest)
     return fail(
       'the running digest differs from spec.image',
       'Wait for the rollout, or check what blocks it.',

@@ -22,11 +22,11 @@ function verify(
 ): Verdict {
   const running = read(status, 'the keys that Tessera serves', CHECK_POD_REMEDY);
   if (!running.known) return running.verdict;
-  const wanted = read(keys, 'the Secrets of its keys', 'Check the log of the operator.');
-  if (!wanted.known) return wanted.verdict;
-  const at = [running.at, wanted.at];
-  const evidence = listed(wanted.value.map(shown));
-  const gone = wanted.value.filter(({ publicKey }) => publicKey === undefined).map(({ name }) => name);
+  const expected = read(keys, 'the Secrets of its keys', 'Check the log of the operator.');
+  if (!expected.known) return expected.verdict;
+  const at = [running.at, expected.at];
+  const evidence = listed(expected.value.map(formatKey));
+  const gone = expected.value.filter(({ publicKey }) => publicKey === undefined).map(({ name }) => name);
   if (gone.length > 0)
     return fail(
       `the Secret of key ${listed(gone)} is missing or holds no key`,
@@ -34,8 +34,8 @@ function verify(
       evidence,
       ...at,
     );
-  const served = wanted.value.filter(({ publicKey = '' }) => running.value.publicKeys?.includes(publicKey));
-  const lost = wanted.value.filter((key) => !served.includes(key) && !isRollingOut(key, served, wanted.value));
+  const served = expected.value.filter(({ publicKey = '' }) => running.value.publicKeys?.includes(publicKey));
+  const lost = expected.value.filter((key) => !served.includes(key) && !isRollingOut(key, served, expected.value));
   const [current] = served;
   if (lost.length > 0 || current === undefined)
     return fail(
@@ -55,7 +55,7 @@ function verify(
   return pass('the current key is recent, and every old one is served', evidence, ...at);
 }
 
-function shown({ name, createdAt }: KeyObservation): string {
+function formatKey({ name, createdAt }: KeyObservation): string {
   return createdAt === undefined ? `key ${name}` : `key ${name} was created at ${createdAt}`;
 }
 

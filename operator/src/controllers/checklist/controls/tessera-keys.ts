@@ -1,4 +1,4 @@
-import { type Control, fail, lacking, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import { type Control, fail, failUnmetRequirement, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
 import type { ReplicaObservation, TesseraObservation } from '../observations.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 
@@ -49,6 +49,7 @@ function verify({ pod: reading }: ReplicaObservation, { declared, leftKeys }: Te
       listed(left.value),
       left.at,
     );
-  if (declaredPlain) return lacking('keys', 'a key is in a plain Secret', remedy, evidence, pod.at, left.at);
+  if (declaredPlain)
+    return failUnmetRequirement('keys', 'a key is in a plain Secret', remedy, evidence, pod.at, left.at);
   return pass('every key is in a vault, or sealed by the HSM and decrypted into memory', evidence, pod.at, left.at);
 }

@@ -6,7 +6,7 @@ import { scrapeOf } from './ledger.ts';
 import { listenersVerdict } from './listeners.ts';
 import { tesseraOf } from './lookups.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
-import { undeclared } from './tessera-segment.ts';
+import { undeclaredSockets } from './tessera-segment.ts';
 
 export const tesseraMtls: Control = {
   id: 'tessera.mtls',
@@ -34,7 +34,7 @@ function mutual(pod: TesseraPodObservation, tessera: TesseraObservation, now: Da
     return fail('the sidecar does not report TLS handshakes', 'Update the sidecar.', '', evidence.at);
   const verdict = listenersVerdict(listeners, ['P2P', 'Q2T', 'ops'], now, evidence.at);
   if (verdict.verdict !== 'Pass') return verdict;
-  const thirdParty = withoutPort(evidence.value, evidence.at);
+  const thirdParty = verifyThirdPartySocket(evidence.value, evidence.at);
   if (thirdParty.verdict !== 'Pass') return thirdParty;
   const database = databaseRefuses(tessera, evidence.value, { withoutCertificate: true }, { now, at: evidence.at });
   if (database.verdict !== 'Pass') return database;
@@ -46,15 +46,15 @@ function mutual(pod: TesseraPodObservation, tessera: TesseraObservation, now: Da
 }
 
 /** The ThirdParty API has no authentication, so only the sidecar may reach it, through an in-memory Unix socket. */
-function withoutPort({ unixSockets, listening }: Evidence, at: Date): Verdict {
+function verifyThirdPartySocket({ unixSockets, listening }: Evidence, at: Date): Verdict {
   const socket = unixSockets?.find(({ name }) => name === 'ThirdParty');
   if (socket === undefined || listening === undefined)
     return fail('the sidecar does not report the socket of the ThirdParty API', 'Update the sidecar.', '', at);
-  const shown = listed(listening.map(({ address, port }) => `${address}:${port}`));
+  const sockets = listed(listening.map(({ address, port }) => `${address}:${port}`));
   const remedy = 'Delete the pod. It is recreated from the spec.';
-  if (undeclared(listening).length > 0)
-    return fail('an undeclared port is open and was not tested for TLS', remedy, shown, at);
-  if (!socket.answers) return fail(`the ThirdParty API does not answer at ${socket.path}`, remedy, shown, at);
+  if (undeclaredSockets(listening).length > 0)
+    return fail('an undeclared port is open and was not tested for TLS', remedy, sockets, at);
+  if (!socket.answers) return fail(`the ThirdParty API does not answer at ${socket.path}`, remedy, sockets, at);
   return pass(
     'the ThirdParty API has no TCP port',
     `the ThirdParty API listens only on Unix socket ${socket.path}`,

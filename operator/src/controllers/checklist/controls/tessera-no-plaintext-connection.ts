@@ -20,12 +20,12 @@ function verify(pod: TesseraPodObservation, tessera: TesseraObservation, { now }
   const evidence = read(pod.evidence, 'its arguments', CHECK_POD_REMEDY);
   if (!evidence.known) return evidence.verdict;
   const { at, value } = evidence;
-  const shown = value.processes.filter(({ command }) => command.some((part) => CREDENTIAL.test(part)));
-  if (shown.length > 0)
+  const exposing = value.processes.filter(({ command }) => command.some((part) => CREDENTIAL.test(part)));
+  if (exposing.length > 0)
     return fail(
       'a credential is among the arguments of a process',
       'Use a client certificate for the database (database.postgres.certificate), and delete the pod.',
-      listed(shown.map(({ container }) => container)),
+      listed(exposing.map(({ container }) => container)),
       at,
     );
   const database = databaseRefuses(tessera, value, { withoutCertificate: false }, { now, at });

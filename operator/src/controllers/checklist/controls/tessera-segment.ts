@@ -5,8 +5,8 @@ import type { Observations, TesseraPodObservation } from '../observations.ts';
 import { isLoopback, refusedIngress } from './connectivity.ts';
 import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
 
-const OF_TESSERA: readonly number[] = [ports.tesseraPeer, ports.tesseraQ2T];
-const MAY_LISTEN: readonly number[] = [...OF_TESSERA, ports.ops, ports.probes];
+const TESSERA_PORTS: readonly number[] = [ports.tesseraPeer, ports.tesseraQ2T];
+const MAY_LISTEN: readonly number[] = [...TESSERA_PORTS, ports.ops, ports.probes];
 
 export const tesseraSegment: Control = {
   id: 'tessera.segment',
@@ -18,7 +18,7 @@ export const tesseraSegment: Control = {
   verify: { TesseraNode: ({ pods }, observed) => verdictOfAll(pods, (pod) => verify(pod, observed)) },
 };
 
-export function undeclared(listening: readonly ListeningSocket[]): ListeningSocket[] {
+export function undeclaredSockets(listening: readonly ListeningSocket[]): ListeningSocket[] {
   return listening.filter(({ address, port }) => !isLoopback(address) && !MAY_LISTEN.includes(port));
 }
 
@@ -28,24 +28,24 @@ function verify(pod: TesseraPodObservation, observed: Observations): Verdict {
   const { listening } = evidence.value;
   if (listening === undefined)
     return fail('the open ports of the pod cannot be read', 'Update the sidecar.', '', evidence.at);
-  const shown = listed(
+  const sockets = listed(
     listening.map(({ address, port }) => `${address}:${port}`),
     16,
   );
-  if (undeclared(listening).length > 0) {
+  if (undeclaredSockets(listening).length > 0) {
     return fail(
       'an undeclared port is open in the pod',
       'Delete the pod, and find out what changed it.',
-      shown,
+      sockets,
       evidence.at,
     );
   }
-  const outside = refusedIngress(pod.ingressProbe, OF_TESSERA, observed.policyBreach);
-  if (outside.verdict !== 'Pass') return outside;
+  const ingress = refusedIngress(pod.ingressProbe, TESSERA_PORTS, observed.policyBreach);
+  if (ingress.verdict !== 'Pass') return ingress;
   return pass(
     'connections from outside the segment are blocked',
-    `${outside.evidence}; listening: ${shown}`,
+    `${ingress.evidence}; listening: ${sockets}`,
     evidence.at,
-    outside.observedAt!,
+    ingress.observedAt!,
   );
 }

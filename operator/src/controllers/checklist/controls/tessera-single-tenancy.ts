@@ -14,7 +14,7 @@ export const tesseraSingleTenancy: Control = {
 };
 
 /** A resource that must belong to one organization only. */
-interface Held {
+interface TenantResource {
   /** Equal for the same resource. */
   readonly id: string;
   readonly what: string;
@@ -25,14 +25,14 @@ function verify(observed: Observations): Verdict {
   const status = readAll([...observed.tesseras, ...observed.nodes].flatMap(podsOf), ({ pod }) => pod, 'the pods');
   if (!status.known) return status.verdict;
   const credentials = vaultCredentials(observed);
-  const held = [...vaultPlaces(observed), ...(credentials.known ? credentials.value : []), ...tokens(observed)];
-  const things = [...Map.groupBy(held, ({ id }) => id).values()].map((of) => ({
+  const held = [...vaultPaths(observed), ...(credentials.known ? credentials.value : []), ...tokens(observed)];
+  const resources = [...Map.groupBy(held, ({ id }) => id).values()].map((of) => ({
     what: [...new Set(of.map(({ what }) => what))].join(' = '),
     owners: [...new Set(of.map(({ organization }) => organization))],
   }));
-  const shared = things.filter(({ owners }) => owners.length > 1);
+  const shared = resources.filter(({ owners }) => owners.length > 1);
   const evidence = listed(
-    (shared.length > 0 ? shared : things).map(({ what, owners }) => `${what}: ${owners.join(' and ')}`),
+    (shared.length > 0 ? shared : resources).map(({ what, owners }) => `${what}: ${owners.join(' and ')}`),
   );
   if (shared.length > 0) {
     return fail(
@@ -61,7 +61,7 @@ function verify(observed: Observations): Verdict {
   );
 }
 
-function vaultPlaces({ tesseras }: Observations): Held[] {
+function vaultPaths({ tesseras }: Observations): TenantResource[] {
   return tesseras.flatMap(({ declared, organization }) =>
     declared.spec.keys.flatMap(({ vault }) => {
       if (vault === undefined) return [];
@@ -77,12 +77,12 @@ function vaultCredentials({ tesseras }: Observations) {
   const all = readAll(users, (tessera) => tessera.credentials, 'the vault credentials');
   if (!all.known) return all;
   const value = all.value.flatMap(({ of: { organization }, value: own }) =>
-    own.map(({ what, fingerprint }): Held => ({ id: fingerprint, what, organization })),
+    own.map(({ what, fingerprint }): TenantResource => ({ id: fingerprint, what, organization })),
   );
   return { known: true as const, at: [all.at], value };
 }
 
-function tokens({ signers }: Observations): Held[] {
+function tokens({ signers }: Observations): TenantResource[] {
   return signers.flatMap(({ gateways, organization }) =>
     gateways.flatMap((gateway) => {
       const { token, serviceToken } = tokensOf(gateway);

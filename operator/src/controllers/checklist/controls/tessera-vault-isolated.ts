@@ -21,8 +21,8 @@ function verify({ declared, pods }: TesseraObservation, observed: Observations):
 
 /** The ingress probe of each Tessera pod also covers its vaults. */
 function isolated({ ingressProbe }: TesseraPodObservation, vaults: readonly URL[], observed: Observations): Verdict {
-  const wanted = vaults.map(({ port }) => Number(port || 443));
-  if (ingressProbe === undefined || !('value' in ingressProbe)) return refusedIngress(ingressProbe, wanted);
+  const vaultPorts = vaults.map(({ port }) => Number(port || 443));
+  if (ingressProbe === undefined || !('value' in ingressProbe)) return refusedIngress(ingressProbe, vaultPorts);
   const hosts = vaults.map(({ hostname }) => hostname);
   const tries = ingressProbe.value.tries.filter(({ target }) => hosts.includes(target));
   if (tries.length === 0)
@@ -34,7 +34,7 @@ function isolated({ ingressProbe }: TesseraPodObservation, vaults: readonly URL[
     );
   const verdict = refusedIngress(
     { at: ingressProbe.at, value: { ...ingressProbe.value, tries } },
-    wanted,
+    vaultPorts,
     observed.policyBreach,
   );
   if (verdict.verdict !== 'Pass') return verdict;

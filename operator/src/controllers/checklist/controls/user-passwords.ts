@@ -26,14 +26,14 @@ export function selfTest(
   { gateways }: SignerObservation,
   { now }: Observations,
   name: TestName,
-  good: string,
+  passReason: string,
 ): Verdict {
   if (gateways.length === 0)
     return fail('no gateway uses this signer', 'Name the HsmSigner in signerRef of a QuorumNode.');
-  return verdictOfAll(gateways, (gateway) => selfTestOf(gateway, now, name, good));
+  return verdictOfAll(gateways, (gateway) => selfTestOf(gateway, now, name, passReason));
 }
 
-function selfTestOf(observed: GatewayObservation, now: Date, name: TestName, good: string): Verdict {
+function selfTestOf(observed: GatewayObservation, now: Date, name: TestName, passReason: string): Verdict {
   const remedy = 'The self-test of the signer failed. Check the log and the image of the gateway.';
   const gateway = readGatewayEvidence(observed);
   if (!gateway.known) return gateway.verdict;
@@ -46,5 +46,5 @@ function selfTestOf(observed: GatewayObservation, now: Date, name: TestName, goo
   const test = selfTests[name];
   if (test === undefined) return fail('a gateway does not run this self-test', 'Update the sidecar.', '', gateway.at);
   if (!test.ok) return fail('the self-test of a gateway failed', remedy, test.shown, gateway.at);
-  return pass(good, test.shown, gateway.at);
+  return pass(passReason, test.shown, gateway.at);
 }

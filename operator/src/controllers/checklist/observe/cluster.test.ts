@@ -6,14 +6,14 @@ import { hostNoRemoteManagement, remoteManagementRefused } from '../controls/hos
 import { observeCluster } from './cluster.ts';
 import { Readings } from './readings.ts';
 
-const answers = {
+const API_ERRORS = {
   refused: { code: 403, reason: 'Forbidden', message: "ValidatingAdmissionPolicy 'x' denied request" },
   admitted: { code: 404, reason: 'NotFound', message: 'pods "checklist-probe" not found' },
 } as const;
-type Answer = keyof typeof answers | 'none';
+type ExecResponse = keyof typeof API_ERRORS | 'none';
 
 /** The fake API server refuses exec unless `responses` overrides it. Each call runs one round, 20 s later. */
-function clusterOf(namespaces: readonly string[], responses: Record<string, Answer>) {
+function clusterOf(namespaces: readonly string[], responses: Record<string, ExecResponse>) {
   let now = new Date('2026-01-01T00:00:00Z');
   const clock = () => now;
   const readings = new Readings(clock);
@@ -23,9 +23,9 @@ function clusterOf(namespaces: readonly string[], responses: Record<string, Answ
     list: nothing,
     send: async ({ path }: { path: string }) => {
       const namespace = /^\/api\/v1\/namespaces\/([^/]+)\//.exec(path)?.[1] ?? '';
-      const answer = responses[namespace] ?? 'refused';
-      if (answer === 'none') throw new Error('connection reset');
-      throw new KubeApiError({ request: `GET ${path}`, ...answers[answer] });
+      const response = responses[namespace] ?? 'refused';
+      if (response === 'none') throw new Error('connection reset');
+      throw new KubeApiError({ request: `GET ${path}`, ...API_ERRORS[response] });
     },
   };
   const informers = { of: () => ({ list: () => [] }) };
@@ -62,7 +62,7 @@ it('passes in every round when all namespaces refuse exec', async () => {
 });
 
 it('uses the last response until it expires, and does not let a missing one hide an admitted exec', async () => {
-  const responses: Record<string, Answer> = {};
+  const responses: Record<string, ExecResponse> = {};
   const runRound = clusterOf(many, responses);
   expect((await runRound()).verdict).toBe('Pass');
   responses['org-1'] = 'none';

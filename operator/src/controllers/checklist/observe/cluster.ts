@@ -80,22 +80,22 @@ async function observeRefusals(
   readings: Readings,
   namespaces: readonly string[],
 ): Promise<Reading<RefusalObservation[]>> {
-  const ask = (what: string, path: string) =>
+  const probe = (what: string, path: string) =>
     readings.readCached(`refusal of ${what}`, INTERVAL_SECONDS, () => testRefusal(deps, what, path));
-  return together(
+  return combineRefusals(
     await Promise.all([
-      ...namespaces.map((one) => ask(`exec in ${one}`, `/api/v1/namespaces/${one}/pods/${PROBE_TARGET_NAME}/exec`)),
-      ask('nodes/proxy', `/api/v1/nodes/${PROBE_TARGET_NAME}/proxy/exec`),
+      ...namespaces.map((one) => probe(`exec in ${one}`, `/api/v1/namespaces/${one}/pods/${PROBE_TARGET_NAME}/exec`)),
+      probe('nodes/proxy', `/api/v1/nodes/${PROBE_TARGET_NAME}/proxy/exec`),
     ]),
   );
 }
 
 /** Combines the responses, with the time of the oldest. A missing response does not hide an admitted request. */
-function together(answers: readonly Reading<RefusalObservation>[]): Reading<RefusalObservation[]> {
-  const known = answers.filter((answer) => 'value' in answer);
-  const missing = answers.find((answer) => 'error' in answer);
+function combineRefusals(responses: readonly Reading<RefusalObservation>[]): Reading<RefusalObservation[]> {
+  const known = responses.filter((response) => 'value' in response);
+  const missing = responses.find((response) => 'error' in response);
   if (missing !== undefined && known.every(({ value }) => value.refused)) return missing;
-  const at = new Date(Math.min(...known.map((answer) => answer.at.getTime())));
+  const at = new Date(Math.min(...known.map((response) => response.at.getTime())));
   return { at, value: known.map(({ value }) => value) };
 }
 
@@ -120,10 +120,10 @@ async function testRefusal({ client }: Deps, what: string, path: string): Promis
 async function observeHostAgents(
   { client, now }: Deps,
   readings: Readings,
-  place: HostAgentSelector | undefined,
+  selector: HostAgentSelector | undefined,
 ): Promise<Reading<HostAgentObservation[] | undefined>> {
-  if (place === undefined) return { at: now(), value: undefined };
-  const { namespace, labelSelector } = place;
+  if (selector === undefined) return { at: now(), value: undefined };
+  const { namespace, labelSelector } = selector;
   return readings.read(`watchers ${namespace}/${labelSelector}`, async () => {
     const { items } = await client.list(PODS, { namespace, labelSelector });
     return items.map((pod) => ({

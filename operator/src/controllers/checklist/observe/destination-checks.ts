@@ -54,7 +54,7 @@ export async function observeDestination(
   for (const { job } of checks) if (!kept.includes(job)) await remove(deps, job);
   const trigger = triggerHash(backup);
   try {
-    if (isDue(newest, trigger, now)) await begin(deps, backup, trigger);
+    if (isDue(newest, trigger, now)) await startCheck(deps, backup, trigger);
   } catch (error) {
     return result?.reading ?? { at: now, error: (error as Error).message };
   }
@@ -79,7 +79,7 @@ function isDue(newest: DestinationCheck | undefined, trigger: string, now: Date)
   return job.metadata.annotations?.[CHECK_FOR_ANNOTATION] !== trigger || age >= every;
 }
 
-async function begin(deps: Deps, backup: QuorumBackup, trigger: string): Promise<void> {
+async function startCheck(deps: Deps, backup: QuorumBackup, trigger: string): Promise<void> {
   const { client, config, now } = deps;
   const policy = destinationCheckNetworkPolicy(backup);
   // The name is stable for a while, so a Job that is not in the cache yet is not created twice.

@@ -30,7 +30,7 @@ const pod = (ordinal: number, phase = 'Running'): Pod => ({
 
 function cluster(replicas: number, database: object = {}) {
   const state = { pods: [] as Pod[], nodes: [] as QuorumNode[], now: NOW };
-  const asked: string[] = [];
+  const queried: string[] = [];
   const tessera: TesseraNode = tesseraNode();
   Object.assign(tessera.spec, { replicas, database });
   const signer = hsmSigner();
@@ -50,12 +50,12 @@ function cluster(replicas: number, database: object = {}) {
       get: ({ name }: Key) => objects(type).find(({ metadata }) => metadata.name === name),
     }),
   };
-  const answer = async ({ address }: GatewayTarget) => {
-    asked.push(address);
+  const evidenceOf = async ({ address }: GatewayTarget) => {
+    queried.push(address);
     return { processes: [] };
   };
   const gateways = {
-    evidence: answer,
+    evidence: evidenceOf,
     status: async () => ({}),
     metrics: async () => '',
     reach: async () => [],
@@ -67,20 +67,20 @@ function cluster(replicas: number, database: object = {}) {
   const probeResults = new ProbeResults(readings);
   const observeAll = () => observe(deps as never, readings, probeResults, demoConsortium());
   const observeTesseraPods = async () => {
-    asked.length = 0;
+    queried.length = 0;
     return (await observeAll()).tesseras[0]!.pods;
   };
   const observeGateways = async () => (await observeAll()).signers[0]!.gateways.map(({ name }) => name);
-  return { state, asked, observeTesseraPods, observeGateways, observeAll };
+  return { state, asked: queried, observeTesseraPods, observeGateways, observeAll };
 }
 
 it('queries every running Tessera pod, including a surge pod, and skips terminated pods', async () => {
-  const { state, asked, observeTesseraPods } = cluster(1);
+  const { state, asked: queried, observeTesseraPods } = cluster(1);
   state.pods = [pod(0), pod(1), pod(7, 'Failed')];
   const pods = await observeTesseraPods();
   expect(pods.map(({ name }) => name)).toEqual(['alpha-tessera-0', 'alpha-tessera-1']);
   expect(pods.every(({ evidence }) => evidence && 'value' in evidence)).toBe(true);
-  expect(asked.sort()).toEqual(['10.0.0.0', '10.0.0.1']);
+  expect(queried.sort()).toEqual(['10.0.0.0', '10.0.0.1']);
 });
 
 it('uses the last observation of a deleted pod for a minute, then reports it missing', async () => {
@@ -98,10 +98,10 @@ it('uses the last observation of a deleted pod for a minute, then reports it mis
 });
 
 it('queries at most four pods of a Tessera', async () => {
-  const { state, asked, observeTesseraPods } = cluster(2);
+  const { state, asked: queried, observeTesseraPods } = cluster(2);
   state.pods = [0, 1, 2, 3, 4, 5].map((ordinal) => pod(ordinal));
   const pods = await observeTesseraPods();
-  expect(asked).toHaveLength(4);
+  expect(queried).toHaveLength(4);
   expect(pods.map(({ evidence }) => evidence !== undefined)).toEqual([true, true, true, true, false, false]);
 });
 

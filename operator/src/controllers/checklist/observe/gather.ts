@@ -208,7 +208,9 @@ async function observeSigner(
   nodes: readonly NodeObservation[],
 ): Promise<SignerObservation> {
   const { name, namespace = '' } = declared.metadata;
-  const beside = nodes.filter((node) => node.namespace === namespace && node.declared.spec.signerRef?.name === name);
+  const nodeGateways = nodes.filter(
+    (node) => node.namespace === namespace && node.declared.spec.signerRef?.name === name,
+  );
   const pods = deps.informers
     .of(PODS)
     .list(namespace)
@@ -219,7 +221,7 @@ async function observeSigner(
         !hasEnded(pod),
     )
     .map(podObservation);
-  const alone = await mapConcurrently(pods, async (pod): Promise<GatewayObservation> => {
+  const ownGateways = await mapConcurrently(pods, async (pod): Promise<GatewayObservation> => {
     const target = targetOf(deps, namespace, name, pod);
     const observed = { name: pod.name, pod: { at: deps.now(), value: pod } };
     if (target === undefined) return observed;
@@ -235,7 +237,7 @@ async function observeSigner(
     name,
     organization: declared.spec.organization,
     declared,
-    gateways: declared.spec.placement === 'Deployment' ? alone : beside,
+    gateways: declared.spec.placement === 'Deployment' ? ownGateways : nodeGateways,
     ...(await observeDatabase(deps, readings, consortium, declared)),
     ...(databasePod === undefined ? {} : { databasePod }),
     ...(databasePod !== undefined && 'value' in databasePod

@@ -21,10 +21,10 @@ function networkOf(size: number): Observations {
 }
 
 /** Drives the probe in rounds 20 s apart. A Job has its result two rounds after it starts. */
-function turnsOf(observed: Observations) {
+function probeDriver(observed: Observations) {
   let now = NOW.getTime();
   let generation = 1;
-  let began = 0;
+  let jobStartedAt = 0;
   const jobs: number[] = [];
   const known = new Map<string, { at: number; ports: number[] }>();
   const done = { terminated: { message: '{"open":[0],"closed":[]}' } };
@@ -34,12 +34,12 @@ function turnsOf(observed: Observations) {
       job: { spec: { template: { spec: { containers: { env: { value: string }[] }[] } } } },
     ) => {
       jobs.push(job.spec.template.spec.containers[0]!.env[0]!.value.split('\n').length - 1);
-      began = now;
+      jobStartedAt = now;
     },
     delete: async (type: ResourceType) => expect(type).toBe(JOBS),
     list: async (type: ResourceType) => {
       if (type === NETWORKPOLICIES) return { items: [{ metadata: { name: 'p', uid: 'p', generation } }] };
-      const status = now - began < 40_000 ? {} : { containerStatuses: [{ state: done }] };
+      const status = now - jobStartedAt < 40_000 ? {} : { containerStatuses: [{ state: done }] };
       return { items: [{ metadata: { name: 'pod' }, status }] };
     },
   };
@@ -63,7 +63,7 @@ function turnsOf(observed: Observations) {
 }
 
 it('probes a small network with one Job, every ten minutes and immediately after a policy change', async () => {
-  const network = turnsOf(networkOf(4));
+  const network = probeDriver(networkOf(4));
   for (let turn = 0; turn < 29; turn += 1) await network.advance();
   expect(network.jobs).toHaveLength(1);
   expect(network.known.size).toBe(5);
@@ -75,7 +75,7 @@ it('probes a small network with one Job, every ten minutes and immediately after
 });
 
 it('probes every pod and vault of a large network before any result expires', async () => {
-  const network = turnsOf(networkOf(1_000));
+  const network = probeDriver(networkOf(1_000));
   while (network.known.size < 1_001 && network.jobs.length < 20) await network.advance();
   expect(network.jobs).toHaveLength(8);
   expect(Math.max(...network.jobs)).toBeLessThanOrEqual(400);

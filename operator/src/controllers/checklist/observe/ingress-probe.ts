@@ -57,7 +57,7 @@ interface LastProbe {
 interface State {
   running?: RunningProbe | undefined;
   /** Start time of the last Job. */
-  began?: number | undefined;
+  startedAt?: number | undefined;
   /** By pod UID. */
   tried: ReadonlyMap<string, LastProbe>;
 }
@@ -124,12 +124,16 @@ export class IngressProbe {
 
   async #start(observed: Observations, namespaces: readonly string[], state: State, changedAt: number): Promise<void> {
     const now = this.#deps.now().getTime();
-    if (state.began !== undefined && state.began >= changedAt && now - state.began < MIN_INTERVAL_SECONDS * 1000)
+    if (
+      state.startedAt !== undefined &&
+      state.startedAt >= changedAt &&
+      now - state.startedAt < MIN_INTERVAL_SECONDS * 1000
+    )
       return;
     const requested = observed.consortium.declared.metadata.annotations?.[PROBE_REQUEST_ANNOTATION] ?? '';
     const policies = await this.#policies([...new Set([...namespaces, ...vaultNamespaces(observed)])]);
     const pods = Map.groupBy([...targetsOf(observed), ...(await vaultsOf(observed))], ({ pod }) => pod);
-    const networks = new Map([...pods].map(([uid, own]) => [uid, networkOf(requested, policies, own)]));
+    const networks = new Map([...pods].map(([uid, own]) => [uid, networkHash(requested, policies, own)]));
     state.tried = new Map([...state.tried].filter(([uid]) => pods.has(uid)));
     const next = dueFirst(networks, state.tried, now, changedAt);
     if (next === undefined) return;
@@ -149,11 +153,11 @@ export class IngressProbe {
     const ingressProbe = withPodSettings(ingressProbeJob({ ...plan, targets: all }), config.podDefaults);
     await client.create(JOBS, ingressProbe, { fieldManager: 'quorum-operator' });
     state.running = { job, at: now, targets: all };
-    state.began = now;
-    const trying = new Set(targets.map(({ pod }) => pod));
+    state.startedAt = now;
+    const probedPods = new Set(targets.map(({ pod }) => pod));
     state.tried = new Map([
       ...state.tried,
-      ...[...trying].map((uid) => [uid, { at: now, network: networks.get(uid)! }] as const),
+      ...[...probedPods].map((uid) => [uid, { at: now, network: networks.get(uid)! }] as const),
     ]);
   }
 
@@ -180,15 +184,17 @@ export class IngressProbe {
     await client.delete(JOBS, { namespace: config.namespace, name: job }, { propagationPolicy: 'Background' });
     const findings = message === undefined ? undefined : parseFindings(message);
     if (findings === undefined) {
-      const why = `probe Job ${job} in namespace ${config.namespace} reported no result: ${podState(pod)}`;
-      return new Map(targets.flatMap(({ pod: uid }) => (uid ? [[uid, { at: now(), error: why }] as const] : [])));
+      const errorMessage = `probe Job ${job} in namespace ${config.namespace} reported no result: ${podState(pod)}`;
+      return new Map(
+        targets.flatMap(({ pod: uid }) => (uid ? [[uid, { at: now(), error: errorMessage }] as const] : [])),
+      );
     }
     return findingsByPod(targets, findings, `${pod?.metadata.name ?? job} in ${config.namespace}`, new Date(at));
   }
 }
 
 /** Hashes the triggers for probing a pod again: the request annotation, the policies and the pod's targets. */
-function networkOf(requested: string, policies: string, targets: readonly Target[]): string {
+function networkHash(requested: string, policies: string, targets: readonly Target[]): string {
   // Use the host name, because a name with many addresses may resolve differently each time.
   const tried = new Set(targets.map(({ name, address, port }) => `${name ?? address} ${port}`));
   return createHash('sha256')
@@ -217,10 +223,10 @@ function dueFirst(
 }
 
 /** Takes as many whole groups as fit, and always the first. A pod's targets are never split across Jobs. */
-function upTo<T>(most: number, groups: readonly (readonly T[])[]): T[] {
+function upTo<T>(limit: number, groups: readonly (readonly T[])[]): T[] {
   const taken: T[] = [];
   for (const group of groups) {
-    if (taken.length > 0 && taken.length + group.length > most) break;
+    if (taken.length > 0 && taken.length + group.length > limit) break;
     taken.push(...group);
   }
   return taken;
@@ -299,7 +305,7 @@ function vaultNamespaces({ tesseras }: Pick<Observations, 'tesseras'>): string[]
 function portsOf(subject: NodeObservation | TesseraObservation): { what: string; port: number }[] {
   if (subject.kind === 'QuorumNode') {
     return [
-      { what: 'gateway', port: ports.door },
+      { what: 'gateway', port: ports.gateway },
       { what: 'JSON-RPC', port: ports.gethHttp },
       { what: 'ops', port: ports.ops },
     ];

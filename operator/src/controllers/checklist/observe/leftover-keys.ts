@@ -48,10 +48,10 @@ export function holdsLeftoverKey(
   keys: readonly KeyObservation[],
 ): boolean {
   const plain = new Set(spec.keys.flatMap((key) => (key.secretRef ? [key.name] : [])));
-  const isElsewhere = (lineage: string) => !plain.has(lineage);
+  const isNotPlain = (lineage: string) => !plain.has(lineage);
   const known = new Set(
     keys.flatMap(({ name, publicKey }) =>
-      isElsewhere(generationOf(name).lineage) && publicKey !== undefined ? [publicKey] : [],
+      isNotPlain(generationOf(name).lineage) && publicKey !== undefined ? [publicKey] : [],
     ),
   );
   const lineage = object.metadata.labels?.[KEY_LABEL];
@@ -60,7 +60,7 @@ export function holdsLeftoverKey(
   return [...found].some((one) => {
     const publicKey = publicKeyOf(one);
     // A key that is no longer listed is recognized by the public key stored next to it.
-    return known.has(publicKey) || (isOwn && isElsewhere(lineage) && found.has(publicKey));
+    return known.has(publicKey) || (isOwn && isNotPlain(lineage) && found.has(publicKey));
   });
 }
 

@@ -1,7 +1,7 @@
 import type { MetricsObservation } from '../observations.ts';
 
 /** The series that controls use. A scrape has about a thousand others. */
-const WANTED =
+const USED_SERIES =
   /^(quorum_node_(block|block_timestamp_seconds|peers|tessera_up)|quorum_ledger_(leader|lag_blocks|block|refused_total|transactions_total|account_transactions_total|contracts_total|blocks_total)|quorum_signer_(audit_faults|audit_verified_timestamp_seconds|nonce_gap|oldest_open_seconds|database_up))(\{|$)/;
 
 export function parseMetrics(text: string): MetricsObservation {
@@ -11,7 +11,7 @@ export function parseMetrics(text: string): MetricsObservation {
     const end = line.lastIndexOf(' ');
     const series = line.slice(0, end);
     const value = Number(line.slice(end + 1));
-    if (WANTED.test(series) && Number.isFinite(value)) observed.set(series, value);
+    if (USED_SERIES.test(series) && Number.isFinite(value)) observed.set(series, value);
   }
   return observed;
 }

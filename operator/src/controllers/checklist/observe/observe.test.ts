@@ -51,12 +51,12 @@ describe('a pod observation', () => {
   it('has the times of creation, readiness and deletion', () => {
     const [createdAt, readyAt, endsAt] = [1, 2, 3].map((minute) => `2026-06-01T12:0${minute}:00.000Z`);
     const times = { name: 'x', creationTimestamp: createdAt!, deletionTimestamp: endsAt! };
-    const told = (status: string) => {
+    const summarize = (status: string) => {
       const conditions = [{ type: 'Ready', status, lastTransitionTime: readyAt }];
       return podObservation({ ...pod, metadata: times, status: { conditions } });
     };
-    expect(told('True')).toMatchObject({ createdAt, readyAt, endsAt });
-    expect(told('False').readyAt).toBeUndefined();
+    expect(summarize('True')).toMatchObject({ createdAt, readyAt, endsAt });
+    expect(summarize('False').readyAt).toBeUndefined();
   });
 
   it('includes sidecars, debug containers, Secrets, PVCs and mounts', () => {
@@ -129,11 +129,11 @@ describe('connection probes', () => {
 
   it('allow a node to reach its Tessera, and Tessera to reach the gateways that unseal its keys', () => {
     const observations = passingObservations();
-    const told = (subject: Parameters<typeof permitted>[0]) =>
+    const summarize = (subject: Parameters<typeof permitted>[0]) =>
       permitted(subject, observations).map(({ what, port, listed }) => `${what} ${port} ${listed}`);
-    expect(told(observations.nodes[0]!)).toEqual(['Q2T of alpha-tessera 9101 true']);
-    expect(told(observations.tesseras[0]!)).toEqual(['ops of alpha-validator 9443 true']);
-    expect(told(observations.nodes[1]!)).toEqual([]);
+    expect(summarize(observations.nodes[0]!)).toEqual(['Q2T of alpha-tessera 9101 true']);
+    expect(summarize(observations.tesseras[0]!)).toEqual(['ops of alpha-validator 9443 true']);
+    expect(summarize(observations.nodes[1]!)).toEqual([]);
   });
 
   it('test ingress to both pods of a Tessera, but egress to only one', () => {

@@ -55,7 +55,7 @@ export class ProbeResults {
 
   async probeEgress(
     observed: Observations,
-    ask: RequestEgressProbe,
+    requestProbe: RequestEgressProbe,
     targetOf: (subject: NodeObservation | TesseraObservation, pod: PodObservation) => GatewayTarget | undefined,
   ): Promise<void> {
     const subjects = withPods(observed);
@@ -64,7 +64,7 @@ export class ProbeResults {
       if (gateway === undefined) return;
       const targets = [...forbidden(subject, observed), ...permitted(subject, observed)];
       const reading = await this.#readings.read(`egress ${pod.uid}`, async () => {
-        const found = await ask(
+        const found = await requestProbe(
           gateway,
           targets.map(({ address, port }) => ({ address, port })),
         );
@@ -114,9 +114,9 @@ export function forbidden(
   observed: Pick<Observations, 'nodes' | 'tesseras'>,
   apiServer = process.env.KUBERNETES_SERVICE_HOST,
 ): Target[] {
-  const elsewhere = withPods(observed).filter((one) => one.subject.organization !== subject.organization);
+  const foreignPods = withPods(observed).filter((one) => one.subject.organization !== subject.organization);
   // All pods of a resource share one policy, so one pod per resource is enough.
-  const others = [...new Map(elsewhere.map((one) => [one.subject, one])).values()];
+  const others = [...new Map(foreignPods.map((one) => [one.subject, one])).values()];
   const gateways = others.filter((one) => one.subject.kind === 'QuorumNode').slice(0, 2);
   const tesseras = others.filter((one) => one.subject.kind === 'TesseraNode').slice(0, 2);
   return [
@@ -125,7 +125,7 @@ export function forbidden(
     ...gateways.map(({ subject: { name }, pod }) => ({
       what: `gateway of ${name}`,
       address: pod.address!,
-      port: ports.door,
+      port: ports.gateway,
     })),
     ...tesseras.map(({ subject: { name }, pod }) => ({
       what: `Q2T of ${name}`,
@@ -157,15 +157,15 @@ export function permitted(
     const isOwnTessera = (other: NodeObservation | TesseraObservation) =>
       other.kind === 'TesseraNode' && other.name === name && other.namespace === namespace;
     return [
-      ...first('gateway', ports.door, (other) => other.kind === 'QuorumNode' && isOwn(other)),
+      ...first('gateway', ports.gateway, (other) => other.kind === 'QuorumNode' && isOwn(other)),
       ...first('Q2T', ports.tesseraQ2T, isOwnTessera),
     ];
   }
   const signers = subject.declared.spec.keys.flatMap(({ hsmSealed }) => hsmSealed?.signerRef.name ?? []);
-  const opensKeys = (other: NodeObservation | TesseraObservation) =>
+  const unsealsKeys = (other: NodeObservation | TesseraObservation) =>
     other.kind === 'QuorumNode' && isOwn(other) && signers.includes(other.declared.spec.signerRef?.name ?? '');
   return [
     ...first('P2P', ports.tesseraPeer, (other) => other.kind === 'TesseraNode'),
-    ...first('ops', ports.ops, opensKeys),
+    ...first('ops', ports.ops, unsealsKeys),
   ];
 }

@@ -7,7 +7,7 @@ import { MAX_AGE } from '../control.ts';
  */
 export class Readings {
   readonly #now: () => Date;
-  readonly #kept = new Map<string, { reading: Reading<unknown>; used: number }>();
+  readonly #cache = new Map<string, { reading: Reading<unknown>; used: number }>();
   #round = 0;
 
   constructor(now: () => Date) {
@@ -15,32 +15,32 @@ export class Readings {
   }
 
   /** Never rejects. */
-  async read<T>(name: string, how: () => Promise<T>, keepSeconds: number = MAX_AGE.observation): Promise<Reading<T>> {
+  async read<T>(name: string, load: () => Promise<T>, keepSeconds: number = MAX_AGE.observation): Promise<Reading<T>> {
     let reading: Reading<T>;
     try {
-      reading = { at: this.#now(), value: await how() };
+      reading = { at: this.#now(), value: await load() };
     } catch (error) {
       const failed: Reading<T> = { at: this.#now(), error: messageOf(error) };
-      const before = this.#kept.get(name)?.reading as Reading<T> | undefined;
+      const before = this.#cache.get(name)?.reading as Reading<T> | undefined;
       const good = before !== undefined && 'value' in before && this.#age(before.at) <= keepSeconds;
       reading = good ? before : failed;
     }
-    this.#kept.set(name, { reading, used: this.#round });
+    this.#cache.set(name, { reading, used: this.#round });
     return reading;
   }
 
-  async readCached<T>(name: string, seconds: number, how: () => Promise<T>): Promise<Reading<T>> {
-    const known = this.#kept.get(name);
+  async readCached<T>(name: string, seconds: number, load: () => Promise<T>): Promise<Reading<T>> {
+    const known = this.#cache.get(name);
     if (known !== undefined && 'value' in known.reading && this.#age(known.reading.at) < seconds) {
       known.used = this.#round;
       return known.reading as Reading<T>;
     }
-    return this.read(name, how);
+    return this.read(name, load);
   }
 
   endRound(): void {
     this.#round += 1;
-    for (const [name, { used }] of this.#kept) if (this.#round - used > 10) this.#kept.delete(name);
+    for (const [name, { used }] of this.#cache) if (this.#round - used > 10) this.#cache.delete(name);
   }
 
   #age(at: Date): number {

@@ -45,8 +45,8 @@ describe('the payload database', () => {
   const requests: unknown[] = [];
   beforeEach(() => void requests.splice(0));
   const client = {
-    list: async (type: ResourceType, place: object) => {
-      requests.push([type, place]);
+    list: async (type: ResourceType, options: object) => {
+      requests.push([type, options]);
       return { items: [pod('payloads-1', 'Running'), pod('payloads-1-initdb', 'Succeeded')] };
     },
     get: async (type: ResourceType) => (type === PERSISTENTVOLUMECLAIMS ? { spec: { volumeName: 'v' } } : volume),
@@ -99,8 +99,8 @@ describe('vault credentials', () => {
       role,
       expect.not.stringMatching(secret!),
     ]);
-    const elsewhere = await fingerprints({ roleId: 'a-role', secretId: 'a-secret' }, 'https://other.example');
-    expect(elsewhere).toEqual([expect.not.stringMatching(role!), secret]);
+    const otherVault = await fingerprints({ roleId: 'a-role', secretId: 'a-secret' }, 'https://other.example');
+    expect(otherVault).toEqual([expect.not.stringMatching(role!), secret]);
     const json = JSON.stringify(await read({ roleId: 'a-role', secretId: 'a-secret' }));
     expect(json).toMatch(/roleId[^"]*demo-alpha\/login/);
     expect(json).not.toMatch(/a-role|a-secret/);

@@ -47,8 +47,8 @@ export function volumeObservation(claim: string, volume: PersistentVolume | unde
     ...new Set(
       terms.flatMap(({ matchExpressions = [] }) =>
         matchExpressions.flatMap((one) => {
-          const isMeant = typeof key === 'string' ? one.key === key : key.test(one.key);
-          return isMeant && one.operator === 'In' ? (one.values ?? []) : [];
+          const matchesKey = typeof key === 'string' ? one.key === key : key.test(one.key);
+          return matchesKey && one.operator === 'In' ? (one.values ?? []) : [];
         }),
       ),
     ),

@@ -13,7 +13,7 @@ const NODE_LOCAL_CACHE = '169.254.20.10';
 const udpAndTcp = (port: number) => ['UDP', 'TCP'].map((protocol) => ({ port, protocol }));
 
 /** Has no owner (see `defaultDeny`). The chart has the same pod rules for the operator. */
-export function allowDns(place: OrganizationScope, { nameservers = [], rules = [] }: ClusterDns = {}): NetworkPolicy {
+export function allowDns(scope: OrganizationScope, { nameservers = [], rules = [] }: ClusterDns = {}): NetworkPolicy {
   // A DNS cache on the host network is not a pod and its address is not translated, so only an ipBlock matches it.
   const addresses = [...new Set([NODE_LOCAL_CACHE, ...nameservers])]
     .filter(isRoutable)
@@ -25,8 +25,8 @@ export function allowDns(place: OrganizationScope, { nameservers = [], rules = [
       apiVersion: 'networking.k8s.io/v1',
       kind: 'NetworkPolicy',
       name: 'allow-dns',
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
     },
     {
       spec: {

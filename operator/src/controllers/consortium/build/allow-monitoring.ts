@@ -5,15 +5,15 @@ import { podsIn } from '../../../domain/workload/network-policy.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /** Opens the ops port, where the client certificate determines what a caller may request. Has no owner. */
-export function allowMonitoring(place: OrganizationScope, monitoringNamespace: string): NetworkPolicy {
+export function allowMonitoring(scope: OrganizationScope, monitoringNamespace: string): NetworkPolicy {
   const components = ['node', 'tessera', 'signer'];
   return manifest(
     {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'NetworkPolicy',
       name: 'allow-monitoring',
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
     },
     {
       spec: {

@@ -11,7 +11,7 @@ import { type OrganizationScope, organizationLabels } from '../../../domain/work
 export const caConfigMaps = [objectNames.organizationCa, objectNames.membersCa, objectNames.operatorCa] as const;
 
 export function caConfigMap(
-  place: OrganizationScope,
+  scope: OrganizationScope,
   name: (typeof caConfigMaps)[number],
   pem: string,
   issuer?: IssuerRef,
@@ -21,8 +21,8 @@ export function caConfigMap(
       apiVersion: 'v1',
       kind: 'ConfigMap',
       name,
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
       annotations: issuer && { [ISSUER_ANNOTATION]: renderIssuer(issuer) },
     },
     { data: { 'ca.crt': pem } },
@@ -30,8 +30,8 @@ export function caConfigMap(
 }
 
 /** @param members PEM CA certificates by organization */
-export function membersCaConfigMap(place: OrganizationScope, members: ReadonlyMap<string, string>): ConfigMap {
-  const configMap = caConfigMap(place, objectNames.membersCa, bundle([...members.values()]));
+export function membersCaConfigMap(scope: OrganizationScope, members: ReadonlyMap<string, string>): ConfigMap {
+  const configMap = caConfigMap(scope, objectNames.membersCa, bundle([...members.values()]));
   const owners = Object.fromEntries([...members].map(([name, pem]) => [name, trustedIn(pem)]));
   const annotations = { [MEMBER_CAS_ANNOTATION]: JSON.stringify(owners) };
   return { ...configMap, metadata: { ...configMap.metadata, annotations } };

@@ -7,14 +7,14 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /** Created once, never overwritten, and has no owner. The key never leaves the namespace. */
-export function caSecret(place: OrganizationScope, ca: Ca): Secret {
+export function caSecret(scope: OrganizationScope, ca: Ca): Secret {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Secret',
       name: objectNames.organizationCa,
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
       annotations: NO_PRUNE_MARKS,
     },
     {

@@ -16,7 +16,7 @@ import { bundle } from '../../../domain/pki/ca.ts';
 import { memberDirectory } from '../members.ts';
 import type { Observation } from '../observation.ts';
 import { caSecret } from './ca-secret.ts';
-import { type Child, children, foundation } from './children.ts';
+import { type Child, children, namespaceAndRbac } from './children.ts';
 import { genesisConfigMap } from './genesis-config-map.ts';
 
 function yaml(list: readonly Child[]): string {
@@ -38,12 +38,12 @@ const segmented = consortium({
     name === 'alpha' ? { name, transactionManagers: 'Namespace' } : { name },
   ),
 });
-const place = { consortium: 'demo', organization: 'alpha', namespace: 'demo-alpha' };
+const scope = { consortium: 'demo', organization: 'alpha', namespace: 'demo-alpha' };
 
 describe('manifests (golden files; update with vitest -u and read the difference)', () => {
   it('builds the Namespace and its RoleBinding', async () => {
     const [claim] = decideClaims(consortium(), [], new Map());
-    const list = foundation(consortium(), claim!, {
+    const list = namespaceAndRbac(consortium(), claim!, {
       namespace: 'quorum-operator',
       serviceAccount: 'quorum-operator',
       clusterDomain: 'cluster.local',
@@ -67,9 +67,9 @@ describe('manifests (golden files; update with vitest -u and read the difference
   it('builds the objects that are created once', async () => {
     const key = { nodekey: '0'.repeat(63).concat('1'), ...fixedIdentity('golden') };
     const list = [
-      nodeKeySecret({ ...place, node: 'alpha-validator' }, key),
-      caSecret(place, { certificatePem: fakePem('alpha'), keyPem: 'PRIVATE' }),
-      genesisConfigMap(place, { 'genesis.json': '{}', configHash: 'ab' }),
+      nodeKeySecret({ ...scope, node: 'alpha-validator' }, key),
+      caSecret(scope, { certificatePem: fakePem('alpha'), keyPem: 'PRIVATE' }),
+      genesisConfigMap(scope, { 'genesis.json': '{}', configHash: 'ab' }),
     ];
     await expect(list.map((manifest) => stringify(manifest)).join('---\n')).toMatchFileSnapshot(
       '../../../../test/golden/consortium/created-once.yaml',
@@ -160,11 +160,11 @@ describe('the member directory', () => {
   });
 
   it('lists each Tessera with its URL, and its keys once known', () => {
-    const tessera = (publicKeys?: string[], type = 'None', outside?: string) =>
+    const tessera = (publicKeys?: string[], type = 'None', externalUrl?: string) =>
       ({
         metadata: { name: 'alpha-tessera', namespace: 'demo-alpha' },
         spec: { exposure: { type } },
-        status: { publicKeys, url: outside },
+        status: { publicKeys, url: externalUrl },
       }) as unknown as TesseraNode;
     const url = 'https://alpha-tessera.demo-alpha.svc.cluster.local:9000/';
     const at = (node: TesseraNode) =>

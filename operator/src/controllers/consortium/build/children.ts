@@ -38,16 +38,16 @@ export interface Child {
 }
 
 /** The Namespace and its RoleBindings. The operator cannot read anything in the namespace until they exist. */
-export function foundation(
+export function namespaceAndRbac(
   { metadata, spec }: Pick<Consortium, 'metadata' | 'spec'>,
   claim: Claim,
   operator: Observation['operator'] & { readonly openshift?: boolean },
 ): Child[] {
-  const place = { consortium: metadata.name, organization: claim.organization.name, namespace: claim.namespace };
+  const scope = { consortium: metadata.name, organization: claim.organization.name, namespace: claim.namespace };
   return [
-    { type: NAMESPACES, manifest: namespace(place, spec.environment) },
-    { type: ROLEBINDINGS, manifest: roleBinding(place, operator) },
-    ...(operator.openshift ? [{ type: ROLEBINDINGS, manifest: sccBinding(place) }] : []),
+    { type: NAMESPACES, manifest: namespace(scope, spec.environment) },
+    { type: ROLEBINDINGS, manifest: roleBinding(scope, operator) },
+    ...(operator.openshift ? [{ type: ROLEBINDINGS, manifest: sccBinding(scope) }] : []),
   ];
 }
 
@@ -63,20 +63,20 @@ export function children(
 ): Child[] {
   return observation.organizations.flatMap((organization) => {
     const { name, namespace, tesseraNamespace } = organization;
-    const place: OrganizationScope = {
+    const scope: OrganizationScope = {
       consortium: observation.consortium.metadata.name,
       organization: name,
       namespace,
     };
     return [
-      ...commonChildren(observation, directory, organization, place),
+      ...commonChildren(observation, directory, organization, scope),
       ...(forks && forks.accepted.length > 0
-        ? [{ type: CONFIGMAPS, manifest: configurationConfigMap(place, forks.configuration) }]
+        ? [{ type: CONFIGMAPS, manifest: configurationConfigMap(scope, forks.configuration) }]
         : []),
       // A separate Tessera namespace gets CA certificates, but no chain configuration and no CA key.
       ...(tesseraNamespace === undefined
         ? []
-        : commonChildren(observation, directory, organization, { ...place, namespace: tesseraNamespace })),
+        : commonChildren(observation, directory, organization, { ...scope, namespace: tesseraNamespace })),
     ];
   });
 }
@@ -85,39 +85,39 @@ function commonChildren(
   observation: Observation,
   directory: MemberDirectory | undefined,
   organization: Observation['organizations'][number],
-  place: OrganizationScope,
+  scope: OrganizationScope,
 ): Child[] {
   return [
-    { type: NETWORKPOLICIES, manifest: defaultDeny(place) },
-    { type: NETWORKPOLICIES, manifest: allowDns(place, observation.operator.dns) },
-    ...monitoring(observation, place),
-    { type: RESOURCEQUOTAS, manifest: quota(place) },
-    { type: LIMITRANGES, manifest: limitRange(place) },
-    ...peerServices(observation, place),
-    ...caBundles(observation, organization, place),
-    ...(directory ? [{ type: CONFIGMAPS, manifest: membersConfigMap(place, sortDirectory(directory)) }] : []),
+    { type: NETWORKPOLICIES, manifest: defaultDeny(scope) },
+    { type: NETWORKPOLICIES, manifest: allowDns(scope, observation.operator.dns) },
+    ...monitoring(observation, scope),
+    { type: RESOURCEQUOTAS, manifest: quota(scope) },
+    { type: LIMITRANGES, manifest: limitRange(scope) },
+    ...peerServices(observation, scope),
+    ...caBundles(observation, organization, scope),
+    ...(directory ? [{ type: CONFIGMAPS, manifest: membersConfigMap(scope, sortDirectory(directory)) }] : []),
   ];
 }
 
-function monitoring({ operator: { monitoringNamespace } }: Observation, place: OrganizationScope): Child[] {
+function monitoring({ operator: { monitoringNamespace } }: Observation, scope: OrganizationScope): Child[] {
   if (monitoringNamespace === undefined) return [];
-  return [{ type: NETWORKPOLICIES, manifest: allowMonitoring(place, monitoringNamespace) }];
+  return [{ type: NETWORKPOLICIES, manifest: allowMonitoring(scope, monitoringNamespace) }];
 }
 
-function peerServices(observation: Observation, place: OrganizationScope): Child[] {
+function peerServices(observation: Observation, scope: OrganizationScope): Child[] {
   return hostedValidators(observation)
-    .filter((node) => node.namespace === place.namespace)
-    .map((node) => ({ type: SERVICES, manifest: peerService({ ...place, node: node.name }) }));
+    .filter((node) => node.namespace === scope.namespace)
+    .map((node) => ({ type: SERVICES, manifest: peerService({ ...scope, node: node.name }) }));
 }
 
 function caBundles(
   observation: Observation,
   organization: Observation['organizations'][number],
-  place: OrganizationScope,
+  scope: OrganizationScope,
 ): Child[] {
   const configMap = (...[name, pem, issuer]: DropFirst<Parameters<typeof caConfigMap>>) => ({
     type: CONFIGMAPS,
-    manifest: caConfigMap(place, name, pem, issuer),
+    manifest: caConfigMap(scope, name, pem, issuer),
   });
   // Publish no CA until it is certain that no two organizations share one.
   const own = mayBeTrusted(observation) ? organizationBundle(organization) : undefined;
@@ -125,7 +125,7 @@ function caBundles(
   return [
     configMap(objectNames.operatorCa, bundle([observation.operatorCa.caPem])),
     ...(own === undefined ? [] : [configMap(objectNames.organizationCa, own, organization.managed?.issuer)]),
-    ...(members === undefined ? [] : [{ type: CONFIGMAPS, manifest: membersCaConfigMap(place, members) }]),
+    ...(members === undefined ? [] : [{ type: CONFIGMAPS, manifest: membersCaConfigMap(scope, members) }]),
   ];
 }
 

@@ -6,14 +6,14 @@ import { type OrganizationScope, organizationLabels } from '../../../domain/work
  * Has no owner: if it were garbage-collected with the Consortium, running nodes would be open to the whole cluster.
  * Policies, quota and limits therefore remain until the namespace is deleted or the user removes them.
  */
-export function defaultDeny(place: OrganizationScope): NetworkPolicy {
+export function defaultDeny(scope: OrganizationScope): NetworkPolicy {
   return manifest(
     {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'NetworkPolicy',
       name: 'default-deny',
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
     },
     { spec: { podSelector: {}, policyTypes: ['Ingress', 'Egress'] } },
   );

@@ -5,14 +5,14 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /** Every block depends on the genesis, so this ConfigMap is created once, is immutable and has no owner. */
-export function genesisConfigMap(place: OrganizationScope, data: Record<string, string>): ConfigMap {
+export function genesisConfigMap(scope: OrganizationScope, data: Record<string, string>): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      name: objectNames.genesis(place.consortium),
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      name: objectNames.genesis(scope.consortium),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
     },
     { immutable: true, ...genesisContent(data) },
   );

@@ -6,14 +6,14 @@ import { type OrganizationScope, organizationLabels } from '../../../domain/work
  * Builds the default container requests and memory limit, so that an unrelated pod cannot starve the nodes. There is no
  * default CPU limit: it would throttle containers that deliberately set only a request.
  */
-export function limitRange(place: OrganizationScope): LimitRange {
+export function limitRange(scope: OrganizationScope): LimitRange {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'LimitRange',
       name: 'organization',
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
     },
     {
       spec: {

@@ -4,14 +4,14 @@ import { MEMBERS_KEY, type MemberDirectory, renderDirectory } from '../../../dom
 import { manifest } from '../../../domain/workload/manifest.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
-export function membersConfigMap(place: OrganizationScope, directory: MemberDirectory): ConfigMap {
+export function membersConfigMap(scope: OrganizationScope, directory: MemberDirectory): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      name: objectNames.members(place.consortium),
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      name: objectNames.members(scope.consortium),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
     },
     { data: { [MEMBERS_KEY]: renderDirectory(directory) } },
   );

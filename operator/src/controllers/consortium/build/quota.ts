@@ -3,14 +3,14 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
 /** Object counts for dozens of nodes. The platform team can limit CPU and memory with a second ResourceQuota. */
-export function quota(place: OrganizationScope): ResourceQuota {
+export function quota(scope: OrganizationScope): ResourceQuota {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'ResourceQuota',
       name: 'organization',
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
     },
     {
       spec: {

@@ -5,7 +5,7 @@ import { type OrganizationScope, organizationLabels } from '../../../domain/work
 
 /** Grants the operator its permissions in one namespace. Secrets are never readable cluster-wide. */
 export function roleBinding(
-  place: OrganizationScope,
+  scope: OrganizationScope,
   operator: { namespace: string; serviceAccount: string },
 ): RoleBinding {
   return manifest(
@@ -13,8 +13,8 @@ export function roleBinding(
       apiVersion: 'rbac.authorization.k8s.io/v1',
       kind: 'RoleBinding',
       name: 'quorum-operator',
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
     },
     {
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: ORGANIZATION_CLUSTER_ROLE },

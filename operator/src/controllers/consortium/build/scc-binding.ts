@@ -6,19 +6,19 @@ import { type OrganizationScope, organizationLabels } from '../../../domain/work
 const SCC_CLUSTER_ROLE = 'quorum-operator-scc';
 
 /** On OpenShift, lets every pod of the namespace run with a fixed non-root uid. Pod Security `restricted` still applies. */
-export function sccBinding(place: OrganizationScope): RoleBinding {
+export function sccBinding(scope: OrganizationScope): RoleBinding {
   const apiGroup = 'rbac.authorization.k8s.io';
   return manifest(
     {
       apiVersion: `${apiGroup}/v1`,
       kind: 'RoleBinding',
       name: SCC_CLUSTER_ROLE,
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
     },
     {
       roleRef: { apiGroup, kind: 'ClusterRole', name: SCC_CLUSTER_ROLE },
-      subjects: [{ apiGroup, kind: 'Group', name: `system:serviceaccounts:${place.namespace}` }],
+      subjects: [{ apiGroup, kind: 'Group', name: `system:serviceaccounts:${scope.namespace}` }],
     },
   );
 }

@@ -11,14 +11,14 @@ export function configurationName(consortium: string, { sha256 }: Pick<ChainConf
 }
 
 /** The genesis with transitions. Immutable, and kept as a record of the configuration that nodes received. */
-export function configurationConfigMap(place: OrganizationScope, configuration: ChainConfiguration): ConfigMap {
+export function configurationConfigMap(scope: OrganizationScope, configuration: ChainConfiguration): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      name: configurationName(place.consortium, configuration),
-      namespace: place.namespace,
-      labels: organizationLabels(place.consortium, place.organization),
+      name: configurationName(scope.consortium, configuration),
+      namespace: scope.namespace,
+      labels: organizationLabels(scope.consortium, scope.organization),
     },
     {
       immutable: true,

@@ -12,13 +12,13 @@ import { statusOf } from '../status.ts';
 const transition = { block: 2000, blockPeriodSeconds: 5, requestTimeoutSeconds: 10, maxRequestTimeoutSeconds: 50 };
 
 let caPem: string;
-let given: ConsortiumStatus;
+let acceptedStatus: ConsortiumStatus;
 let target: string;
 
 beforeAll(async () => {
   caPem = (await createCa({ commonName: 'demo', now, days: 3650 })).certificatePem;
-  given = transitionState(network(10, () => 'old')).status;
-  target = given.chainConfiguration!.configHash;
+  acceptedStatus = transitionState(network(10, () => 'old')).status;
+  target = acceptedStatus.chainConfiguration!.configHash;
 });
 
 function network(
@@ -74,12 +74,12 @@ describe('TransitionReady', () => {
   });
 
   it('is TransitionImminent when less time is left than a rollout takes', () => {
-    const near = network(1990, (index) => (index ? target : 'old'), { status: given });
+    const near = network(1990, (index) => (index ? target : 'old'), { status: acceptedStatus });
     expect(transitionState(near)).toMatchObject({ value: 'False', reason: 'TransitionImminent' });
   });
 
   it('is TransitionMissed when the block passes while a node lacks the transition', () => {
-    const past = network(2001, (index) => (index ? target : 'old'), { status: given });
+    const past = network(2001, (index) => (index ? target : 'old'), { status: acceptedStatus });
     const { reason, message, status } = transitionState(past);
     expect(reason).toBe('TransitionMissed');
     expect(message).toMatch(/demo-alpha\/alpha-validator\.$/);

@@ -14,14 +14,14 @@ type TransitionCondition = Omit<NewCondition, 'observedGeneration'>;
 export function missingNodes({ consortium, nodes }: Observation, plan: ForkPlan): string[] {
   if (plan.accepted.length === 0) return [];
   const coming = upcoming(plan).length > 0;
-  const here = nodes.flatMap(({ namespace, name, quorumNode }) => {
+  const hostedNodes = nodes.flatMap(({ namespace, name, quorumNode }) => {
     const reported = quorumNode?.status?.configHash;
     // A node that has not reported yet will start with the current configuration. Before a transition it still counts
     // as missing until it does report.
-    const lacks = reported === undefined ? coming : reported !== plan.configuration.configHash;
-    return quorumNode && lacks ? [`${namespace}/${name}`] : [];
+    const isOutdated = reported === undefined ? coming : reported !== plan.configuration.configHash;
+    return quorumNode && isOutdated ? [`${namespace}/${name}`] : [];
   });
-  return [...here, ...(coming ? unconfirmedOrganizations(consortium, plan) : [])];
+  return [...hostedNodes, ...(coming ? unconfirmedOrganizations(consortium, plan) : [])];
 }
 
 function unconfirmedOrganizations({ spec }: Consortium, plan: ForkPlan): string[] {
@@ -30,8 +30,8 @@ function unconfirmedOrganizations({ spec }: Consortium, plan: ForkPlan): string[
     .filter(({ hosted, name, remote }) => {
       const runs =
         (remote?.enodes.length ?? 0) > 0 || spec.validators.some(({ organization }) => organization === name);
-      const given = (spec.transitions ?? []).filter(({ confirmedBy = [] }) => confirmedBy.includes(name));
-      return !hosted && runs && !blocks.every((block) => given.some((one) => one.block === block));
+      const confirmed = (spec.transitions ?? []).filter(({ confirmedBy = [] }) => confirmedBy.includes(name));
+      return !hosted && runs && !blocks.every((block) => confirmed.some((one) => one.block === block));
     })
     .map(({ name }) => `organization ${name}`);
 }

@@ -103,8 +103,8 @@ export class RemoteValidatorVotes {
     // Until the genesis is recorded, the declared validators may not belong to this chain.
     if (!status?.genesis) return { kind: 'done' };
     const voters = queryableNodes(this.#deps.informers, this.#nodes(metadata.name));
-    const answers = await poll(this.#deps.gateways, voters, log);
-    const set = agreedSet(answers.filter(({ answer }) => answer !== undefined));
+    const responses = await poll(this.#deps.gateways, voters, log);
+    const set = agreedSet(responses.filter(({ response: result }) => result !== undefined));
     const directory = this.#directory(metadata.name);
     if (!directory) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.waiting };
     const pending = pendingVotes({
@@ -112,10 +112,10 @@ export class RemoteValidatorVotes {
       directory,
       nodes: this.#nodes(metadata.name),
       set: set ?? [],
-      proposals: answers.flatMap(({ answer }) => Object.entries(answer?.proposals ?? {})),
+      proposals: responses.flatMap(({ response: result }) => Object.entries(result?.proposals ?? {})),
       connected: await this.#connected(consortium, set, voters, log),
     });
-    const results = await this.#vote(metadata.name, pending, answers, voters, log);
+    const results = await this.#vote(metadata.name, pending, responses, voters, log);
     return this.#conclude(consortium, directory, set, results, log);
   }
 
@@ -123,19 +123,19 @@ export class RemoteValidatorVotes {
   async #vote(
     consortium: string,
     pending: readonly PendingVote[],
-    answers: readonly Voter[],
+    responses: readonly Voter[],
     voters: readonly VotingNode[],
     log: Logger,
-  ): Promise<{ question: PendingVote; answer: VoteOutcome }[]> {
-    const results: { question: PendingVote; answer: VoteOutcome }[] = [];
-    for (const question of pending) {
-      const { subject, goal } = question;
+  ): Promise<{ vote: PendingVote; result: VoteOutcome }[]> {
+    const results: { vote: PendingVote; result: VoteOutcome }[] = [];
+    for (const vote of pending) {
+      const { subject, goal } = vote;
       const lockedOut = goal === 'out' && !this.#lock.take(consortium, subject);
-      const answer: VoteOutcome = lockedOut
+      const result: VoteOutcome = lockedOut
         ? { kind: 'locked-out' }
-        : await takeVoteWith(answers, this.#deps.gateways, { ...question, voters }, log);
-      if (goal !== 'out' || answer.kind !== 'vote') this.#lock.release(subject);
-      results.push({ question, answer });
+        : await takeVoteWith(responses, this.#deps.gateways, { ...vote, voters }, log);
+      if (goal !== 'out' || result.kind !== 'vote') this.#lock.release(subject);
+      results.push({ vote, result });
     }
     return results;
   }
@@ -144,28 +144,26 @@ export class RemoteValidatorVotes {
     consortium: Consortium,
     directory: MemberDirectory,
     set: readonly string[] | undefined,
-    results: readonly { question: PendingVote; answer: VoteOutcome }[],
+    results: readonly { vote: PendingVote; result: VoteOutcome }[],
     log: Logger,
   ): Promise<Outcome> {
     const { name } = consortium.metadata;
     const before = this.#known.get(name);
     const organizations = new Map(allNodes(directory).map(({ address, organization }) => [address, organization]));
     // Until a hosted node reports the validator set, report only removals.
-    const reportable = set ? results : results.filter(({ question }) => question.goal === 'out');
-    const findings = reportable.flatMap(
-      ({ question, answer }) => findingOf(question, answer, name, organizations) ?? [],
-    );
-    const voting = results.flatMap(({ question, answer }) => (answer.kind === 'vote' ? question : []));
+    const reportable = set ? results : results.filter(({ vote }) => vote.goal === 'out');
+    const findings = reportable.flatMap(({ vote, result }) => findingOf(vote, result, name, organizations) ?? []);
+    const voting = results.flatMap(({ vote, result }) => (result.kind === 'vote' ? vote : []));
     for (const { subject } of before?.voting ?? []) {
-      if (!results.some(({ question }) => question.subject === subject)) this.#lock.release(subject);
+      if (!results.some(({ vote }) => vote.subject === subject)) this.#lock.release(subject);
     }
     if (set) this.#emitResults(consortium, before?.voting ?? [], set);
     const state = { set: set ?? before?.state.set, condition: agreement(findings) };
     const out = await this.#disconnect(name, directory, set, before?.out ?? [], log);
     this.#known.set(name, { state, voting, out });
     if (!isDeepStrictEqual(before?.state, state)) this.#notify(keyOf(consortium));
-    const underWay = voting.length > 0 || out.length > 0 || results.some(({ answer }) => answer.kind === 'settle');
-    if (underWay) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.voting };
+    const inProgress = voting.length > 0 || out.length > 0 || results.some(({ result }) => result.kind === 'settle');
+    if (inProgress) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.voting };
     return { kind: 'requeue', afterSeconds: findings.length > 0 ? REQUEUE_SECONDS.waiting : REQUEUE_SECONDS.agreed };
   }
 
@@ -224,11 +222,11 @@ export class RemoteValidatorVotes {
       if (!target) return [];
       return (await this.#deps.gateways.consensus(target, 'admin_peers')) as { readonly id: string }[];
     });
-    const answers = await Promise.allSettled(peers);
+    const responses = await Promise.allSettled(peers);
     return new Set(
-      answers.flatMap((answer) => {
-        if (answer.status === 'fulfilled') return answer.value.map(({ id }) => addressOfNodeId(id));
-        log.debug({ err: answer.reason }, 'Failed to read the peers of a node');
+      responses.flatMap((result) => {
+        if (result.status === 'fulfilled') return result.value.map(({ id }) => addressOfNodeId(id));
+        log.debug({ err: result.reason }, 'Failed to read the peers of a node');
         return [];
       }),
     );

@@ -53,14 +53,14 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
   let server: ChildProcess;
   let output = '';
   let port: number;
-  let query: (sql: string, who: Caller) => Promise<string>;
+  let query: (sql: string, caller: Caller) => Promise<string>;
   let trust: Ca;
 
-  function place(path: string): string {
+  function localPath(path: string): string {
     return join(folder, path.slice(1));
   }
 
-  const script = (): string => place(`${postgresPaths.config}/start.sh`);
+  const script = (): string => localPath(`${postgresPaths.config}/start.sh`);
 
   async function startAndWait(): Promise<void> {
     output = '';
@@ -70,7 +70,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
 
   async function refusal(): Promise<string> {
     await expect(run('/bin/sh', [script()], asInPod)).rejects.toMatchObject({ code: 1 });
-    return readFileSync(place(postgresPaths.terminationMessage), 'utf8');
+    return readFileSync(localPath(postgresPaths.terminationMessage), 'utf8');
   }
 
   function start(): ChildProcess {
@@ -105,7 +105,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
     const moved = (text: string) =>
       Object.values(postgresPaths)
         .sort((a, b) => b.length - a.length)
-        .reduce((all, path) => all.replaceAll(new RegExp(`(?<![\\w/])${path}`, 'g'), place(path)), text)
+        .reduce((all, path) => all.replaceAll(new RegExp(`(?<![\\w/])${path}`, 'g'), localPath(path)), text)
         .replace('port = 5432', `port = ${port}`)
         .replace('sleep 30', 'sleep 1');
     const files: Record<string, string> = {
@@ -117,18 +117,18 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
       [`${postgresPaths.organizationCa}/ca.crt`]: ca.certificatePem,
     };
     for (const path of [postgresPaths.config, postgresPaths.tls, postgresPaths.organizationCa]) {
-      mkdirSync(place(path), { recursive: true });
+      mkdirSync(localPath(path), { recursive: true });
     }
     for (const path of [postgresPaths.volume, postgresPaths.run, dirname(postgresPaths.terminationMessage)]) {
-      mkdirSync(place(path), { recursive: true });
-      chownSync(place(path), user.uid, user.gid);
+      mkdirSync(localPath(path), { recursive: true });
+      chownSync(localPath(path), user.uid, user.gid);
     }
     // In a PVC from release 0.1.0, containerd leaves the root-owned mount point of the official image's VOLUME.
-    mkdirSync(place(postgresPaths.data));
-    for (const [path, text] of Object.entries(files)) writeFileSync(place(path), text);
+    mkdirSync(localPath(postgresPaths.data));
+    for (const [path, text] of Object.entries(files)) writeFileSync(localPath(path), text);
     // Like the kubelet, make the Secret's file owned by root and readable by the pod's group.
-    chownSync(place(`${postgresPaths.tls}/tls.key`), 0, user.gid);
-    chmodSync(place(`${postgresPaths.tls}/tls.key`), 0o440);
+    chownSync(localPath(`${postgresPaths.tls}/tls.key`), 0, user.gid);
+    chmodSync(localPath(`${postgresPaths.tls}/tls.key`), 0o440);
 
     writeFileSync(join(folder, 'ca.crt'), ca.certificatePem);
     query = async (
@@ -177,9 +177,9 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
     await expect(run('id', ['-un'], asInPod)).rejects.toThrow();
     const plan = { image: 'postgres:15', storage: { size: '1Gi' }, deletionPolicy: 'Retain', regions: [] } as const;
     const [container] = postgresStatefulSet(frameOf(signer()), plan).spec.template.spec.containers;
-    const here: Record<string, string> = { [postgresPaths.run]: place(postgresPaths.run), 5432: String(port) };
+    const here: Record<string, string> = { [postgresPaths.run]: localPath(postgresPaths.run), 5432: String(port) };
     for (const probe of ['startupProbe', 'readinessProbe', 'livenessProbe'] as const) {
-      const [program, ...args] = container![probe]!.exec!.command!.map((word) => here[word] ?? word);
+      const [program, ...args] = container![probe]!.exec!.command!.map((arg) => here[arg] ?? arg);
       await expect(run(program!, args, asInPod)).resolves.toEqual({ stdout: '', stderr: '' });
     }
   });
@@ -224,10 +224,10 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
     await expect(once(after)).rejects.toThrow();
 
     // As in a CA rotation: trust both CAs, then renew the server certificate.
-    writeFileSync(place(`${postgresPaths.organizationCa}/ca.crt`), fresh.certificatePem + trust.certificatePem);
+    writeFileSync(localPath(`${postgresPaths.organizationCa}/ca.crt`), fresh.certificatePem + trust.certificatePem);
     const renewed = await issue(fresh, 'db', 'server');
-    writeFileSync(place(`${postgresPaths.tls}/tls.key`), renewed.keyPem);
-    writeFileSync(place(`${postgresPaths.tls}/tls.crt`), renewed.certificatePem);
+    writeFileSync(localPath(`${postgresPaths.tls}/tls.key`), renewed.keyPem);
+    writeFileSync(localPath(`${postgresPaths.tls}/tls.crt`), renewed.certificatePem);
     await vi.waitFor(() => once(after), { timeout: 30_000, interval: 200 });
     // A client that trusts only the old CA cannot connect, but the open connection survives.
     await expect(once(before)).rejects.toThrow(/certificate/);
@@ -239,7 +239,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
 
   it('refuses a volume of another major version or without PG_VERSION, and keeps the data', async () => {
     await stop(server);
-    const versionFile = place(`${postgresPaths.data}/PG_VERSION`);
+    const versionFile = localPath(`${postgresPaths.data}/PG_VERSION`);
     const version = readFileSync(versionFile, 'utf8');
     writeFileSync(versionFile, '11\n');
     expect(await refusal()).toMatch(new RegExp(`PostgreSQL 11\\b.*PostgreSQL ${version.trim()}\\b.*postgres:11`));
@@ -255,7 +255,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
 
   it('starts with its data after the kubelet applies fsGroup to the volume', async () => {
     await stop(server);
-    await run('chmod', ['-R', 'g+rwX', place(postgresPaths.volume)]);
+    await run('chmod', ['-R', 'g+rwX', localPath(postgresPaths.volume)]);
     await startAndWait();
     expect(await query('SELECT value FROM kept', own)).toBe('42');
   });

@@ -19,7 +19,7 @@ export function signerService(frame: SignerFrame): Service {
         type: 'ClusterIP',
         ipFamilyPolicy: 'PreferDualStack',
         selector: { [labels.signer]: frame.name },
-        ports: [{ name: GATEWAY, port: ports.door, targetPort: ports.door, protocol: 'TCP' }],
+        ports: [{ name: GATEWAY, port: ports.gateway, targetPort: ports.gateway, protocol: 'TCP' }],
       },
     },
   );

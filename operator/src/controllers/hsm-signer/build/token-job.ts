@@ -60,7 +60,7 @@ export function tokenConfig(frame: SignerFrame, plan: TokenPlan): TokenConfig {
       ? { softhsm: { directory: paths.softhsm, securityOfficerPinFile: `${paths.pin}/so-pin` } }
       : {}),
     pins: { serviceFile: `${paths.pin}/service-pin`, accountFile: `${paths.pin}/account-pin` },
-    account: { ...tokenName(plan.token), keys: plan.keys.map(wantedKey) },
+    account: { ...tokenName(plan.token), keys: plan.keys.map(keyConfig) },
     service: { ...tokenName(plan.service), keys: [{ name: 'service', label: SERVICE_KEY_LABEL }], sealing: true },
     ...(plan.exportable ? { exportable: true } : {}),
     ...(plan.replacement ? { replacement: plan.replacement } : {}),
@@ -69,7 +69,7 @@ export function tokenConfig(frame: SignerFrame, plan: TokenPlan): TokenConfig {
   };
 }
 
-function wantedKey({
+function keyConfig({
   name,
   label,
   address,

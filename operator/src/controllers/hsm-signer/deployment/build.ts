@@ -134,7 +134,7 @@ function podSpec(frame: SignerFrame, plan: DeploymentPlan, gatewaySecret: string
     configFile: `${gatewayPaths.config}/${GATEWAY}.json`,
     environment: frame.environment,
     env: [issuersVariable],
-    ports: [{ name: GATEWAY, containerPort: ports.door }],
+    ports: [{ name: GATEWAY, containerPort: ports.gateway }],
     mounts: [
       { name: `${GATEWAY}-config`, mountPath: gatewayPaths.config, readOnly: true },
       issuersMount,
@@ -192,10 +192,10 @@ export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess
     spec: policySpec(
       signerSelector(frame, 'signer'),
       [
-        { port: ports.door, peers: clients },
+        { port: ports.gateway, peers: clients },
         { port: ports.ops, peers: [operatorPods(access.operatorNamespace), ...tesseraPods, backups] },
       ],
-      [{ port: ports.door, peers: [nodes] }, access.database, ...access.hsm],
+      [{ port: ports.gateway, peers: [nodes] }, access.database, ...access.hsm],
     ),
   });
 }

@@ -14,7 +14,7 @@ import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
 import { serviceNames } from '../../../domain/workload/service-names.ts';
 import { matchesDesired } from '../../../runtime/matches-desired.ts';
 import { frameOf, type SignerFrame, signerLabels } from '../frame.ts';
-import type { DeploymentReading, SignerObservation } from '../observation.ts';
+import type { DeploymentObservation, SignerObservation } from '../observation.ts';
 import {
   gatewaysConfigMap,
   signerDeployment,
@@ -34,7 +34,7 @@ type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'now'
 export async function applyDeployment(
   deps: ChildDeps,
   observation: SignerObservation,
-): Promise<{ certificates: EnsuredCertificate[]; reading: Pick<DeploymentReading, 'deployment' | 'changing'> }> {
+): Promise<{ certificates: EnsuredCertificate[]; reading: Pick<DeploymentObservation, 'deployment' | 'changing'> }> {
   const frame = frameOf(observation.signer);
   const { namespace, name } = frame;
   const { gateways = [], directory } = observation.pods ?? {};
@@ -60,15 +60,15 @@ export async function applyDeployment(
     apply(deps, PODDISRUPTIONBUDGETS, signerDisruptionBudget(frame)),
     deps.applier.createOnly(SECRETS, secret, cached(deps, SECRETS, namespace, secret.metadata.name)),
   ]);
-  const wanted = withPodSettings(
+  const desired = withPodSettings(
     signerDeployment(frame, plan, secret.metadata.name),
     deps.config.podDefaults,
     observation.signer.spec.pod,
   );
-  const { object, changed } = await apply(deps, DEPLOYMENTS, wanted);
+  const { object, changed } = await apply(deps, DEPLOYMENTS, desired);
   await removeOldConfigurations(deps, frame, observation);
   // The cached Deployment may predate a change that this process has already applied.
-  const changing = changed || !matchesDesired(wanted, object);
+  const changing = changed || !matchesDesired(desired, object);
   return { certificates: [certificate], reading: { deployment: object, changing } };
 }
 
@@ -95,7 +95,7 @@ async function removeOldConfigurations(
   { pods }: SignerObservation,
 ): Promise<void> {
   const live = cached(deps, DEPLOYMENTS, namespace, name);
-  const named = JSON.stringify([live?.spec, ...(pods?.pods ?? []).map((pod) => pod.spec)]);
+  const referencingSpecs = JSON.stringify([live?.spec, ...(pods?.pods ?? []).map((pod) => pod.spec)]);
   // Until the Deployment is cached, no Secret is known to be unused.
   if (!live) return;
   const old = deps.informers
@@ -103,7 +103,9 @@ async function removeOldConfigurations(
     .list(namespace)
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === name)
     .filter(({ metadata }) => metadata.labels?.[labels.component] === 'signer' && metadata.labels[GATEWAY_CONFIG_LABEL])
-    .filter(({ metadata }) => !named.includes(`"${metadata.name}"`) && olderThanAMinute(metadata, deps.now()));
+    .filter(
+      ({ metadata }) => !referencingSpecs.includes(`"${metadata.name}"`) && olderThanAMinute(metadata, deps.now()),
+    );
   for (const { metadata } of old) {
     await deps.client.delete(SECRETS, { namespace, name: metadata.name }, metadata.uid ? { uid: metadata.uid } : {});
   }

@@ -5,7 +5,7 @@ import { issuerFinding } from '../../../domain/gateway/issuer-status.ts';
 import type { Finding } from '../../../domain/reasons/hsm-signer.ts';
 import { reasons } from '../../../domain/reasons/hsm-signer.ts';
 import { crashOf } from '../../../domain/workload/crash.ts';
-import { podIsReady, podTrouble } from '../../../domain/workload/pod.ts';
+import { podIsReady, podProblem } from '../../../domain/workload/pod.ts';
 import type { NewCondition, Verdict } from '../../../runtime/conditions.ts';
 import type { SignerObservation } from '../observation.ts';
 
@@ -41,15 +41,15 @@ export function podsVerdict({ signer, pods }: SignerObservation): Verdict | unde
   if (signer.spec.placement !== 'Deployment') return undefined;
   const { wanted, ready, settled } = counts(pods?.deployment);
   if (ready > 0 && settled && !pods?.changing) return undefined;
-  const [trouble] = (pods?.pods ?? [])
+  const [problem] = (pods?.pods ?? [])
     .filter((pod) => !podIsReady(pod) && !pod.metadata.deletionTimestamp)
     .flatMap((pod) => {
       const crash = crashOf(pod);
-      const found = podTrouble(pod) ?? (crash?.repeats ? crash : undefined);
+      const found = podProblem(pod) ?? (crash?.repeats ? crash : undefined);
       return found ? [`Pod ${pod.metadata.name}: ${found.message}`] : [];
     })
     .sort();
-  if (trouble) return { kind: 'failing', reason: reasons.SignersFailing, message: trouble };
+  if (problem) return { kind: 'failing', reason: reasons.SignersFailing, message: problem };
   const message = `${ready} of ${wanted} signer pods are ready.`;
   return { kind: 'progressing', reason: reasons.SignersStarting, message };
 }
@@ -68,9 +68,9 @@ function counts(deployment: Deployment | undefined): { wanted: number; ready: nu
 export function podsCondition(observation: SignerObservation): Omit<NewCondition, 'observedGeneration'>[] {
   const { signer, pods } = observation;
   if (signer.spec.placement !== 'Deployment') return [];
-  const trouble = podsVerdict(observation);
-  if (trouble) {
-    return [{ type: 'SignersReady', status: 'False', reason: trouble.reason!, message: trouble.message }];
+  const problem = podsVerdict(observation);
+  if (problem) {
+    return [{ type: 'SignersReady', status: 'False', reason: problem.reason!, message: problem.message }];
   }
   const { ready } = counts(pods?.deployment);
   return [

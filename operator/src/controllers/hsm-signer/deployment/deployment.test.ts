@@ -10,7 +10,7 @@ import type {
 } from '@quorum-operator/common/kube/manifests.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
-import { knownStatus, made, observation, signer } from '../../../../test/hsm-signer/fixtures.ts';
+import { createdToken, knownStatus, observation, signer } from '../../../../test/hsm-signer/fixtures.ts';
 import {
   demoConsortium,
   directory,
@@ -25,7 +25,7 @@ import { accessOf, gatewayPlanOf, frameOf as nodeFrameOf, podPlanOf } from '../.
 import { signerService } from '../build/service.ts';
 import { decide } from '../decide.ts';
 import { frameOf } from '../frame.ts';
-import type { DeploymentReading, SignerObservation } from '../observation.ts';
+import type { DeploymentObservation, SignerObservation } from '../observation.ts';
 import {
   gatewaysConfigMap,
   signerDeployment,
@@ -36,7 +36,7 @@ import {
 import { podsCondition, podsVerdict } from './decide.ts';
 import { deploymentAccessOf, deploymentPlanOf } from './plan.ts';
 
-const reading: DeploymentReading = {
+const reading: DeploymentObservation = {
   genesis: { sha256: 'a'.repeat(64), configHash: 'b'.repeat(64), chainId: 83210, gasLimit: '60000000' },
   issuers: [
     {
@@ -58,7 +58,7 @@ const spec = { placement: 'Deployment', rpc: { clients: [{ namespace: 'quorum-cl
 const placed = (changes: Partial<SignerObservation> = {}, more: Record<string, unknown> = {}) =>
   observation({
     signer: signer({ ...spec, ...more }, knownStatus),
-    token: made,
+    token: createdToken,
     pin: { kind: 'present', missing: [], version: '1' },
     pods: reading,
     ...changes,

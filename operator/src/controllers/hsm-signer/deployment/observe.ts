@@ -6,7 +6,7 @@ import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/type
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { gatewaysOf, readDirectory, readGenesis } from '../../../domain/gateway/inputs.ts';
 import { readIssuers, signerIssuers } from '../../../domain/gateway/issuers.ts';
-import type { DeploymentReading } from '../observation.ts';
+import type { DeploymentObservation } from '../observation.ts';
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers'>;
 
@@ -14,7 +14,7 @@ export async function readDeployment(
   deps: Deps,
   signer: HsmSigner,
   prepared: boolean,
-): Promise<DeploymentReading | undefined> {
+): Promise<DeploymentObservation | undefined> {
   if (signer.spec.placement !== 'Deployment' || !prepared) return undefined;
   const { name, namespace } = signer.metadata;
   const { consortiumRef, organization } = signer.spec;

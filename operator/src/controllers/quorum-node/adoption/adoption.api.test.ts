@@ -38,13 +38,13 @@ const condition = async (name: string, type: string) => getCondition((await node
 const statefulSet = (name: string) => client.get(STATEFULSETS, { namespace, name });
 const jobs = async (name: string) =>
   (await client.list(JOBS, { namespace })).items.filter(({ metadata }) => metadata.name.startsWith(`${name}-adopt-`));
-const reason = (name: string, wanted: string) =>
+const reason = (name: string, expected: string) =>
   eventually(
     async () => {
       const ready = await condition(name, 'Ready');
-      return ready?.reason === wanted ? ready : undefined;
+      return ready?.reason === expected ? ready : undefined;
     },
-    `${name} has reason ${wanted}`,
+    `${name} has reason ${expected}`,
     40_000,
   );
 

@@ -4,7 +4,7 @@ import { CONFIGMAPS, JOBS, PODS } from '@quorum-operator/common/kube/resources.t
 import { parseReport } from '../../../domain/chain-data/report.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
-import { isStuckWithOldSettings, jobTrouble } from '../../../domain/workload/stuck-job.ts';
+import { isStuckWithOldSettings, jobProblem } from '../../../domain/workload/stuck-job.ts';
 import type { Adoption } from '../adoption-verdict.ts';
 import type { NodeObservation } from '../observation.ts';
 import { gethImage, podSettingsOf } from '../observation.ts';
@@ -58,7 +58,7 @@ export async function validateAdoptedData(
   const text = storedGenesis(deps.informers.of(CONFIGMAPS).get({ namespace, name: genesis.configMap }));
   const report = reportOf(deps, namespace, name);
   const parsed = report === undefined ? undefined : parseReport(report);
-  if (!parsed || text === undefined) return unfinished(job, name, claimName, jobTrouble(job, pods));
+  if (!parsed || text === undefined) return unfinished(job, name, claimName, jobProblem(job, pods));
   const verdict = evaluateAdoption(parsed, text);
   if (verdict.kind !== 'fits') return verdict;
   const { genesisHash, head, message } = verdict;
@@ -93,7 +93,7 @@ function reportOf(deps: AdoptionDeps, namespace: string, job: string): string | 
   return ended.find((message) => parseReport(message) !== undefined) ?? ended.at(-1);
 }
 
-function unfinished(job: Job, name: string, claimName: string, trouble: string | undefined): Adoption {
+function unfinished(job: Job, name: string, claimName: string, problem: string | undefined): Adoption {
   const failed = (job.status?.conditions ?? []).find(({ type, status }) => type === 'Failed' && status === 'True');
   return failed
     ? {
@@ -102,8 +102,8 @@ function unfinished(job: Job, name: string, claimName: string, trouble: string |
       }
     : {
         kind: 'checking',
-        message: trouble
-          ? `The pod of Job ${name} cannot start: ${trouble}`
+        message: problem
+          ? `The pod of Job ${name} cannot start: ${problem}`
           : `Job ${name} is validating the data in PersistentVolumeClaim ${claimName}.`,
       };
 }

@@ -8,7 +8,7 @@ import { evaluateAdoption, wasStarted } from './decide.ts';
 const config = { chainId: 7, qbft: { blockperiodseconds: 2 }, transitions: [{ block: 9, blockperiodseconds: 1 }] };
 const genesis = JSON.stringify({ config, gasLimit: '0x1' });
 const address = `0x${'12'.repeat(20)}`;
-const [ours, theirs] = ['ab'.repeat(32), 'cd'.repeat(32)];
+const [declaredHash, otherHash] = ['ab'.repeat(32), 'cd'.repeat(32)];
 const report = (fields: Record<string, string>) =>
   parseReport(
     Object.entries(fields)
@@ -17,8 +17,8 @@ const report = (fields: Record<string, string>) =>
   )!;
 const read = (settings: object, fields: Record<string, string> = {}) =>
   report({
-    declared: ours,
-    found: ours,
+    declared: declaredHash,
+    found: declaredHash,
     head: '000000000000002a',
     state: 'read',
     config: JSON.stringify(settings),
@@ -34,7 +34,7 @@ describe('a chain data report', () => {
     };
     expect(evaluateAdoption(read(written), genesis)).toMatchObject({
       kind: 'fits',
-      genesisHash: `0x${ours}`,
+      genesisHash: `0x${declaredHash}`,
       head: 42,
     });
   });
@@ -135,10 +135,10 @@ describe('a chain data report', () => {
   });
 
   it.each([
-    ['other', { declared: ours, found: theirs }, 'refused', `0x${theirs}`],
-    ['empty', { words: 'lost+found' }, 'refused', 'spec.adopt.path'],
-    ['unreadable', { words: 'Fatal: permission denied' }, 'refused', 'permission denied'],
-    ['invalid', { words: 'Fatal: bad genesis' }, 'refused', 'bad genesis'],
+    ['other', { declared: declaredHash, found: otherHash }, 'refused', `0x${otherHash}`],
+    ['empty', { detail: 'lost+found' }, 'refused', 'spec.adopt.path'],
+    ['unreadable', { detail: 'Fatal: permission denied' }, 'refused', 'permission denied'],
+    ['invalid', { detail: 'Fatal: bad genesis' }, 'refused', 'bad genesis'],
     ['other', {}, 'refused', 'spec.genesis.import'],
     ['raft', {}, 'refused', 'raft-wal'],
     ['used', {}, 'used', 'geth process'],
@@ -149,9 +149,9 @@ describe('a chain data report', () => {
   });
 
   it('is refused when truncated, and is not parsed without a valid state', () => {
-    expect(evaluateAdoption(report({ state: 'read', declared: ours, config: '{"chainId":7,' }), genesis).kind).toBe(
-      'refused',
-    );
+    expect(
+      evaluateAdoption(report({ state: 'read', declared: declaredHash, config: '{"chainId":7,' }), genesis).kind,
+    ).toBe('refused');
     expect(parseReport('')).toBeUndefined();
     expect(parseReport('declared=ab')).toBeUndefined();
     expect(parseReport('state=what')).toBeUndefined();
@@ -161,9 +161,9 @@ describe('a chain data report', () => {
 it('does not count the StatefulSet of a deleted node with the same name as a start', () => {
   const node = quorumNode({});
   const of = (uid?: string): StatefulSet => {
-    const made = statefulSet('one');
+    const base = statefulSet('one');
     const ownerReferences = uid ? [{ apiVersion: 'v1', kind: 'QuorumNode', name: 'alpha-validator', uid }] : [];
-    return { ...made, metadata: { ...made.metadata, ownerReferences } };
+    return { ...base, metadata: { ...base.metadata, ownerReferences } };
   };
   expect(wasStarted({ node, statefulSet: of(node.metadata.uid) })).toBe(true);
   expect(wasStarted({ node, statefulSet: of() })).toBe(true);

@@ -35,7 +35,7 @@ export function evaluateAdoption(report: DataReport, genesis: string): AdoptionV
     kind: 'refused',
     message: `${message} Nothing was written.`,
   });
-  const detail = report.words === undefined ? '' : ` (${report.words.slice(0, 256)})`;
+  const detail = report.detail === undefined ? '' : ` (${report.detail.slice(0, 256)})`;
   switch (report.state) {
     case 'invalid':
       return refused(`geth init rejects the declared genesis${detail}. ${CORRECTABLE}`);

@@ -63,7 +63,7 @@ export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): Network
       spec: policySpec(
         frameSelector(frame),
         [
-          { port: ports.door, peers: [...clients, ownNodes, own('signer')] },
+          { port: ports.gateway, peers: [...clients, ownNodes, own('signer')] },
           // A signing gateway unseals keys for its organization's Tessera and serves its database to backups.
           {
             port: ports.ops,
@@ -74,7 +74,7 @@ export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): Network
         [
           { port: ports.peer, peers: [members] },
           ...remotePeers(access.remote),
-          { port: ports.door, peers: [ownNodes] },
+          { port: ports.gateway, peers: [ownNodes] },
           { port: ports.tesseraQ2T, peers: access.tesseras.map((tessera) => tesseraPods(frame, tessera)) },
           ...(access.database ? [{ port: access.database.port, peers: access.database.peers }] : []),
           ...access.hsm,

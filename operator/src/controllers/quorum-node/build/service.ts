@@ -23,7 +23,7 @@ export function gatewayService(frame: NodeFrame): Service {
         publishNotReadyAddresses: true,
         selector: frameSelector(frame),
         ports: [
-          { name: GATEWAY, port: ports.door, targetPort: ports.door, protocol: 'TCP' },
+          { name: GATEWAY, port: ports.gateway, targetPort: ports.gateway, protocol: 'TCP' },
           { name: 'ops', port: ports.ops, targetPort: ports.ops, protocol: 'TCP' },
         ],
       },

@@ -158,7 +158,7 @@ function gatewayContainer(frame: NodeFrame, plan: PodPlan): Container {
     configFile: `${gatewayPaths.config}/${GATEWAY}.json`,
     environment: frame.environment,
     env: [issuersVariable],
-    ports: [{ name: GATEWAY, containerPort: ports.door }],
+    ports: [{ name: GATEWAY, containerPort: ports.gateway }],
     mounts: [
       { name: `${GATEWAY}-config`, mountPath: gatewayPaths.config, readOnly: true },
       issuersMount,

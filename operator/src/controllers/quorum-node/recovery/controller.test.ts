@@ -48,7 +48,7 @@ let lease: Lease | undefined;
 /** Offset of the operator's clock ahead of the nodes' clocks, in milliseconds. */
 let ahead: number;
 /** Latency of reading the Lease, in milliseconds. */
-let leaseTakes: number;
+let leaseLatencyMs: number;
 let nodeChanges: Record<string, { spec?: object; status?: object }>;
 let consortiumStatus: object;
 /** Extra nodes in a namespace that is not prepared. */
@@ -94,7 +94,7 @@ const deps = {
       return { items: [statefulSet(newest[organization] ?? revisions[organization] ?? 'one')] };
     },
     get: async () => {
-      now += leaseTakes;
+      now += leaseLatencyMs;
       return lease;
     },
     create: async (_: ResourceType, object: Lease) => {
@@ -106,9 +106,9 @@ const deps = {
   },
   gateways: {
     status: async ({ servername }: GatewayTarget) => {
-      const answer = statuses[organizationOf(servername)];
-      if (!answer) throw new GatewayError('unreachable', 'no');
-      return { ...answer, time: new Date(now - ahead).toISOString() };
+      const reported = statuses[organizationOf(servername)];
+      if (!reported) throw new GatewayError('unreachable', 'no');
+      return { ...reported, time: new Date(now - ahead).toISOString() };
     },
     consensus: async ({ servername }: GatewayTarget, method: string) => dialled.push(`${servername} ${method}`),
   },
@@ -147,7 +147,7 @@ beforeEach(() => {
   sealing = 'False';
   [events, conditions, deleted, dialled] = [[], [], [], []];
   [revisions, newest, nodeChanges, consortiumStatus, strays] = [{}, {}, {}, {}, []];
-  [comesBack, lease, leaseTakes, ahead] = [false, undefined, 0, 0];
+  [comesBack, lease, leaseLatencyMs, ahead] = [false, undefined, 0, 0];
   statuses = Object.fromEntries(organizations.map((name) => [name, status(name)]));
   startedAt = Object.fromEntries(organizations.map((name) => [name, '2026-03-01T10:00:00Z']));
 });
@@ -390,7 +390,7 @@ describe('a halted chain with validators in other clusters', () => {
     now = turnOf(first!) * 1000 - 60_000;
     const recovery = new Recovery(deps);
     await watch(recovery, 50, spanning);
-    leaseTakes = 25_000;
+    leaseLatencyMs = 25_000;
     await watch(recovery, 10, spanning);
     expect(deleted).toEqual([]);
   });

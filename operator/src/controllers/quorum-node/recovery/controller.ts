@@ -30,7 +30,7 @@ interface Halt {
   found?: { readonly reason: string; readonly since: number };
   quorumSince?: Date;
   /** Time of the last restart, in epoch milliseconds. The caches show a restart only later. */
-  actedAt: number;
+  restartedAt: number;
   /** `namespace/name` of the nodes in the last restart. */
   restarted: readonly string[];
   restartsOfAll: number;
@@ -47,12 +47,12 @@ interface Candidate {
 }
 
 /** Time that a halt must last before it is reported. */
-const LASTING_SECONDS = 15;
+const REPORT_DELAY_SECONDS = 15;
 
 /** Time allowed for the caches to show a restart. */
-const ACTED_SECONDS = 15;
+const CACHE_LAG_SECONDS = 15;
 /** Maximum wait for a restarted validator before restarting the next. It may never return if its host is lost. */
-const AWAY_SECONDS = 120;
+const RESTART_TIMEOUT_SECONDS = 120;
 
 /** Diagnoses and reports a halted chain, and restarts validators if that can end the halt. */
 export function recoveryController(deps: ControllerDeps, lock?: ConsortiumLock): Controller {
@@ -103,9 +103,9 @@ export class Recovery {
     });
     // Query no gateway while every node has recent blocks.
     if (!stale && !this.#halts.has(name) && !isReportedHalted(consortium)) return { kind: 'done' };
-    const watched = await this.#watch(consortium);
+    const watched = await this.#queryNodes(consortium);
     const halt = this.#halts.get(name) ?? {
-      actedAt: 0,
+      restartedAt: 0,
       restarted: [],
       restartsOfAll: isExhausted(consortium) ? RESTARTS_OF_ALL : 0,
     };
@@ -129,8 +129,8 @@ export class Recovery {
       this.#halts.delete(name);
       return { kind: 'done' };
     }
-    const isAway = watched.watched.some(({ name: node, up }) => !up && halt.restarted.includes(node));
-    await this.#act(consortium, halt, diagnosis, isAway, log).catch((error: unknown) => {
+    const awaitsRestarted = watched.watched.some(({ name: node, up }) => !up && halt.restarted.includes(node));
+    await this.#act(consortium, halt, diagnosis, awaitsRestarted, log).catch((error: unknown) => {
       const rejection = rejectionOf(error);
       if (!rejection) throw error;
       this.#reportBlocked(consortium, halt, `the recovery restart was rejected. ${rejection.message}`);
@@ -139,7 +139,7 @@ export class Recovery {
   }
 
   /** Queries every hosted node, and returns their states and the validator set that most of them report. */
-  async #watch(consortium: Consortium): Promise<{
+  async #queryNodes(consortium: Consortium): Promise<{
     watched: WatchedValidator[];
     validators: string[];
     /** Highest block reported. */
@@ -200,7 +200,13 @@ export class Recovery {
   }
 
   /** @param awaitsRestarted whether a validator from the last restart is still down */
-  async #act(consortium: Consortium, halt: Halt, diagnosis: Diagnosis, isAway: boolean, log: Logger): Promise<void> {
+  async #act(
+    consortium: Consortium,
+    halt: Halt,
+    diagnosis: Diagnosis,
+    awaitsRestarted: boolean,
+    log: Logger,
+  ): Promise<void> {
     if (diagnosis.kind === 'disconnected') return this.#connect(consortium.metadata.name, log);
     if (diagnosis.kind !== 'no-agreement') return;
     const { step } = diagnosis;
@@ -209,16 +215,16 @@ export class Recovery {
       this.#reportBlocked(consortium, halt, `the validators that need a restart cannot be restarted: ${nodes}.`);
     }
     const now = this.#deps.now().getTime();
-    const rest = isAway ? AWAY_SECONDS : ACTED_SECONDS;
-    if (step.kind !== 'restart' || now - halt.actedAt < rest * 1000) return;
+    const pauseSeconds = awaitsRestarted ? RESTART_TIMEOUT_SECONDS : CACHE_LAG_SECONDS;
+    if (step.kind !== 'restart' || now - halt.restartedAt < pauseSeconds * 1000) return;
     const pods = (await Promise.all(step.nodes.map((node) => this.#candidate(node)))).flat();
     if (pods.length === 0) return;
-    if (!(await this.#take(consortium, halt, pods[0]!))) {
+    if (!(await this.#takeLock(consortium, halt, pods[0]!))) {
       return log.info({ nodes: step.nodes }, 'The recovery restart is waiting for the rollout lock');
     }
     // The turn may have expired during the API requests.
     if (step.until !== undefined && this.#deps.now() > step.until) return;
-    halt.actedAt = now;
+    halt.restartedAt = now;
     if (step.all) halt.restartsOfAll += 1;
     const nodes = pods.map(({ node }) => node);
     halt.restarted = nodes;
@@ -257,10 +263,10 @@ export class Recovery {
    * another holder, unless that node is gone, suspended or failed.
    * @returns whether the restart may proceed
    */
-  async #take({ metadata }: Consortium, halt: Halt, { node, uid }: Candidate): Promise<boolean> {
+  async #takeLock({ metadata }: Consortium, halt: Halt, { node, uid }: Candidate): Promise<boolean> {
     const holder = await this.#lock.holder(metadata.name);
-    const isOurs = holder?.node === halt.locked?.node && holder?.pod === halt.locked?.pod;
-    if (holder && !isOurs) return this.#needsUserAction(holder);
+    const isHeldByRecovery = holder?.node === halt.locked?.node && holder?.pod === halt.locked?.pod;
+    if (holder && !isHeldByRecovery) return this.#needsUserAction(holder);
     const taken = await this.#lock.take(metadata.name, { node, pod: uid, purpose: 'Restart' }, holder);
     if (taken) halt.locked = { node, pod: uid };
     return taken;
@@ -300,7 +306,7 @@ export class Recovery {
     const now = this.#deps.now().getTime();
     if (halt.found?.reason !== found.reason) halt.found = { reason: found.reason, since: now };
     // Ignore brief halts, such as those while pods start.
-    if (found.status === 'False' && now - halt.found.since < LASTING_SECONDS * 1000) return;
+    if (found.status === 'False' && now - halt.found.since < REPORT_DELAY_SECONDS * 1000) return;
     if (halt.reason !== found.reason && before?.reason !== found.reason) {
       const type = found.status === 'True' ? 'Normal' : 'Warning';
       this.#deps.events.event(consortium, { type, reason: found.reason, message: found.message, action: 'Observe' });

@@ -194,7 +194,7 @@ function restarts({ homes, gone, takesTurns, clocks, delay, away, offset }: Simu
   const begin = Date.UTC(2026, 2, 1) / 1000 + offset;
   const all = homes.map((home, index) => ({ home, address: `0x${index}`, from: 0, until: begin - 3600 }));
   const since = new Map<number, Date>();
-  const seen: { time: number; address: string; home: number; all: boolean }[] = [];
+  const history: { time: number; address: string; home: number; all: boolean }[] = [];
   let together = 0;
   for (let time = begin; time < begin + seconds; time += 1) {
     const down = all.filter(({ from, until }) => time >= from && time < until && from > 0);
@@ -226,11 +226,11 @@ function restarts({ homes, gone, takesTurns, clocks, delay, away, offset }: Simu
       for (const one of all.filter(({ address }) => step.nodes.includes(address))) {
         one.from = time + delay();
         one.until = one.from + away();
-        seen.push({ time: time - begin, address: one.address, home, all: step.all });
+        history.push({ time: time - begin, address: one.address, home, all: step.all });
       }
     }
   }
-  return { seen, together };
+  return { seen: history, together };
 }
 
 describe('operators of a halted chain that spans clusters', () => {
@@ -255,14 +255,14 @@ describe('operators of a halted chain that spans clusters', () => {
         const next = (stream: Iterator<number>) => () => stream.next().value as number;
         const { homes, gone } = rest;
         const round = haltedTurnsSeconds(homes.length);
-        const { seen, together } = restarts(
+        const { seen: history, together } = restarts(
           { ...rest, takesTurns: true, delay: next(delays), away: next(aways) },
           4 * round,
         );
         expect(together).toBeLessThanOrEqual(1);
         for (const [index, home] of homes.entries()) {
           if (gone.includes(home)) continue;
-          const own = seen.filter(({ address }) => address === `0x${index}`);
+          const own = history.filter(({ address }) => address === `0x${index}`);
           expect(own[0]?.all).toBe(false);
           expect(own[0]?.time).toBeLessThanOrEqual(round + 60);
           expect(own.some(({ all }) => all)).toBe(true);

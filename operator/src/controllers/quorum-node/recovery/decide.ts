@@ -70,11 +70,11 @@ export type Diagnosis =
 /** Time for a restart to take effect: a new pod, syncing, and one round with its timeout. */
 const EFFECT_SECONDS = 40;
 /** Longest wait for the chain to resume by itself. A restart takes about as long, and may fail. */
-const PATIENCE_SECONDS = 30;
+const MAX_WAIT_SECONDS = 30;
 /** Maximum number of restarts of all validators in one halt. Further restarts would not help. */
 export const RESTARTS_OF_ALL = 2;
 /** Tolerated clock skew between hosts. */
-const CLOCK_SECONDS = 10;
+const CLOCK_SKEW_SECONDS = 10;
 
 /**
  * Diagnoses a halted chain and chooses the next step.
@@ -93,28 +93,28 @@ const CLOCK_SECONDS = 10;
  */
 export function diagnose(input: HaltInput): Diagnosis {
   const { watched, validators, now, clock = now } = input;
-  const answering = watched.filter(({ up }) => up);
-  const newest = Math.max(...answering.map(({ lastBlock }) => lastBlock?.getTime() ?? 0));
-  if (answering.length === 0 || validators.length === 0 || newest <= 0) return { kind: 'unknown' };
+  const responding = watched.filter(({ up }) => up);
+  const newest = Math.max(...responding.map(({ lastBlock }) => lastBlock?.getTime() ?? 0));
+  if (responding.length === 0 || validators.length === 0 || newest <= 0) return { kind: 'unknown' };
   const isFresh = (time: number) => clock.getTime() - time <= input.freshSeconds * 1000;
   if (isFresh(newest)) {
-    const behind = answering.filter(({ lastBlock }) => !isFresh(lastBlock?.getTime() ?? 0));
+    const behind = responding.filter(({ lastBlock }) => !isFresh(lastBlock?.getTime() ?? 0));
     return { kind: 'alive', behind: behind.map(({ name }) => name) };
   }
   const needed = quorumSize(validators.length);
-  const reachable = new Set(answering.flatMap(({ address, peers }) => [address, ...peers]));
+  const reachable = new Set(responding.flatMap(({ address, peers }) => [address, ...peers]));
   const present = validators.filter((address) => reachable.has(address));
   if (present.length < needed) {
     return { kind: 'validators-missing', missing: validators.filter((one) => !reachable.has(one)), needed };
   }
-  const groups = connectedGroups(present, answering);
+  const groups = connectedGroups(present, responding);
   if (groups[0]!.length < needed) return { kind: 'disconnected', groups, needed };
-  return { kind: 'no-agreement', step: nextStep(input, answering, newest) };
+  return { kind: 'no-agreement', step: nextStep(input, responding, newest) };
 }
 
 /** Groups the validators that are connected directly or through each other, largest group first. */
-function connectedGroups(present: readonly string[], answering: readonly WatchedValidator[]): string[][] {
-  const links = answering.flatMap(({ address, peers }) => peers.map((peer) => [address, peer] as const));
+function connectedGroups(present: readonly string[], responding: readonly WatchedValidator[]): string[][] {
+  const links = responding.flatMap(({ address, peers }) => peers.map((peer) => [address, peer] as const));
   const rest = new Set(present);
   const groups: string[][] = [];
   for (const first of present) {
@@ -133,21 +133,21 @@ function connectedGroups(present: readonly string[], answering: readonly Watched
 
 type Step = Extract<Diagnosis, { kind: 'no-agreement' }>['step'];
 
-function nextStep(input: HaltInput, answering: readonly WatchedValidator[], newest: number): Step {
+function nextStep(input: HaltInput, responding: readonly WatchedValidator[], newest: number): Step {
   const { now, validators, quorumSince = now, requestTimeoutSeconds } = input;
   const { maxRequestTimeoutSeconds = 0, restartsOfAll = 0, takesTurns = false } = input;
   const tolerated = faultTolerance(validators.length);
   const since = (time: number) => (now.getTime() - time) / 1000;
-  const inSet = answering.filter(({ address }) => validators.includes(address));
-  const survivors = inSet.filter(({ startedAt }) => (startedAt?.getTime() ?? 0) < newest + CLOCK_SECONDS * 1000);
+  const inSet = responding.filter(({ address }) => validators.includes(address));
+  const survivors = inSet.filter(({ startedAt }) => (startedAt?.getTime() ?? 0) < newest + CLOCK_SKEW_SECONDS * 1000);
   const started = inSet
     .filter((validator) => !survivors.includes(validator))
     .map(({ startedAt }) => startedAt!.getTime());
   const lastStart = started.length > 0 ? Math.max(...started) : undefined;
   // Allow one round in which returning validators and survivors may converge by themselves.
-  const meeting = survivors.length > tolerated ? secondsToNextRound(input, newest, quorumSince) : 0;
-  const patience = meeting <= PATIENCE_SECONDS ? meeting : 0;
-  const waits = [patience + requestTimeoutSeconds + 4 - since(quorumSince.getTime())];
+  const nextRoundSeconds = survivors.length > tolerated ? secondsToNextRound(input, newest, quorumSince) : 0;
+  const roundWaitSeconds = nextRoundSeconds <= MAX_WAIT_SECONDS ? nextRoundSeconds : 0;
+  const waits = [roundWaitSeconds + requestTimeoutSeconds + 4 - since(quorumSince.getTime())];
   // With turns, the schedule already leaves this pause, and waiting longer would miss the next turn.
   if (!takesTurns && lastStart !== undefined && lastStart > quorumSince.getTime()) {
     waits.push(EFFECT_SECONDS - since(lastStart));

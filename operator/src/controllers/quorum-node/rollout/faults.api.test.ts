@@ -42,7 +42,7 @@ let client: KubeClient;
 let proxy: FaultProxy;
 /** UIDs of each node's pods, in creation order. */
 const createdPods = new Map<string, string[]>(names.map((name) => [name, []]));
-let away = 0;
+let maxNodesDown = 0;
 let simulating = true;
 let kubelet: Promise<void>;
 
@@ -62,7 +62,10 @@ async function simulateKubelet(): Promise<void> {
   while (simulating) {
     // Read all pods first, because a pod created below may be back before the next one is deleted.
     const pods = await Promise.all(names.map((name) => get(PODS, `${name}-0`)));
-    away = Math.max(away, names.filter((name, index) => !pods[index] && createdPods.get(name)!.length > 0).length);
+    maxNodesDown = Math.max(
+      maxNodesDown,
+      names.filter((name, index) => !pods[index] && createdPods.get(name)!.length > 0).length,
+    );
     for (const name of names) {
       const statefulSet = await get(STATEFULSETS, name);
       if (!statefulSet) continue;
@@ -72,7 +75,7 @@ async function simulateKubelet(): Promise<void> {
         statefulSet.status?.updateRevision !== updateRevision ||
         statefulSet.status?.observedGeneration !== generation
       ) {
-        await remember(name, updateRevision, statefulSet);
+        await storeRevision(name, updateRevision, statefulSet);
         await status(STATEFULSETS, name, { observedGeneration: generation, updateRevision, replicas: 1 });
       }
       if (!(await get(PODS, `${name}-0`))) await createPod(name, statefulSet, updateRevision);
@@ -82,7 +85,7 @@ async function simulateKubelet(): Promise<void> {
 }
 
 /** Stores the template as a ControllerRevision, from which the operator reads a node's previous template. */
-async function remember(name: string, revision: string, { spec }: StatefulSet): Promise<void> {
+async function storeRevision(name: string, revision: string, { spec }: StatefulSet): Promise<void> {
   if (await client.get(CONTROLLERREVISIONS, { namespace, name: revision })) return;
   await client.create(CONTROLLERREVISIONS, {
     apiVersion: 'apps/v1',
@@ -111,14 +114,14 @@ async function createPod(name: string, statefulSet: StatefulSet, updateRevision:
   });
 }
 
-async function change(image: string): Promise<void> {
+async function setImages(image: string): Promise<void> {
   for (const name of names) await client.patch(QUORUMNODES, { namespace, name }, { spec: { image } });
 }
 
 /** Waits until both nodes serve with the image, then checks that each restarted once and never both at once. */
 async function complete(image: string, before: ReadonlyMap<string, number>): Promise<void> {
   await eventually(() => isComplete(image), `both nodes run ${image}`, 90_000);
-  expect(away, 'nodes without a pod at once').toBeLessThanOrEqual(1);
+  expect(maxNodesDown, 'nodes without a pod at once').toBeLessThanOrEqual(1);
   for (const name of names) expect(createdPods.get(name)!.length - before.get(name)!, `restarts of ${name}`).toBe(1);
 }
 
@@ -174,7 +177,7 @@ afterAll(async () => {
 describe('a rollout', () => {
   it('completes when the operator is repeatedly killed after a few writes', async () => {
     const before = restarts();
-    await change('test.local/quorum:killed');
+    await setImages('test.local/quorum:killed');
     const isWrite = ({ method, path }: RecordedRequest) => method !== 'GET' && !path.includes('/events');
     let lives = 0;
     for (; lives < 60 && !(await isComplete('test.local/quorum:killed')); lives += 1) {
@@ -203,7 +206,7 @@ describe('a rollout', () => {
   it('completes when two operators both act as leader', async () => {
     const before = restarts();
     const operators = await Promise.all([startProxiedOperator(), startProxiedOperator()]);
-    await change('test.local/quorum:two');
+    await setImages('test.local/quorum:two');
     await complete('test.local/quorum:two', before);
     await Promise.all(operators.map((operator) => operator.stop()));
   }, 120_000);
@@ -211,7 +214,7 @@ describe('a rollout', () => {
   it('completes after a one-minute outage of the API server', async () => {
     const before = restarts();
     const operator = await startProxiedOperator();
-    await change('test.local/quorum:away');
+    await setImages('test.local/quorum:away');
     await eventually(
       async () => names.some((name) => createdPods.get(name)!.length > before.get(name)!),
       'the first node is being restarted',

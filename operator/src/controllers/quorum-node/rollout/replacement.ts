@@ -10,11 +10,11 @@ import { proposalsIn, silenceCounts } from '../../../domain/rollout/seals.ts';
 import { tesseraOf } from '../../../domain/tessera/node-link.ts';
 import { podsOf } from '../../../domain/tessera/pod-state.ts';
 import { gatewayTarget } from '../../../domain/workload/gateway-target.ts';
-import { podIsReady, podTrouble, readySince } from '../../../domain/workload/pod.ts';
+import { podIsReady, podProblem, readySince } from '../../../domain/workload/pod.ts';
 import { isFresh } from '../health.ts';
 import type { NodeObservation } from '../observation.ts';
 
-const NOTHING_SINCE = { followed: 0, proposed: 0, silenceCounts: true };
+const NO_BLOCKS = { followed: 0, proposed: 0, silenceCounts: true };
 
 /** Pod errors that only a template change can fix. */
 const PERSISTENT_POD_ERROR = /BackOff|InvalidImageName|ErrImageNeverPull|ConfigError/;
@@ -27,12 +27,12 @@ export async function evaluateReplacement(
   holder: LockHolder,
 ): Promise<ReturnType<typeof successor>> {
   const { node } = observation;
-  const lacked = waitsForTessera(deps, observation);
+  const tesseraDown = waitsForTessera(deps, observation);
   // If geth exited because Tessera was down, the deadline counts from its next start.
-  const again = lacked ? gethStartedAt(pod)?.getTime() : undefined;
+  const gethRestartedAt = tesseraDown ? gethStartedAt(pod)?.getTime() : undefined;
   // A copy has no deadline, so the deadline counts from the creation of the next pod.
   const stopped = holder.purpose === 'Copy' ? Date.parse(pod.metadata.creationTimestamp!) : holder.since.getTime();
-  const since = again ?? stopped;
+  const since = gethRestartedAt ?? stopped;
   const secondsSince = (time: number) => (deps.now().getTime() - time) / 1000;
   const status = observation.gateway?.status;
   const inSet = status?.isValidator ?? node.spec.role === 'Validator';
@@ -45,18 +45,18 @@ export async function evaluateReplacement(
     seconds: secondsSince(since),
     readySeconds: secondsSince(readySince(pod)?.getTime() ?? since),
     trouble: persistentPodError(deps, observation),
-    lacksTessera: lacked && again === undefined,
+    lacksTessera: tesseraDown && gethRestartedAt === undefined,
     networkSeals: observation.others.some(({ serving }) => serving),
     headVerified: (observation.lastStop ?? node.status?.lastStop)?.headVerified !== false,
-    ...(ready && fresh ? await blocksSince(deps, lock, observation, holder) : NOTHING_SINCE),
+    ...(ready && fresh ? await blocksSince(deps, lock, observation, holder) : NO_BLOCKS),
     deadlineSeconds: deadlineOf(observation, holder),
   });
 }
 
 export function persistentPodError(deps: ControllerDeps, observation: NodeObservation): string | undefined {
-  const trouble = podTrouble(observation.pod!);
-  if (trouble?.kind !== 'failing' || !PERSISTENT_POD_ERROR.test(trouble.message)) return undefined;
-  return trouble.container === 'geth' && waitsForTessera(deps, observation) ? undefined : trouble.message;
+  const problem = podProblem(observation.pod!);
+  if (problem?.kind !== 'failing' || !PERSISTENT_POD_ERROR.test(problem.message)) return undefined;
+  return problem.container === 'geth' && waitsForTessera(deps, observation) ? undefined : problem.message;
 }
 
 function waitsForTessera(deps: ControllerDeps, { node, pod, heldFor }: NodeObservation): boolean {
@@ -74,11 +74,11 @@ async function blocksSince(
 ): Promise<Pick<SuccessorInput, 'followed' | 'proposed' | 'silenceCounts'>> {
   const head = gateway?.status?.blockNumber;
   const target = gatewayTarget(deps.informers, node);
-  if (head === undefined || !target || !node.status?.address) return NOTHING_SINCE;
+  if (head === undefined || !target || !node.status?.address) return NO_BLOCKS;
   const { fromBlock } = holder;
   if (fromBlock === undefined) {
     await lock.countFrom(node.spec.consortiumRef.name, holder.node, head);
-    return NOTHING_SINCE;
+    return NO_BLOCKS;
   }
   const proposals = await proposalsIn(deps.gateways, target, fromBlock + 1, head).catch(() => undefined);
   const proposed = proposals?.[node.status.address.toLowerCase()] ?? 0;

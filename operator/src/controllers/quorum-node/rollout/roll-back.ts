@@ -56,14 +56,14 @@ export async function rollBack(
   const { name, namespace } = node.metadata;
   const template = await templateOf(deps.client, node, good);
   if (!template) return false;
-  const { labels: held, ownerReferences } = statefulSet.metadata;
+  const { labels: objectLabels, ownerReferences } = statefulSet.metadata;
   const manifest: StatefulSet = {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
     metadata: {
       name,
       namespace: namespace!,
-      ...(held ? { labels: held } : {}),
+      ...(objectLabels ? { labels: objectLabels } : {}),
       ...(ownerReferences ? { ownerReferences } : {}),
     },
     spec: { ...statefulSet.spec, template },

@@ -50,7 +50,7 @@ const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 const holder = async () => (await get(LEASES, leaseName(consortium), operatorNamespace))?.spec?.holderIdentity ?? '';
 const ready = async (name: string) => getCondition((await get(QUORUMNODES, name))?.status?.conditions, 'Ready');
-const becomes = (name: string, reason: string) =>
+const waitForReason = (name: string, reason: string) =>
   eventually(
     async () => {
       const condition = await ready(name);
@@ -108,18 +108,18 @@ const imageOf = async (name: string) => (await get(STATEFULSETS, name))?.spec?.t
 const requestImage = (name: string, image: string) => patch(QUORUMNODES, name, { spec: { image } });
 
 /** Waits until the node's turn puts the new image in its StatefulSet, then records the revision. */
-async function getsImage(name: string, image: string, called: string): Promise<void> {
+async function getsImage(name: string, image: string, revisionName: string): Promise<void> {
   await eventually(
     async () => (await imageOf(name)) === image,
     `the StatefulSet of ${name} has image ${image}`,
     30_000,
   );
-  await revision(name, called);
+  await revision(name, revisionName);
 }
 
-async function setImage(name: string, image: string, called: string): Promise<void> {
+async function setImage(name: string, image: string, revisionName: string): Promise<void> {
   await requestImage(name, image);
-  await getsImage(name, image, called);
+  await getsImage(name, image, revisionName);
 }
 
 shortenRequeues();
@@ -134,8 +134,8 @@ beforeAll(async () => {
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', VALIDATOR, { role: 'Validator' }));
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', MEMBER, { role: 'Member' }));
   await eventually(async () => {
-    const made = await Promise.all([VALIDATOR, MEMBER].map((name) => get(STATEFULSETS, name)));
-    return made.every((one) => one !== undefined);
+    const statefulSets = await Promise.all([VALIDATOR, MEMBER].map((name) => get(STATEFULSETS, name)));
+    return statefulSets.every((one) => one !== undefined);
   }, 'both StatefulSets exist');
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
@@ -143,7 +143,7 @@ beforeAll(async () => {
   for (const name of [VALIDATOR, MEMBER]) {
     await revision(name, `${name}-one`);
     await createPod(name, running, `${name}-one`);
-    await becomes(name, 'Serving');
+    await waitForReason(name, 'Serving');
   }
 });
 
@@ -190,7 +190,7 @@ describe('a rollout', () => {
   it('stops the member first, and the validator only when the member is back', async () => {
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
     for (const name of [VALIDATOR, MEMBER]) await requestImage(name, 'test.local/quorum:2');
-    for (const name of [VALIDATOR, MEMBER]) await becomes(name, 'RolloutPaused');
+    for (const name of [VALIDATOR, MEMBER]) await waitForReason(name, 'RolloutPaused');
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: false } } });
     await getsImage(MEMBER, 'test.local/quorum:2', `${MEMBER}-two`);
     await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the member is stopped');
@@ -198,7 +198,7 @@ describe('a rollout', () => {
     expect(await get(PODS, `${VALIDATOR}-0`)).toBeDefined();
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:1');
     await createPod(MEMBER, running, `${MEMBER}-two`);
-    await becomes(MEMBER, 'Serving');
+    await waitForReason(MEMBER, 'Serving');
     expect(await rolloutOf(MEMBER)).toMatchObject({ phase: 'Complete', goodRevision: `${MEMBER}-two` });
     await getsImage(VALIDATOR, 'test.local/quorum:2', `${VALIDATOR}-two`);
     await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
@@ -209,19 +209,19 @@ describe('a rollout', () => {
     operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], gateways);
     expect(await holder()).toBe(`${namespace}/${VALIDATOR}`);
     await createPod(VALIDATOR, running, `${VALIDATOR}-two`);
-    await becomes(VALIDATOR, 'Serving');
+    await waitForReason(VALIDATOR, 'Serving');
     expect(await holder()).toBe('');
   });
 
   it('waits while another validator is not proposing, and reports a pause', async () => {
     gateways.silent = '0xd';
     await requestImage(VALIDATOR, 'test.local/quorum:3');
-    expect((await becomes(VALIDATOR, 'RolloutWaiting')).message).toContain('0xd');
+    expect((await waitForReason(VALIDATOR, 'RolloutWaiting')).message).toContain('0xd');
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
-    expect((await becomes(VALIDATOR, 'RolloutPaused')).message).toContain(`Consortium ${consortium}`);
+    expect((await waitForReason(VALIDATOR, 'RolloutPaused')).message).toContain(`Consortium ${consortium}`);
     expect(await rolloutOf(VALIDATOR)).toMatchObject({ phase: 'Paused' });
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: false } } });
-    await becomes(VALIDATOR, 'RolloutWaiting');
+    await waitForReason(VALIDATOR, 'RolloutWaiting');
   });
 
   it('waits for its turn when other validators run in another cluster', async () => {
@@ -251,14 +251,14 @@ describe('a rollout', () => {
 
   it('recreates a pod that is lost before its turn with the previous image', async () => {
     await client.delete(PODS, { namespace, name: `${VALIDATOR}-0` });
-    await becomes(VALIDATOR, 'PodStarting');
+    await waitForReason(VALIDATOR, 'PodStarting');
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
     await createPod(VALIDATOR, starting, `${VALIDATOR}-two`);
     const { uid } = (await get(PODS, `${VALIDATOR}-0`))!.metadata;
     await sleep(3_000); // long enough for a reconcile to replace the pod
     expect((await get(PODS, `${VALIDATOR}-0`))?.metadata.uid).toBe(uid);
     await podStatus(VALIDATOR, running);
-    expect((await becomes(VALIDATOR, 'RolloutWaiting')).message).toContain('0xd');
+    expect((await waitForReason(VALIDATOR, 'RolloutWaiting')).message).toContain('0xd');
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
   });
 
@@ -267,19 +267,19 @@ describe('a rollout', () => {
     await getsImage(VALIDATOR, 'test.local/quorum:3', `${VALIDATOR}-three`);
     await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
     await createPod(VALIDATOR, running, `${VALIDATOR}-three`);
-    await becomes(VALIDATOR, 'Serving');
+    await waitForReason(VALIDATOR, 'Serving');
     gateways.silent = '';
   });
 
   it('stalls at the first node that fails, and leaves the other nodes unchanged', async () => {
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: true } } });
     for (const name of [VALIDATOR, MEMBER]) await requestImage(name, 'no:such');
-    for (const name of [VALIDATOR, MEMBER]) await becomes(name, 'RolloutPaused');
+    for (const name of [VALIDATOR, MEMBER]) await waitForReason(name, 'RolloutPaused');
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused: false } } });
     await getsImage(MEMBER, 'no:such', `${MEMBER}-bad`);
     await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the member is stopped');
     await createPod(MEMBER, crashing, `${MEMBER}-bad`);
-    expect((await becomes(MEMBER, 'RolloutFailed')).message).toContain('no:such');
+    expect((await waitForReason(MEMBER, 'RolloutFailed')).message).toContain('no:such');
     const conditions = (await get(QUORUMNODES, MEMBER))?.status?.conditions;
     expect(getCondition(conditions, 'Stalled')).toMatchObject({ status: 'True', reason: 'RolloutFailed' });
     await eventually(
@@ -300,7 +300,7 @@ describe('a rollout', () => {
       30_000,
     );
     await createPod(VALIDATOR, running, `${VALIDATOR}-three`);
-    const { message } = await becomes(VALIDATOR, 'RolloutWaiting');
+    const { message } = await waitForReason(VALIDATOR, 'RolloutWaiting');
     expect(message).toContain(`member ${MEMBER} failed`);
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:3');
   });
@@ -319,15 +319,15 @@ describe('a rollout', () => {
     await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the pod that failed is gone', 30_000);
     await createPod(MEMBER, running, `${MEMBER}-two`);
     await eventually(async () => (await holder()) === '', 'the lock is released', 40_000);
-    expect((await becomes(MEMBER, 'RolledBack')).message).toContain('no:such');
+    expect((await waitForReason(MEMBER, 'RolledBack')).message).toContain('no:such');
     expect(await rolloutOf(MEMBER)).toMatchObject({ phase: 'RolledBack', goodRevision: `${MEMBER}-two` });
     expect((await ready(VALIDATOR))?.reason).toBe('RolloutWaiting');
     await setImage(VALIDATOR, 'test.local/quorum:3', `${VALIDATOR}-three`);
-    await becomes(VALIDATOR, 'Serving');
+    await waitForReason(VALIDATOR, 'Serving');
     await setImage(MEMBER, 'test.local/quorum:3', `${MEMBER}-three`);
     await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the next change is tried', 30_000);
     await createPod(MEMBER, running, `${MEMBER}-three`);
-    await becomes(MEMBER, 'Serving');
+    await waitForReason(MEMBER, 'Serving');
   });
 });
 
@@ -354,7 +354,7 @@ describe('a cordoned Kubernetes node', () => {
     expect(await allowed(other)).toBe(0);
     await client.patch(NODES, { name: KUBE_NODE }, { spec: { unschedulable: false } });
     await createPod(opened, running, `${opened}-three`);
-    await becomes(opened, 'Serving');
+    await waitForReason(opened, 'Serving');
     await eventually(async () => (await holder()) === '', 'the lock is released', 40_000);
     expect(await allowed(other)).toBe(0);
   });

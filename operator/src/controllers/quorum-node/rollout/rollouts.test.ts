@@ -24,12 +24,12 @@ const validators = organizations.map((name) => identities[name].address.toLowerC
 const node = { ...quorumNode(), status: { address: validators[0] } } as unknown as QuorumNode;
 
 function gatewaysOf(proposers: readonly string[]) {
-  const answers: Record<string, unknown> = {
+  const responses: Record<string, unknown> = {
     istanbul_getValidators: validators,
     istanbul_status: { sealerActivity: Object.fromEntries(proposers.map((one) => [one, 1])) },
     eth_getBlockByNumber: { number: `0x${HEAD.toString(16)}`, hash: '0x', timestamp: '0x0', miner: validators[1] },
   };
-  return { consensus: async (_: GatewayTarget, method: string) => answers[method] };
+  return { consensus: async (_: GatewayTarget, method: string) => responses[method] };
 }
 
 /**

@@ -39,7 +39,7 @@ const CLOSED_BEFORE_REMOVAL_MS = 15_000;
 const COPY_MS = 15_000;
 
 /** Time allowed for the cache to show that a pod was stopped. */
-const STOP_SHOWN_MS = 20_000;
+const CACHE_LAG_MS = 20_000;
 
 const ANOTHER_RESTARTS = { kind: 'wait', message: 'another node is being restarted.' } as const;
 const TURN_OVER = { kind: 'wait', message: 'its turn to restart expired before the pod could be stopped.' } as const;
@@ -82,7 +82,7 @@ export class Rollouts {
    * Releases the lock of a node that is being deleted, once its pod is back or its time is up, because no rollout step
    * follows its restart any longer. An open disruption budget is closed first.
    */
-  async leave(node: QuorumNode): Promise<void> {
+  async releaseForDeletion(node: QuorumNode): Promise<void> {
     const { informers, client, now } = this.#deps;
     const consortium = node.spec.consortiumRef.name;
     const holder = await this.#lock.holder(consortium);
@@ -90,8 +90,8 @@ export class Rollouts {
     if (holder?.node !== keyString(keyOf(node)) || pod?.metadata.deletionTimestamp) return;
     const ready = pod !== undefined && podIsReady(pod);
     const isBack = ready && pod.metadata.uid !== holder.pod;
-    const patience = ready ? STOP_SHOWN_MS : node.spec.rollout.progressDeadlineSeconds * 1000;
-    if (!isBack && now().getTime() - holder.since.getTime() < patience) return;
+    const timeoutMs = ready ? CACHE_LAG_MS : node.spec.rollout.progressDeadlineSeconds * 1000;
+    if (!isBack && now().getTime() - holder.since.getTime() < timeoutMs) return;
     if (holder.purpose === 'Drain' && informers.of(PODDISRUPTIONBUDGETS).get(keyOf(node)))
       await client.patch(PODDISRUPTIONBUDGETS, keyOf(node), { spec: { maxUnavailable: 0 } });
     await this.#lock.release(consortium, holder.node);
@@ -116,11 +116,11 @@ export class Rollouts {
     const consortium = node.spec.consortiumRef.name;
     let holder = await this.#lock.holder(consortium);
     if (holder?.node === id) {
-      const way = await this.#follow(id, observation, holder);
-      if (way === 'done') {
+      const progress = await this.#follow(id, observation, holder);
+      if (progress === 'done') {
         await this.#lock.release(consortium, id);
         holder = undefined;
-      } else if (way) return this.templates.markRollback(id, observation, way);
+      } else if (progress) return this.templates.markRollback(id, observation, progress);
     }
     const decision = rollout(await this.#input(observation, holder));
     const stops = decision.kind === 'restart' || decision.kind === 'drain';
@@ -245,8 +245,8 @@ export class Rollouts {
         ? 'outdated'
         : observed;
     const copyFor = this.templates.keepsTemplate(observation) ? undefined : observation.copyFor;
-    const wanted = cordoned !== undefined || copyFor !== undefined;
-    const stops = revision === 'outdated' || (revision === 'current' && wanted);
+    const stopRequested = cordoned !== undefined || copyFor !== undefined;
+    const stops = revision === 'outdated' || (revision === 'current' && stopRequested);
     const blocking =
       holder && holder.node !== id && !replaceableHolder(this.#deps, holder, observation) ? holder.node : undefined;
     const seals = stops ? await readProposers(this.#deps, observation) : undefined;

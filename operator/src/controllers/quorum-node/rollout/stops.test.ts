@@ -9,7 +9,7 @@ import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import type { EventNote } from '../../../runtime/events.ts';
 import type { ChangeEvent } from '../../../runtime/informer.ts';
-import { Stops, stopOf, stopOfGone } from './stops.ts';
+import { Stops, stopOf, stopOfDeletedPod } from './stops.ts';
 
 const finishedAt = '2026-03-01T11:59:00Z';
 const ended = (exitCode: number, reason?: string) => ({
@@ -32,9 +32,9 @@ describe("geth's last exit", () => {
   it('is unknown while geth runs, and unclean when a running pod disappears', () => {
     const running = pod({ geth: { state: { running: { startedAt: finishedAt } } } });
     expect(stopOf(running)).toBeUndefined();
-    expect(stopOfGone(running, NOW)).toMatchObject({ graceful: false, time: '2026-03-01T12:00:00Z' });
-    expect(stopOfGone(running, NOW)).not.toHaveProperty('exitCode');
-    expect(stopOfGone(pod({ geth: { state: ended(0) } }), NOW)).toMatchObject({ graceful: true });
+    expect(stopOfDeletedPod(running, NOW)).toMatchObject({ graceful: false, time: '2026-03-01T12:00:00Z' });
+    expect(stopOfDeletedPod(running, NOW)).not.toHaveProperty('exitCode');
+    expect(stopOfDeletedPod(pod({ geth: { state: ended(0) } }), NOW)).toMatchObject({ graceful: true });
   });
 });
 

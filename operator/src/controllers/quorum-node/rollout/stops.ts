@@ -32,12 +32,12 @@ export function stopOf(pod: Pod): Stop | undefined {
   const { state, lastState } = geth(pod) ?? {};
   const ended = state?.terminated ?? lastState?.terminated;
   if (!ended?.finishedAt) return undefined;
-  const asked = pod.metadata.deletionTimestamp !== undefined;
+  const requested = pod.metadata.deletionTimestamp !== undefined;
   const { exitCode } = ended;
-  return { time: ended.finishedAt, exitCode, graceful: exitCode === 0, message: exitMessage(ended, asked) };
+  return { time: ended.finishedAt, exitCode, graceful: exitCode === 0, message: exitMessage(ended, requested) };
 }
 
-export function stopOfGone(pod: Pod, now: Date): Stop | undefined {
+export function stopOfDeletedPod(pod: Pod, now: Date): Stop | undefined {
   const observed = stopOf(pod);
   if (!geth(pod)?.state?.running) return observed;
   const message =
@@ -55,10 +55,10 @@ function unobservedStop({ status }: QuorumNode, pod: Pod, observed: Stop | undef
     : { time: now, message: 'geth restarted while the operator was not running, so its exit was not observed.' };
 }
 
-function exitMessage({ exitCode, reason }: Terminated, asked: boolean): string {
+function exitMessage({ exitCode, reason }: Terminated, requested: boolean): string {
   switch (exitCode) {
     case 0:
-      return asked
+      return requested
         ? 'geth shut down within the grace period and saved its state.'
         : 'geth shut down without being asked to and saved its state. Its disk is nearly full, or it was unresponsive.';
     case TESSERA_LOST:
@@ -93,10 +93,10 @@ export class Stops {
   constructor(deps: ControllerDeps) {
     this.#deps = deps;
     deps.informers.of(PODS).onChange(({ type, object }) => {
-      const { labels: held = {}, namespace } = object.metadata;
-      if (held[labels.component] !== 'node') return;
-      const stop = type === 'deleted' ? stopOfGone(object, deps.now()) : stopOf(object);
-      if (stop) this.#note(`${namespace}/${held[labels.instance]}`, stop);
+      const { labels: podLabels = {}, namespace } = object.metadata;
+      if (podLabels[labels.component] !== 'node') return;
+      const stop = type === 'deleted' ? stopOfDeletedPod(object, deps.now()) : stopOf(object);
+      if (stop) this.#record(`${namespace}/${podLabels[labels.instance]}`, stop);
     });
   }
 
@@ -112,9 +112,9 @@ export class Stops {
     const id = keyString(keyOf(node));
     if (pod) {
       const stop = stopOf(pod);
-      if (stop) this.#note(id, stop);
+      if (stop) this.#record(id, stop);
       const unobserved = unobservedStop(node, pod, this.#observed.get(id));
-      if (unobserved) this.#note(id, unobserved);
+      if (unobserved) this.#record(id, unobserved);
     }
     const last = this.#last(id, node);
     if (last) this.#latest.set(id, last);
@@ -130,7 +130,7 @@ export class Stops {
     return last;
   }
 
-  #note(id: string, stop: Stop): void {
+  #record(id: string, stop: Stop): void {
     const known = this.#observed.get(id);
     if (!known || Date.parse(stop.time) >= Date.parse(known.time)) this.#observed.set(id, stop);
   }
@@ -170,11 +170,11 @@ export class Stops {
       }
       return last;
     }
-    const answers = await this.#hashes(node, head);
-    if (!answers.own || (answers.others.length === 0 && answers.awaited)) return last;
-    const same = answers.others.filter((hash) => hash === answers.own).length;
-    if (2 * same < answers.others.length) {
-      const message = `Block ${head} has hash ${answers.own} on this node, but a different hash on ${answers.others.length - same} of ${answers.others.length} other nodes.`;
+    const hashes = await this.#hashes(node, head);
+    if (!hashes.own || (hashes.others.length === 0 && hashes.awaited)) return last;
+    const same = hashes.others.filter((hash) => hash === hashes.own).length;
+    if (2 * same < hashes.others.length) {
+      const message = `Block ${head} has hash ${hashes.own} on this node, but a different hash on ${hashes.others.length - same} of ${hashes.others.length} other nodes.`;
       this.#deps.events.event(node, { type: 'Warning', reason: reasons.HeadDiffers, message, action: 'Verify' });
       return last;
     }
@@ -192,12 +192,12 @@ export class Stops {
     const all = nodesOf(informers.of(QUORUMNODES), node.spec.consortiumRef.name);
     const hashOf = (one: QuorumNode) => this.#hash(gatewayTarget(informers, one), number);
     const others = all.filter(({ metadata }) => metadata.uid !== node.metadata.uid);
-    const [own, ...theirs] = await Promise.all([hashOf(node), ...others.map(hashOf)]);
+    const [own, ...otherHashes] = await Promise.all([hashOf(node), ...others.map(hashOf)]);
     const awaited = others.some(({ metadata: { name, namespace } }) => {
       const pod = informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
       return pod !== undefined && podIsReady(pod);
     });
-    return { own, others: theirs.filter((hash): hash is string => hash !== undefined), awaited };
+    return { own, others: otherHashes.filter((hash): hash is string => hash !== undefined), awaited };
   }
 
   async #hash(target: GatewayTarget | undefined, number: number): Promise<string | undefined> {

@@ -48,12 +48,12 @@ export class Templates {
     const { node, pod, statefulSet, others } = observation;
     const id = keyString(keyOf(node));
     const images = imagesOf(observation);
-    const given = imagesApplied(statefulSet);
-    if (given === images || this.#applied.get(id) !== images) this.#applied.delete(id);
+    const applied = imagesApplied(statefulSet);
+    if (applied === images || this.#applied.get(id) !== images) this.#applied.delete(id);
     const failed = failedBefore({ others, images });
     const revision = node.status?.rollout?.goodRevision;
     if (!statefulSet || !revision || this.keepsTemplate(observation)) return undefined;
-    const hadTurn = given === images || this.#applied.has(id);
+    const hadTurn = applied === images || this.#applied.has(id);
     // A node that already fails gets the new images immediately, since they may fix it.
     if (failed === undefined && (hadTurn || (pod && persistentPodError(this.#deps, observation)))) return undefined;
     // The node already serves with the new images.
@@ -70,7 +70,7 @@ export class Templates {
       return { template, images: served, failed };
     }
     // If the node never served with its current images, it gets the new ones immediately.
-    return served === imagesIn(statefulSet.spec?.template?.spec) ? { template, images: given } : undefined;
+    return served === imagesIn(statefulSet.spec?.template?.spec) ? { template, images: applied } : undefined;
   }
 
   /**

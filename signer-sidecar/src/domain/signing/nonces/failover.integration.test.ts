@@ -94,12 +94,12 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
       return body.result ?? body.error.data.reason;
     };
     const send = async (key: string): Promise<string> => {
-      let answer = '';
+      let response = '';
       await until(async () => {
-        answer = await ask(key);
-        return answer.startsWith('0x');
+        response = await ask(key);
+        return response.startsWith('0x');
       }, 90_000);
-      return answer;
+      return response;
     };
     return { ask, send };
   }
@@ -124,13 +124,13 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     await waitForRows("transactions WHERE status = 'mined'");
     // The audit entry is committed by now.
     hsm.before = async () => link.silence();
-    const answers = [first.ask('0x02')];
+    const responses = [first.ask('0x02')];
     await waitForRows(WAITING_COMMIT);
     await primary.sql(`SELECT ${end}(pid) FROM ${WAITING_COMMIT}`);
     await waitForRows('transactions WHERE nonce = 1');
 
     // The row is visible. The repeated request and the repair loops wait for the standby, or for each other.
-    answers.push(second.ask('0x02'));
+    responses.push(second.ask('0x02'));
     const waits = (text: string) =>
       `pg_stat_activity WHERE wait_event IN ('SyncRep', 'transactionid', 'tuple') AND query LIKE '%${text}%'`;
     await waitForRows(waits('SET status = status'));
@@ -138,15 +138,15 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     expect(await nonces('pending')).toBe(1);
 
     await promote();
-    for (const answer of await Promise.all(answers))
-      expect(answer).toBeOneOf(['database_unavailable', 'outcome_unknown']);
+    for (const response of await Promise.all(responses))
+      expect(response).toBeOneOf(['database_unavailable', 'outcome_unknown']);
     const hash = await second.send('0x02');
     await waitForRows(`transactions WHERE hash = '${hash}' AND status = 'mined'`, replica);
     expect(await nonces('pending')).toBe(2);
   });
 
   test('a commit that times out is not acknowledged, and is sent once after the standby is removed', async () => {
-    const only = await gateway('one', { answerMs: 1_000 });
+    const only = await gateway('one', { queryTimeoutMs: 1_000 });
     await only.send('0x01');
     hsm.before = async () => link.silence();
     expect(await only.ask('0x02')).toBe('outcome_unknown');
@@ -164,14 +164,14 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     await primary.sql(`CREATE TABLE go (); CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
         WHILE NOT EXISTS (SELECT FROM go) LOOP PERFORM pg_sleep(0.02); END LOOP; RETURN NULL; END $$;
       CREATE CONSTRAINT TRIGGER hold AFTER INSERT ON transactions INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION hold()`);
-    const answer = only.ask('0x02');
+    const response = only.ask('0x02');
     await waitForRows("pg_stat_activity WHERE wait_event = 'PgSleep'");
     endpoint.silence();
     await primary.sql('INSERT INTO go DEFAULT VALUES');
     await waitForRows('transactions WHERE nonce = 1', replica);
     await promote();
     const [row] = await replica.sql<{ hash: string }>('SELECT hash FROM transactions WHERE nonce = 1');
-    expect(await answer).toBeOneOf([row!.hash, 'outcome_unknown']);
+    expect(await response).toBeOneOf([row!.hash, 'outcome_unknown']);
     expect(await only.send('0x02')).toBe(row!.hash);
     await waitForRows("transactions WHERE nonce = 1 AND status = 'mined'", replica);
     expect(await nonces('pending')).toBe(2);
@@ -229,7 +229,7 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     ['stops responding', async () => endpoint.silence()],
     ['still accepts writes', async () => undefined],
   ])('drops all connections to a former primary that %s', async (how, demote) => {
-    const store = await openStore({ answerMs: 3_000 });
+    const store = await openStore({ queryTimeoutMs: 3_000 });
     parts.push({ stop: () => store.close() });
     const ports = async (count: number) => {
       const ask = () => store.query<{ port: number }>('SELECT inet_server_port() AS port, pg_sleep(0.05)');

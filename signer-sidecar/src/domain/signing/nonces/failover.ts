@@ -12,7 +12,7 @@ import {
   checkOut,
   dropUnchecked,
   firstNonces,
-  lacksNonces,
+  hasNonceGaps,
   missingTransactions,
   readCheckIn,
   restoreTransaction,
@@ -123,7 +123,7 @@ export class FailoverRecovery {
     const { store, chain } = this.#parts;
     for (const { address, first } of await firstNonces(store)) {
       const used = Number(await chain.call('eth_getTransactionCount', [address, 'pending']));
-      if (await lacksNonces(store, address, first, used)) return true;
+      if (await hasNonceGaps(store, address, first, used)) return true;
     }
     return false;
   }
@@ -142,15 +142,15 @@ export class FailoverRecovery {
       const part = lost.slice(at, at + RESTORE_AT_ONCE);
       const atNode = await this.#atNode(part.map(({ row }) => row));
       // An unconfirmed transaction is at a node only if another gateway read it from the former primary and sent it.
-      const wanted = part.filter(({ row, confirmed }) => confirmed || atNode?.has(row) !== false);
-      for (const address of new Set(wanted.map(({ row }) => row.address))) {
+      const toRestore = part.filter(({ row, confirmed }) => confirmed || atNode?.has(row) !== false);
+      for (const address of new Set(toRestore.map(({ row }) => row.address))) {
         await store.transaction(async (queries) => {
-          for (const { row } of wanted) {
+          for (const { row } of toRestore) {
             if (row.address === address) await restoreTransaction(queries, row, atNode?.has(row) === true);
           }
         });
       }
-      restored += wanted.length;
+      restored += toRestore.length;
     }
     if (restored > 0) log.error({ count: restored }, 'restored transactions that the database lost in a failover');
   }
@@ -158,8 +158,8 @@ export class FailoverRecovery {
   /** @returns the rows whose transactions a node has, or undefined if no node responds */
   async #atNode(rows: NewTransaction[]): Promise<Set<NewTransaction> | undefined> {
     const calls = rows.map(({ hash }) => ({ method: 'eth_getTransactionByHash', params: [hash] }));
-    const answers = await batchWithSplitting(this.#parts.chain, calls).catch(() => undefined);
-    if (answers === undefined || answers.some((answer) => 'error' in answer)) return undefined;
-    return new Set(rows.filter((_, index) => (answers[index] as { result: unknown }).result !== null));
+    const responses = await batchWithSplitting(this.#parts.chain, calls).catch(() => undefined);
+    if (responses === undefined || responses.some((response) => 'error' in response)) return undefined;
+    return new Set(rows.filter((_, index) => (responses[index] as { result: unknown }).result !== null));
   }
 }

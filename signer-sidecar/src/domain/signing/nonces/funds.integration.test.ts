@@ -48,15 +48,15 @@ test('counts a mined transaction as pending for a node that is a block behind', 
   await funds.save(new Map([[id, 0]]));
   await markMined(store, [{ id, blockNumber: 16, receiptStatus: 1, gasUsed: 21_000 }]);
 
-  const wanted = (amount: bigint) => ({ native: 0n, token: { address: token, amount } });
+  const outflow = (amount: bigint) => ({ native: 0n, token: { address: token, amount } });
   const behind = new Funds(store, address);
-  await expect(behind.check(nodeAt(0, 100), wanted(41n))).rejects.toMatchObject({
+  await expect(behind.check(nodeAt(0, 100), outflow(41n))).rejects.toMatchObject({
     data: { reason: 'insufficient_funds', balance: '100', pending: '60' },
   });
-  await behind.check(nodeAt(0, 100), wanted(40n));
+  await behind.check(nodeAt(0, 100), outflow(40n));
   await expect(behind.check(nodeAt(0, 100), { native: 91n })).rejects.toMatchObject({ data: { pending: '10' } });
   // A node with the block already includes the amount in its balance, so it must not count twice.
-  await new Funds(store, address).check(nodeAt(1, 40), wanted(40n));
+  await new Funds(store, address).check(nodeAt(1, 40), outflow(40n));
 });
 
 test('a transfer removes the oldest amounts, and a bounded number of them', async () => {

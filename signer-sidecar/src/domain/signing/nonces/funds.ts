@@ -50,11 +50,11 @@ export class Funds {
   }
 
   /** @param token empty for the native coin */
-  async #assertEnough(chain: ChainClient, token: string, wanted: bigint): Promise<void> {
+  async #assertEnough(chain: ChainClient, token: string, needed: bigint): Promise<void> {
     const balance = await this.#balance(chain, token);
     const open = await this.#sent(chain);
-    const onTheWay = (open.get(token) ?? 0n) + this.#taken(token);
-    if (balance - onTheWay < wanted) throw insufficientFunds({ balance, onTheWay, wanted, token });
+    const pending = (open.get(token) ?? 0n) + this.#taken(token);
+    if (balance - pending < needed) throw insufficientFunds({ balance, pending, needed, token });
   }
 
   #taken(token: string): bigint {

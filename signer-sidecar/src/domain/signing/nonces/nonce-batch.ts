@@ -120,7 +120,7 @@ async function signAll(
     timer.refresh();
     return false;
   };
-  const made = () => {
+  const succeeded = () => {
     const now = performance.now();
     longestMs = Math.max(longestMs, now - endedAt);
     endedAt = now;
@@ -128,7 +128,7 @@ async function signAll(
   };
   const one = async (transaction: PreparedTransaction) => {
     const first = transaction.sign();
-    const hangs = await Promise.race([first.then(made, failed), hanging.promise]);
+    const hangs = await Promise.race([first.then(succeeded, failed), hanging.promise]);
     return hangs ? Promise.any([first, transaction.sign()]).catch(() => first) : first;
   };
   const results = await Promise.allSettled(transactions.map(one));
@@ -159,10 +159,10 @@ export async function signInOrder(
   return signed;
 }
 
-function wrongNonce(given: number | undefined, next: number): RpcError | undefined {
-  if (given === undefined || given === next) return undefined;
+function wrongNonce(requested: number | undefined, next: number): RpcError | undefined {
+  if (requested === undefined || requested === next) return undefined;
   return transactionRejected(
-    given < next ? 'nonce too low' : 'nonce too high',
+    requested < next ? 'nonce too low' : 'nonce too high',
     `The next nonce is ${next}. Omit the nonce and the signer assigns it. All users of the account share one nonce sequence.`,
   );
 }

@@ -184,14 +184,14 @@ function behaviour(open: () => Store): void {
     await bound(store, hsm);
     const nonceAllocator = allocator();
     let last = Promise.resolve();
-    let asked = 0;
+    let calls = 0;
     hsm.before = () => {
-      asked += 1;
+      calls += 1;
       last = last.then(() => sleep(300));
       return last;
     };
     await Promise.all(upTo(5).map(() => nonceAllocator.allocate(hsm.account.address, request(hsm))));
-    expect(asked).toBe(5);
+    expect(calls).toBe(5);
   });
 
   test('seeds the nonce from the chain and skips nonces used by another sender', async () => {
@@ -236,15 +236,16 @@ function behaviour(open: () => Store): void {
     const hsm = newHsm();
     await bound(store, hsm);
     const nonceAllocator = allocator();
-    const ask = (changes: Partial<NonceRequest>) => nonceAllocator.allocate(hsm.account.address, request(hsm, changes));
-    const same = await Promise.all(upTo(5).map(() => ask({ idempotencyKey: 'k' })));
-    same.push(await ask({ idempotencyKey: 'k' }));
+    const allocate = (changes: Partial<NonceRequest>) =>
+      nonceAllocator.allocate(hsm.account.address, request(hsm, changes));
+    const same = await Promise.all(upTo(5).map(() => allocate({ idempotencyKey: 'k' })));
+    same.push(await allocate({ idempotencyKey: 'k' }));
     expect(new Set(same.map(({ hash }) => hash)).size).toBe(1);
     expect(same.filter(({ fresh }) => fresh)).toHaveLength(1);
-    await expect(ask({ idempotencyKey: 'k', requestHash: 'other' })).rejects.toMatchObject({
+    await expect(allocate({ idempotencyKey: 'k', requestHash: 'other' })).rejects.toMatchObject({
       data: { reason: 'idempotency_conflict' },
     });
-    expect((await ask({ idempotencyKey: 'k', subject: 'bob' })).fresh).toBe(true);
+    expect((await allocate({ idempotencyKey: 'k', subject: 'bob' })).fresh).toBe(true);
     expect(await nonces(store, hsm)).toEqual([0, 1]);
   });
 
@@ -265,16 +266,16 @@ function behaviour(open: () => Store): void {
     const hsm = newHsm();
     await bound(store, hsm);
     const nonceAllocator = allocator();
-    const ask = (index: number) =>
+    const allocate = (index: number) =>
       nonceAllocator.allocate(hsm.account.address, request(hsm, { idempotencyKey: `uncommitted-${index}` }));
     const digests: string[] = [];
     hsm.before = async (digest) => void digests.push(`0x${Buffer.from(digest).toString('hex')}`);
     const commitAgain = await failCommits(store, 'transactions');
-    const failed = await Promise.allSettled(upTo(5).map(ask));
+    const failed = await Promise.allSettled(upTo(5).map(allocate));
     expect(failed.map(({ status }) => status)).toEqual(Array(5).fill('rejected'));
     expect(digests).toHaveLength(5);
     await commitAgain();
-    const stored = await Promise.all(upTo(5).map(ask));
+    const stored = await Promise.all(upTo(5).map(allocate));
     expect(stored.every(({ fresh }) => fresh)).toBe(true);
     expect(await nonces(store, hsm)).toEqual(upTo(5));
     const rows = await store.query<{ entry: string }>('SELECT entry FROM audit WHERE writer = $1 ORDER BY sequence', [
@@ -366,7 +367,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     let late: Promise<unknown> | undefined;
     const losing: Store = {
       kind: 'postgres',
-      query: (...asked) => store.query(...asked),
+      query: (...calls) => store.query(...calls),
       ready: () => store.ready(),
       lastError: () => store.lastError(),
       whenReady: () => store.whenReady(),

@@ -245,7 +245,7 @@ export class NonceAllocator {
     const { issuer, subject, requestHash, idempotencyKey, privateSend } = request;
     const { raw, hash } = transaction;
     const { node } = this.#audit;
-    const asked = {
+    const requestFields = {
       purpose: 'request' as const,
       requestHash,
       idempotencyKey,
@@ -254,7 +254,7 @@ export class NonceAllocator {
       acceptedAt,
       privateSend,
     };
-    return { id, address, nonce, raw, hash, node, ...asked };
+    return { id, address, nonce, raw, hash, node, ...requestFields };
   }
 
   /**

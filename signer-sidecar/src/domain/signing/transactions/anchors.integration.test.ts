@@ -100,8 +100,8 @@ test('parses anchor data and ignores anchors from other senders', () => {
   expect(parseAnchor(`${input}00`)).toBeUndefined();
   expect(parseAnchor('0x')).toBeUndefined();
   const from = '0xAbCdEf0000000000000000000000000000000001';
-  const answers = [{ result: { transactions: [{ from, input, to: from }, { from: '0x02', input }, '0x03'] } }, null];
-  expect(findAnchors(answers, new Set([from.toLowerCase()]))).toEqual([anchor]);
+  const responses = [{ result: { transactions: [{ from, input, to: from }, { from: '0x02', input }, '0x03'] } }, null];
+  expect(findAnchors(responses, new Set([from.toLowerCase()]))).toEqual([anchor]);
 });
 
 test('an anchor exposes a truncated log and a rewritten checkpoint', async () => {
@@ -120,8 +120,8 @@ test('an anchor exposes a truncated log and a rewritten checkpoint', async () =>
   expect(await verifyAudit(cut, { publicKey })).toMatchObject({ ok: true });
   const found = await verifyAudit(cut, { publicKey, anchors });
   expect(found.faults).toEqual([{ line: 4, checkpoint: 3, what: expect.stringMatching(/^cut off: .*anchored/) }]);
-  const anew = await verifyAudit(other.lines, { publicKey, anchors });
-  expect(anew.faults).toEqual([
+  const rewritten = await verifyAudit(other.lines, { publicKey, anchors });
+  expect(rewritten.faults).toEqual([
     expect.objectContaining({
       checkpoint: 3,
       what: expect.stringMatching(/differs.*anchored/),
@@ -227,8 +227,8 @@ test('refuses a retired or unknown account and audits the refusal', async () => 
     [retired.address, 'retired_account'],
     [unknownAccount, 'unknown_account'],
   ] as const) {
-    const asked = [{ from: address, to: unknownAccount, value: '0x1', gas: '0xffff' }];
-    await expect(ask('eth_sendTransaction', asked)).rejects.toMatchObject({ code: -32602, data: { reason } });
+    const params = [{ from: address, to: unknownAccount, value: '0x1', gas: '0xffff' }];
+    await expect(ask('eth_sendTransaction', params)).rejects.toMatchObject({ code: -32602, data: { reason } });
     await expect(ask('personal_sign', ['0x00', address])).rejects.toMatchObject({ data: { reason } });
     const found = (await entries()).filter(({ account }) => account === address);
     expect(found.map(({ method }) => method).sort()).toEqual(['eth_sendTransaction', 'personal_sign']);

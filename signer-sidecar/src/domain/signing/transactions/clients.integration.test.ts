@@ -333,19 +333,19 @@ describe.each(['istanbul', 'london'] as const)('on a chain with the rules of %s'
 
     test('silently drops privateFor in sendTransaction, which would make the payload public', async () => {
       const web3 = connect();
-      const seen: unknown[] = [];
+      const captured: unknown[] = [];
       const spy = {
         request: async (call: { method: string; params: unknown[] }) => {
           if (call.method !== 'eth_sendTransaction') return web3.provider!.request(call as never);
-          seen.push(call.params[0]);
+          captured.push(call.params[0]);
           throw new Error('not sent');
         },
       };
       const spied = new Web3({ provider: spy as never, config });
       const fields = { from: address, to: receiver, data: '0x01', gas: 100_000n, privateFor: [] };
       await spied.eth.sendTransaction(fields as never).catch(() => undefined);
-      expect(seen).toHaveLength(1);
-      expect(seen[0]).not.toHaveProperty('privateFor');
+      expect(captured).toHaveLength(1);
+      expect(captured[0]).not.toHaveProperty('privateFor');
       // The workaround is a raw request.
       const params = [{ from: address, to: receiver, data: '0x01', privateFor: [] }];
       const refused = await web3.requestManager

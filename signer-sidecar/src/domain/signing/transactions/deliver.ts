@@ -71,10 +71,10 @@ async function isReplaced(
   { id, nonce, hash }: StoredTransaction,
   reason: string,
 ): Promise<boolean> {
-  const fate = await awaitNonceOutcome(chain, address, { nonce, hash });
-  if (fate === 'mined') return false;
+  const outcome = await awaitNonceOutcome(chain, address, { nonce, hash });
+  if (outcome === 'mined') return false;
   const fields = { account: address, nonce, hash, reason };
-  if (fate === 'open') {
+  if (outcome === 'open') {
     log.warn(
       fields,
       'another transaction with this nonce is pending at a node; this one stays stored and is tracked until either is mined',

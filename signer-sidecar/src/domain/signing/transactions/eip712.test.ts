@@ -52,10 +52,10 @@ const structs = fc
     minLength: 1,
     maxLength: 6,
   })
-  .map((made) => {
+  .map((generated) => {
     const types: Record<string, { name: string; type: string }[]> = {};
     const values: Record<string, unknown>[] = [];
-    for (const [index, fields] of made.entries()) {
+    for (const [index, fields] of generated.entries()) {
       const contents = fields.map(([plain, pick, form], at) => {
         const inner = pick % 3 === 0 || index === 0 ? plain : { type: `T${pick % index}`, value: values[pick % index] };
         const { type, value } = inner;
@@ -65,7 +65,7 @@ const structs = fc
       types[`T${index}`] = contents.map(({ name, type }) => ({ name, type }));
       values.push(Object.fromEntries(contents.map(({ name, value }) => [name, value])));
     }
-    return { types, primaryType: `T${made.length - 1}`, message: values.at(-1)! };
+    return { types, primaryType: `T${generated.length - 1}`, message: values.at(-1)! };
   });
 const domains = fc.record(
   {

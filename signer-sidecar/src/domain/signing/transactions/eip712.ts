@@ -26,7 +26,7 @@ export interface TypedData {
 export const wrongTypedData = (why: string) =>
   invalidParams(`eth_signTypedData_v4: ${why}`, { action: 'Send [address, {types, primaryType, domain, message}].' });
 
-const shown = (text: string) => JSON.stringify(text.slice(0, 80));
+const quoted = (text: string) => JSON.stringify(text.slice(0, 80));
 
 /** The allowed domain fields, in signing order. */
 const domainTypes = new Map([
@@ -42,17 +42,17 @@ const domainTypes = new Map([
  * @throws RpcError for a field that EIP-712 does not define
  */
 export function signedDomainFields({ types, domain }: Pick<TypedData, 'types' | 'domain'>): readonly TypedField[] {
-  const foreign = (field: string) => wrongTypedData(`${shown(field)} is not an EIP-712 domain field`);
+  const foreign = (field: string) => wrongTypedData(`${quoted(field)} is not an EIP-712 domain field`);
   if (Object.hasOwn(types, 'EIP712Domain')) {
     const declared = types.EIP712Domain!;
     const odd = declared.find(({ name, type }) => domainTypes.get(name) !== type);
     if (odd !== undefined) throw foreign(`${odd.type} ${odd.name}`);
     return declared;
   }
-  const given = Object.keys(domain).filter((name) => domain[name] !== null && domain[name] !== undefined);
-  const odd = given.find((name) => !domainTypes.has(name));
+  const present = Object.keys(domain).filter((name) => domain[name] !== null && domain[name] !== undefined);
+  const odd = present.find((name) => !domainTypes.has(name));
   if (odd !== undefined) throw foreign(odd);
-  return [...domainTypes].filter(([name]) => given.includes(name)).map(([name, type]) => ({ name, type }));
+  return [...domainTypes].filter(([name]) => present.includes(name)).map(([name, type]) => ({ name, type }));
 }
 
 /** Throws RpcError for invalid input. */
@@ -87,13 +87,13 @@ class Encoder {
   }
 
   struct(name: string, within: readonly string[] = []): Encode {
-    if (within.includes(name)) throw wrongTypedData(`the type ${shown(name)} contains itself`);
+    if (within.includes(name)) throw wrongTypedData(`the type ${quoted(name)} contains itself`);
     const known = this.#structs.get(name);
     if (known !== undefined) return known.encode;
-    if (!Object.hasOwn(this.#types, name)) throw wrongTypedData(`type ${shown(name)} is not defined`);
+    if (!Object.hasOwn(this.#types, name)) throw wrongTypedData(`type ${quoted(name)} is not defined`);
     const fields = this.#types[name]!.map((field) => ({ name: field.name, type: this.#withWidth(field.type) }));
     if (new Set(fields.map((field) => field.name)).size < fields.length) {
-      throw wrongTypedData(`the type ${shown(name)} has duplicate field names`);
+      throw wrongTypedData(`the type ${quoted(name)} has duplicate field names`);
     }
     const definition = `${name}(${fields.map((field) => `${field.type} ${field.name}`).join(',')})`;
     this.#text += definition.length;
@@ -124,7 +124,7 @@ class Encoder {
   /** @param contains collects the names of nested structs */
   #field(type: string, within: readonly string[], contains: Set<string>): Encode {
     const [, base, lengths] = /^([^[\]]*)((?:\[\d*\])*)$/.exec(type) ?? [];
-    if (base === undefined) throw wrongTypedData(`type ${shown(type)} is not defined`);
+    if (base === undefined) throw wrongTypedData(`type ${quoted(type)} is not defined`);
     let encode = elementary(base);
     if (encode === undefined) {
       encode = this.struct(base, within);
@@ -145,7 +145,7 @@ class Encoder {
   #array(encode: Encode, length: string): Encode {
     return this.#counted((value, field) => {
       if (!Array.isArray(value) || (length !== '' && value.length !== Number(length))) {
-        throw wrongTypedData(`${shown(field)} must be an array${length && ` of ${length}`}`);
+        throw wrongTypedData(`${quoted(field)} must be an array${length && ` of ${length}`}`);
       }
       return keccak256(Buffer.concat(value.map((element) => encode(element, field))));
     });
@@ -154,10 +154,10 @@ class Encoder {
   #members(typeHash: Uint8Array, members: readonly { name: string; encode: Encode }[]): Encode {
     return this.#counted((value, field) => {
       if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-        throw wrongTypedData(`${shown(field)} must be an object`);
+        throw wrongTypedData(`${quoted(field)} must be an object`);
       }
       const words = members.map(({ name, encode }) => {
-        if (!Object.hasOwn(value, name)) throw wrongTypedData(`${shown(field)} is missing field ${shown(name)}`);
+        if (!Object.hasOwn(value, name)) throw wrongTypedData(`${quoted(field)} is missing field ${quoted(name)}`);
         return encode((value as Record<string, unknown>)[name], name);
       });
       return keccak256(Buffer.concat([typeHash, ...words]));
@@ -177,7 +177,7 @@ function elementary(type: string): Encode | undefined {
   const fit = kind === 'int' ? BigInt.asIntN : BigInt.asUintN;
   return (value, field) => {
     const number = wholeNumber(value);
-    if (number === undefined || fit(size, number) !== number) throw wrongTypedData(`${shown(field)} must be ${type}`);
+    if (number === undefined || fit(size, number) !== number) throw wrongTypedData(`${quoted(field)} must be ${type}`);
     return word(BigInt.asUintN(256, number).toString(16));
   };
 }
@@ -197,22 +197,22 @@ export function wholeNumber(value: unknown): bigint | undefined {
 function text(value: unknown, field: string): Uint8Array {
   // Lone surrogates would be silently replaced, so a different text would be signed.
   if (typeof value !== 'string' || !value.isWellFormed())
-    throw wrongTypedData(`${shown(field)} must be a well-formed Unicode string`);
+    throw wrongTypedData(`${quoted(field)} must be a well-formed Unicode string`);
   return keccak256(Buffer.from(value));
 }
 
 function bool(value: unknown, field: string): Uint8Array {
-  if (typeof value !== 'boolean') throw wrongTypedData(`${shown(field)} must be true or false`);
+  if (typeof value !== 'boolean') throw wrongTypedData(`${quoted(field)} must be true or false`);
   return word(value ? '1' : '0');
 }
 
 function address(value: unknown, field: string): Uint8Array {
   if (typeof value !== 'string' || !/^0x[0-9a-fA-F]{40}$/.test(value)) {
-    throw wrongTypedData(`${shown(field)} must be an address: 0x and 40 hex digits`);
+    throw wrongTypedData(`${quoted(field)} must be an address: 0x and 40 hex digits`);
   }
   const digits = value.slice(2);
   if (!isChecksummed(digits)) {
-    throw wrongTypedData(`${shown(field)} has an invalid EIP-55 address checksum`);
+    throw wrongTypedData(`${quoted(field)} has an invalid EIP-55 address checksum`);
   }
   return word(digits);
 }
@@ -235,11 +235,11 @@ function bytes(value: unknown, field: string): Buffer {
     const decoded = Buffer.from(value.slice(2), 'hex');
     if (decoded.length * 2 === value.length - 2) return decoded;
   }
-  throw wrongTypedData(`${shown(field)} must be bytes: 0x and an even number of hex digits`);
+  throw wrongTypedData(`${quoted(field)} must be bytes: 0x and an even number of hex digits`);
 }
 
 function fixedBytes(value: unknown, field: string, size: number): Uint8Array {
   const decoded = bytes(value, field);
-  if (decoded.length !== size) throw wrongTypedData(`${shown(field)} must be ${size} bytes`);
+  if (decoded.length !== size) throw wrongTypedData(`${quoted(field)} must be ${size} bytes`);
   return Buffer.concat([decoded], 32);
 }

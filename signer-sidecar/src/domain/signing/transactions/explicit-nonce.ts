@@ -45,8 +45,8 @@ export async function withExplicitNonce<Sent>(
     // The estimate of a repeated request can fail, because it runs on top of the first transaction.
     if (!tooLow && !(error instanceof UpstreamRpcError)) throw error;
     // The original error is also valid, so keep it if the database or the node is unavailable.
-    const answer = await poolError(context, request, nonce, identity, tooLow).catch(() => undefined);
-    throw answer ?? error;
+    const rejection = await poolError(context, request, nonce, identity, tooLow).catch(() => undefined);
+    throw rejection ?? error;
   }
 }
 
@@ -119,7 +119,8 @@ async function isSame(
     [accessListify(request.accessList ?? []), pending.accessList ?? []],
     [request.private ?? null, privateSend?.args ?? null],
   ];
-  if (!pairs.every(([asked, signed]) => asked === undefined || isDeepStrictEqual(asked, signed))) return false;
+  if (!pairs.every(([requested, signed]) => requested === undefined || isDeepStrictEqual(requested, signed)))
+    return false;
   if (privateSend === undefined) return request.data === pending.data;
   // For another user of the account, the result would confirm a guess of the payload.
   if (row.issuer !== issuer || row.subject !== subject || privates === undefined) return false;

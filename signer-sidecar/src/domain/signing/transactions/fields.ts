@@ -103,7 +103,7 @@ export function parseTransaction(params: unknown, chainId: number): TransactionR
   }
   const parsed = schema.safeParse(params[0]);
   if (!parsed.success) throw invalidField(parsed.error);
-  const { input, chainId: wanted, type, nonce, value, data, gasLimit, overwrite, ...fields } = parsed.data;
+  const { input, chainId: requestedChainId, type, nonce, value, data, gasLimit, overwrite, ...fields } = parsed.data;
   const { privateFor, privateFrom, privacyFlag, mandatoryFor, isPrivate, restriction, privacyGroupId, ...rest } =
     fields;
   if (data !== undefined && input !== undefined && data !== input) throw dataAndInputDiffer();
@@ -113,8 +113,8 @@ export function parseTransaction(params: unknown, chainId: number): TransactionR
       action: 'Send only one of them.',
     });
   }
-  if (wanted !== undefined && wanted !== BigInt(chainId)) {
-    throw invalidParams(`chainId is ${wanted}, but this chain is ${chainId}`, {
+  if (requestedChainId !== undefined && requestedChainId !== BigInt(chainId)) {
+    throw invalidParams(`chainId is ${requestedChainId}, but this chain is ${chainId}`, {
       field: 'chainId',
       action: `Omit chainId, or send 0x${chainId.toString(16)}.`,
     });

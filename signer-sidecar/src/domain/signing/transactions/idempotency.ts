@@ -66,14 +66,14 @@ export async function sentEarlier(
     .catch((error) => {
       throw databaseError(error);
     });
-  const lives = rows.find(({ status }) => status !== 'failed' && status !== 'replaced');
-  if (lives?.status === 'signed') {
-    const confirmed = await confirmStored(store, lives.id).catch((error) => {
+  const live = rows.find(({ status }) => status !== 'failed' && status !== 'replaced');
+  if (live?.status === 'signed') {
+    const confirmed = await confirmStored(store, live.id).catch((error) => {
       throw databaseError(error);
     });
     if (!confirmed) throw databaseUnavailable(new Error('the database server changed during the request'));
   }
-  if (lives !== undefined) return storedEarlier(lives);
+  if (live !== undefined) return storedEarlier(live);
   const receipts = await receiptsOf(chain, rows);
   const index = receipts.findIndex((receipt) => receipt !== undefined);
   if (index >= 0) {

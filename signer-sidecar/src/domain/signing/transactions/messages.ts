@@ -79,12 +79,12 @@ function fromJson(typed: unknown): unknown {
   }
 }
 
-function checkChain(wanted: unknown, chainId: number): void {
-  if (wanted === undefined) return;
-  if (typeof wanted !== 'string' && typeof wanted !== 'number') {
+function checkChain(requested: unknown, chainId: number): void {
+  if (requested === undefined) return;
+  if (typeof requested !== 'string' && typeof requested !== 'number') {
     throw wrongTypedData('domain.chainId must be a number or a string');
   }
-  if (wholeNumber(wanted) !== BigInt(chainId)) {
-    throw wrongTypedData(`domain.chainId is ${String(wanted).slice(0, 80)}, but this chain is ${chainId}`);
+  if (wholeNumber(requested) !== BigInt(chainId)) {
+    throw wrongTypedData(`domain.chainId is ${String(requested).slice(0, 80)}, but this chain is ${chainId}`);
   }
 }

@@ -28,10 +28,10 @@ export async function awaitNonceOutcome(
   const deadline = performance.now() + TIMEOUT_MS;
   for (let last: NonceOutcome = 'open'; ; ) {
     // Use one node per poll, because a lagging node would lack a block that another has.
-    const fate = await observe(chain.pinned?.() ?? chain, address, transaction).catch(() => 'open' as const);
-    if (fate === 'mined' || (fate === 'replaced' && last === 'replaced')) return fate;
+    const outcome = await observe(chain.pinned?.() ?? chain, address, transaction).catch(() => 'open' as const);
+    if (outcome === 'mined' || (outcome === 'replaced' && last === 'replaced')) return outcome;
     if (performance.now() > deadline) return 'open';
-    last = fate;
+    last = outcome;
     await sleep(POLL_MS);
   }
 }

@@ -15,7 +15,7 @@ interface Node {
   revertsOn?: string[];
 }
 
-describe.each(['alone', 'in a batch'])('eth_estimateGas %s', (way) => {
+describe.each(['alone', 'in a batch'])('eth_estimateGas %s', (mode) => {
   async function estimate({ gasPrice = 0, mined, revertsOn = [] }: Node, ...params: unknown[]): Promise<unknown> {
     const chain: ChainClient = {
       async call(method, [, block]) {
@@ -25,16 +25,16 @@ describe.each(['alone', 'in a batch'])('eth_estimateGas %s', (way) => {
       },
       batch: async () => [],
     };
-    const answer = ({ id, params: given }: RpcCall): RpcResponse =>
-      revertsOn.includes((given as string[])[1] ?? 'pending')
+    const respond = ({ id, params: callParams }: RpcCall): RpcResponse =>
+      revertsOn.includes((callParams as string[])[1] ?? 'pending')
         ? { jsonrpc: '2.0', id, error: revert }
         : { jsonrpc: '2.0', id, result: toQuantity(30_000) };
     const estimates = new PendingEstimates(
-      { pass: async (call) => JSON.stringify(answer(call)), passBatch: async (calls) => calls.map(answer) },
+      { pass: async (call) => JSON.stringify(respond(call)), passBatch: async (calls) => calls.map(respond) },
       chain,
     );
     const call = { id: 7, method: 'eth_estimateGas', params } as RpcCall;
-    const response = way === 'alone' ? JSON.parse(await estimates.pass(call)) : (await estimates.passBatch([call]))[0];
+    const response = mode === 'alone' ? JSON.parse(await estimates.pass(call)) : (await estimates.passBatch([call]))[0];
     expect(response.id).toBe(7);
     return response.error ?? Number(response.result);
   }

@@ -8,11 +8,13 @@ import { chooseFees, costOf } from './prepare.ts';
 const request: TransactionRequest = { from: `0x${'22'.repeat(20)}`, value: 0n, data: '0x' };
 
 function factsOf(gasPrice: string, baseFeePerGas?: string) {
-  const answers: Record<string, unknown> = {
+  const responses: Record<string, unknown> = {
     eth_gasPrice: gasPrice,
     eth_getBlockByNumber: { gasLimit: '0x1', baseFeePerGas },
   };
-  return new ChainFactsCache({ call: async (method) => answers[method] } as Partial<ChainClient> as ChainClient).get();
+  return new ChainFactsCache({
+    call: async (method) => responses[method],
+  } as Partial<ChainClient> as ChainClient).get();
 }
 
 test.each<[gasPrice: string, baseFee: string | undefined, fees: object]>([

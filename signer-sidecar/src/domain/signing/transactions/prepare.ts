@@ -126,8 +126,8 @@ async function estimate(
     ...(fees.type === 0 ? {} : { accessList: fees.accessList }),
   };
   const params = block === undefined ? [call] : [call, block];
-  const answer = await chain.call('eth_estimateGas', params).catch((error) => rethrowWithEvmVersion(chain, error));
-  const estimated = BigInt(answer as string);
+  const result = await chain.call('eth_estimateGas', params).catch((error) => rethrowWithEvmVersion(chain, error));
+  const estimated = BigInt(result as string);
   const withMargin = estimated + (estimated * GAS_MARGIN_PERCENT) / 100n;
   return withMargin > facts.blockGasLimit ? facts.blockGasLimit : withMargin;
 }

@@ -94,17 +94,17 @@ export async function checkNow(
  * @throws RpcError
  */
 export async function receiptFor(store: Queries, state: PrivateState, params: unknown, user: Owner): Promise<unknown> {
-  const given = Array.isArray(params) ? params : [];
+  const args = Array.isArray(params) ? params : [];
   let tessera: string | undefined;
   try {
-    if (/^0x[0-9a-f]{64}$/i.test(String(given[0])))
-      tessera = await tesseraOfUserTransaction(store, String(given[0]), user);
+    if (/^0x[0-9a-f]{64}$/i.test(String(args[0])))
+      tessera = await tesseraOfUserTransaction(store, String(args[0]), user);
   } catch (error) {
     // A public receipt does not need the database.
-    const transaction = (await state.call('eth_getTransactionByHash', given)) as { v: string } | null;
+    const transaction = (await state.call('eth_getTransactionByHash', args)) as { v: string } | null;
     if (transaction === null) return null;
     if (isPrivateV(transaction.v)) throw databaseError(error);
   }
   const source = tessera !== undefined && state.tesseras().includes(tessera) ? state.of(tessera) : state;
-  return source.call('eth_getTransactionReceipt', given);
+  return source.call('eth_getTransactionReceipt', args);
 }

@@ -35,13 +35,13 @@ class FaultyChain implements ChainClient {
   async batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
     if (calls[0]?.method !== 'eth_sendRawTransaction') return this.#upstream.batch(calls);
     this.largest = Math.max(this.largest, JSON.stringify(calls).length);
-    const answers: UpstreamResponse[] = [];
+    const responses: UpstreamResponse[] = [];
     for (const call of calls) {
       const fault = this.fault(call.params[0] as string);
       if (fault === undefined) this.sent.push(call.params[0] as string);
-      answers.push(fault ?? (await this.#upstream.batch([call]))[0]!);
+      responses.push(fault ?? (await this.#upstream.batch([call]))[0]!);
     }
-    return answers;
+    return responses;
   }
 }
 
@@ -199,8 +199,8 @@ test('uses the next nonce when another sender took the allocated one', async () 
   const body = { type: 0 as const, chainId: CHAIN_ID, gas: 21_000n, to: receiver, value: 0n, data: '0x', gasPrice: 0n };
   const other = await signTransaction(hsm, hsm.account, body, 1);
   await evm.rpc('eth_sendRawTransaction', [other.raw]);
-  const ours = await send();
-  expect(Number((await mined(ours)).nonce)).toBe(2);
+  const sentHash = await send();
+  expect(Number((await mined(sentHash)).nonce)).toBe(2);
   await mined(await send());
   await until(() => reported.foreign > 0);
 });
@@ -214,13 +214,13 @@ test('detects a replaced transaction on a signer with two accounts', async () =>
   await mined(await send());
   await mined(await send({ from: other.address }));
   chain.fault = () => ({ error: { code: -32603, message: 'the node did not answer this call' } });
-  const ours = await send();
+  const sentHash = await send();
   const body = { type: 0 as const, chainId: CHAIN_ID, gas: 21_000n, to: receiver, value: 1n, data: '0x', gasPrice: 0n };
   await evm.rpc('anvil_setBalance', [hsm.account.address, '0x1']);
   const { raw, hash } = await signTransaction(hsm, hsm.account, body, 1);
   await evm.rpc('eth_sendRawTransaction', [raw]);
   await mined(hash);
-  await until(async () => (await statusOf(ours)) === 'replaced');
+  await until(async () => (await statusOf(sentHash)) === 'replaced');
   await until(() => reported.foreign === 1);
 });
 

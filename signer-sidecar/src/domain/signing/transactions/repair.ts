@@ -147,8 +147,8 @@ export class Repair {
   }
 
   /** Logs a failure and returns undefined. The next pass retries the step. */
-  async #attempt<T>(account: Account, what: string, work: () => Promise<T>): Promise<T | undefined> {
-    const key = `${account.address} ${what}`;
+  async #attempt<T>(account: Account, step: string, work: () => Promise<T>): Promise<T | undefined> {
+    const key = `${account.address} ${step}`;
     try {
       const result = await work();
       this.#failures.delete(key);
@@ -157,7 +157,7 @@ export class Repair {
       const times = (this.#failures.get(key) ?? 0) + 1;
       this.#failures.set(key, times);
       const level = times % WARN_EVERY === WARN_AT ? 'warn' : 'debug';
-      this.#log[level]({ err: error, account: account.address, times }, `${what} failed`);
+      this.#log[level]({ err: error, account: account.address, times }, `${step} failed`);
       return undefined;
     }
   }

@@ -126,7 +126,7 @@ test('reports success when a node refuses a transaction that another gateway has
 test('does not duplicate a request that one node accepts silently and the next refuses', async () => {
   const own = new Upstream(evm.url);
   const nodes = new Nodes({ log, tls: () => ({ cert: '', key: '', organizationCa: '', operatorCa: '' }) });
-  const asked: string[] = [];
+  const calledNodes: string[] = [];
   // Two nodes, tried in order. The first holds the transaction without broadcasting it.
   const node = (name: string, batch: ChainClient['batch']) =>
     Object.assign(new KnownNode(name, false, own, ''), {
@@ -139,18 +139,18 @@ test('does not duplicate a request that one node accepts silently and the next r
     node('a', async (calls) => {
       if (calls[0]?.method !== 'eth_sendRawTransaction') return own.batch(calls);
       kept = calls[0].params[0] as string;
-      asked.push('a');
+      calledNodes.push('a');
       throw upstreamUnavailable(new Error('it hangs'));
     }),
     node('b', async (calls) => {
       if (calls[0]?.method !== 'eth_sendRawTransaction') return own.batch(calls);
-      asked.push('b');
+      calledNodes.push('b');
       return calls.map(() => ({ error: { code: -32000, message: 'insufficient funds for gas * price + value' } }));
     }),
   ]);
   const signer = await start('n1', { chain: nodes });
   const hash = await send(signer, {}, 'order-3');
-  expect(asked).toEqual(['a', 'b']);
+  expect(calledNodes).toEqual(['a', 'b']);
   expect(await send(signer, {}, 'order-3')).toBe(hash);
   await mined(await evm.rpc('eth_sendRawTransaction', [kept]));
   expect(await send(signer, {}, 'order-3')).toBe(hash);

@@ -104,8 +104,8 @@ export async function sendRaw(chain: ChainClient, raws: string[]): Promise<Outco
   const batches = inBatches(raws);
   for (let batch = batches.shift(); batch !== undefined; batch = batches.shift()) {
     try {
-      const answers = await chain.batch(batch.map((raw) => ({ method: 'eth_sendRawTransaction', params: [raw] })));
-      outcomes.push(...answers.map(outcomeOf));
+      const responses = await chain.batch(batch.map((raw) => ({ method: 'eth_sendRawTransaction', params: [raw] })));
+      outcomes.push(...responses.map(outcomeOf));
     } catch (error) {
       const { message, data } = error as RpcError;
       if (data?.reason !== 'too_large') {

@@ -45,7 +45,7 @@ export interface AuditEvents {
   entries?(entries: AuditEntry[]): void;
   /** Reports the time of the latest checkpoint, in seconds since 1970. */
   checkpoint?(seconds: number): void;
-  failure?(what: 'entry' | 'checkpoint'): void;
+  failure?(kind: 'entry' | 'checkpoint'): void;
 }
 
 export interface SignerParts {

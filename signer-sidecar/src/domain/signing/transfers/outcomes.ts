@@ -58,8 +58,10 @@ export async function transferOutcomes(
 /** Fetches each transfer's logs. An entry is undefined if no node has its receipt now. */
 async function logsOf(chain: ChainClient, transfers: readonly Transfer[]): Promise<(Log[] | undefined)[]> {
   const calls = transfers.map(({ view }) => ({ method: 'eth_getTransactionReceipt', params: [view.hash] }));
-  const answers = await batchWithSplitting(chain, calls).catch(() => []);
-  return answers.map((answer) => ('error' in answer ? undefined : (answer.result as { logs: Log[] } | null)?.logs));
+  const responses = await batchWithSplitting(chain, calls).catch(() => []);
+  return responses.map((response) =>
+    'error' in response ? undefined : (response.result as { logs: Log[] } | null)?.logs,
+  );
 }
 
 function outcomeOf({ view, token, recipient }: Transfer, logs: readonly Log[]): TransferOutcome {

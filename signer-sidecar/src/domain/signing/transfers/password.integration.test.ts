@@ -49,7 +49,7 @@ const caller = (access?: AccessProof): Caller => {
   const identity = { kind: 'token' as const, issuer: 'i', subject: 's', scopes: new Scopes([]), expiresAt: 1e15 };
   return { identity, rules: [], access };
 };
-const ask = (more: object, access?: AccessProof) =>
+const requestTransfer = (more: object, access?: AccessProof) =>
   transfer(
     signer.context,
     transferBody.parse({ amount: '1', receiver: `0x${'11'.repeat(20)}`, ...more }),
@@ -57,18 +57,19 @@ const ask = (more: object, access?: AccessProof) =>
   );
 
 test('passes the password in the body, or the session, to the authorizers', async () => {
-  await expect(ask({ password: 'correct horse' })).rejects.toThrow('stop here');
+  await expect(requestTransfer({ password: 'correct horse' })).rejects.toThrow('stop here');
   expect(proofs.at(-1)).toEqual({ kind: 'password', password: 'correct horse' });
   const session: AccessProof = { kind: 'session', secret: 'x'.repeat(30) };
-  await expect(ask({}, session)).rejects.toThrow('stop here');
+  await expect(requestTransfer({}, session)).rejects.toThrow('stop here');
   expect(proofs.at(-1)).toEqual(session);
 });
 
 test('refuses a password in both header and body, without echoing either', async () => {
   const before = proofs.length;
-  const error = await ask({ password: 'correct horse' }, { kind: 'password', password: 'battery staple' }).catch(
-    (e) => e,
-  );
+  const error = await requestTransfer(
+    { password: 'correct horse' },
+    { kind: 'password', password: 'battery staple' },
+  ).catch((e) => e);
   expect(error.httpStatus).toBe(400);
   expect(JSON.stringify([error.message, error.data])).not.toMatch(/horse|staple/);
   expect(proofs).toHaveLength(before);

@@ -50,16 +50,16 @@ export async function waitForOutcome(
 
 /** @param deadline in milliseconds of performance.now(). `work` always gets at least one poll interval. */
 async function before<T>(deadline: number, work: Promise<T>): Promise<T> {
-  const given = new AbortController();
+  const controller = new AbortController();
   const ms = Math.max(deadline - performance.now(), POLL_MS);
-  const late = sleep(ms, undefined, { signal: given.signal }).then(() =>
+  const late = sleep(ms, undefined, { signal: controller.signal }).then(() =>
     Promise.reject(new Error('the receipt request timed out')),
   );
   try {
     return await Promise.race([work, late]);
   } finally {
     late.catch(() => undefined);
-    given.abort();
+    controller.abort();
   }
 }
 

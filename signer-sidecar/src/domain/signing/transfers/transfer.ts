@@ -107,8 +107,12 @@ let waiting = 0;
  * @returns state `mined`, or `sent` if mining takes longer than the caller waits
  * @throws RpcError with nothing signed, or `reverted` or `not_moved` for a mined transaction that moved nothing
  */
-export async function transfer(context: SignerContext, body: TransferBody, given: Caller): Promise<TransferResponse> {
-  const caller = withPassword(given, body.password);
+export async function transfer(
+  context: SignerContext,
+  body: TransferBody,
+  originalCaller: Caller,
+): Promise<TransferResponse> {
+  const caller = withPassword(originalCaller, body.password);
   const account = accountOf(context, body.account, await accountOfKey(context, caller));
   const receiver = checked(body.receiver, 'receiver');
   const token = body.token === undefined ? undefined : checked(body.token, 'token');
@@ -168,15 +172,19 @@ function withPassword(caller: Caller, password: string | undefined): Caller {
 }
 
 /** `repeating` is the account of the transaction that the request may repeat. */
-function accountOf({ accounts }: SignerContext, wanted: string | undefined, repeating: Account | undefined): Account {
-  const isWanted = ({ name, address: own }: Account) => name === wanted || own === wanted?.toLowerCase();
-  if (repeating !== undefined && (wanted === undefined || isWanted(repeating))) return repeating;
+function accountOf(
+  { accounts }: SignerContext,
+  nameOrAddress: string | undefined,
+  repeating: Account | undefined,
+): Account {
+  const matches = ({ name, address: own }: Account) => name === nameOrAddress || own === nameOrAddress?.toLowerCase();
+  if (repeating !== undefined && (nameOrAddress === undefined || matches(repeating))) return repeating;
   const list = accounts.list();
-  if (wanted === undefined && list.length === 1) return list[0]!;
-  const found = list.find(isWanted);
+  if (nameOrAddress === undefined && list.length === 1) return list[0]!;
+  const found = list.find(matches);
   if (found !== undefined) return found;
   const names = list.map(({ name }) => name).join(', ');
-  throw invalidParams(`account: ${wanted === undefined ? 'is required' : 'is not an account of this signer'}`, {
+  throw invalidParams(`account: ${nameOrAddress === undefined ? 'is required' : 'is not an account of this signer'}`, {
     field: 'account',
     accounts: list.map(({ name, address: own }) => ({ name, address: own })),
     action: `Use one of ${names} (GET /v1/accounts lists them).`,

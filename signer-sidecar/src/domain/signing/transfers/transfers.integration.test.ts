@@ -90,18 +90,23 @@ const nextNonce = async () =>
 
 describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
   beforeAll(async () => {
-    const made = await Promise.all([TestPki.create(), makeIssuer(), TestChain.start('istanbul'), TestPostgres.start()]);
-    pki = made[0];
-    tokens = made[1].token;
-    chain = made[2];
-    postgres = made[3];
+    const fixtures = await Promise.all([
+      TestPki.create(),
+      makeIssuer(),
+      TestChain.start('istanbul'),
+      TestPostgres.start(),
+    ]);
+    pki = fixtures[0];
+    tokens = fixtures[1].token;
+    chain = fixtures[2];
+    postgres = fixtures[3];
     for (const name of ['one', 'two']) {
       const hsm = new MemoryHsm(7);
       const store = new PostgresStore(postgres.config, log);
       account = hsm.account.address;
       const config = testConfig(pki, {
         node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' },
-        issuers: made[1].config,
+        issuers: fixtures[1].config,
         upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
         limits: { requestsPerSecond: 10_000, burst: 10_000 },
         signer: testSigner(hsm.account, { database: postgres.config }),
