@@ -2,9 +2,10 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { createServer as createTls } from 'node:tls';
+import { Worker } from 'node:worker_threads';
 import type { Evidence, SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
 import { pino } from 'pino';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
 import {
   makeIssuer,
@@ -340,9 +341,18 @@ describe('reach', () => {
     server.close();
     await once(server, 'close');
     expect(await reach([{ address: '127.0.0.1', port }])).toMatchObject([{ outcome: 'closed' }]);
-    // A documentation address (RFC 5737), which is not routed.
-    const [nowhere] = await reach([{ address: '192.0.2.1', port: 9 }], 300);
-    expect(nowhere!.outcome).not.toBe('open');
+    // A listener that never accepts fills its backlog. The kernel then drops further attempts, as a firewall does.
+    const listener = new Worker(
+      `const server = require('node:net').createServer().listen({ port: 0, host: '127.0.0.1', backlog: 1 }, () => {
+        require('node:worker_threads').parentPort.postMessage(server.address().port);
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+      });`,
+      { eval: true },
+    );
+    onTestFinished(async () => void (await listener.terminate()));
+    const [stuck] = await once(listener, 'message');
+    const attempts = await reach(Array(4).fill({ address: '127.0.0.1', port: stuck }), 300);
+    expect(attempts.at(-1)).toMatchObject({ outcome: 'filtered' });
   });
 });
 
