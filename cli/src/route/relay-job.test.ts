@@ -26,7 +26,7 @@ test("the relay inherits the gateway's image and scheduling, but not its identit
   expect(Object.keys(metadata!.labels!).filter((key) => key.startsWith('quorum-operator.io/'))).toEqual([]);
   expect(metadata!.annotations).not.toHaveProperty('role');
   for (const field of ['priorityClassName', 'serviceAccountName', 'volumes', 'readinessGates'])
-    expect(spec).not.toHaveProperty(field);
+    expect(Reflect.get(spec, field), field).toBeUndefined();
   expect(templateOf({}, 'node:24').spec.containers[0]!.image).toBe('node:24');
 });
 

@@ -70,12 +70,12 @@ export function relayJob(name: string, placement: RelayPlacement, image?: string
     securityContext: {
       runAsNonRoot: true,
       seccompProfile: { type: 'RuntimeDefault' },
-      ...(image && { runAsUser: 10100 }),
+      runAsUser: image ? 10100 : undefined,
     },
     // The gateway's Kubernetes node has the image, so no pull is needed there.
-    ...(gateway.nodeName && { affinity: preferNode(gateway.nodeName) }),
+    affinity: gateway.nodeName ? preferNode(gateway.nodeName) : undefined,
     // A pod with an application's labels must never be Ready, or the application's Services would send it traffic.
-    ...(Object.keys(placement.labels).length > 0 && { readinessGates: [{ conditionType: `${GROUP}/never` }] }),
+    readinessGates: Object.keys(placement.labels).length > 0 ? [{ conditionType: `${GROUP}/never` }] : undefined,
     containers: [container],
   };
   const job: Job = {

@@ -4,7 +4,7 @@ import { identify, isAlive, type ProcessIdentity } from './process.ts';
 
 /**
  * Runs `body` while holding a host-wide lock file. A lock whose holder died is taken over. If the lock is busy,
- * `waiting` is called once with the holder's pid.
+ * `onWait` is called once with the holder's pid.
  */
 export async function withLock<T>(file: string, onWait: (pid: number) => void, body: () => Promise<T>): Promise<T> {
   await mkdir(dirname(file), { recursive: true });

@@ -58,7 +58,7 @@ export function jobManifests(job: ClientJob): [Secret, Job] {
                 image: job.image,
                 imagePullPolicy: 'IfNotPresent',
                 args: job.args,
-                ...(job.ready === false ? { readinessProbe: { exec: { command: ['/nonexistent'] } } } : {}),
+                readinessProbe: job.ready === false ? { exec: { command: ['/nonexistent'] } } : undefined,
                 env: Object.entries(job.env ?? {}).map(([name, value]): EnvVar => ({ name, value })),
                 resources: { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory: '256Mi' } },
                 securityContext: {

@@ -95,11 +95,11 @@ function generatedObjectNames({ informers }: GatherDeps, { spec, metadata }: Quo
 async function readObjects(
   deps: GatherDeps,
   backup: QuorumBackup,
-  sources: readonly BackupSource[],
+  requested: readonly BackupSource[],
 ): Promise<Pick<BackupObservation, 'sources' | 'missing'>> {
   const sources: SourceObject[] = [];
   const missing: { what: 'source'; message: string }[] = [];
-  for (const { content, kind, name, optional } of sources) {
+  for (const { content, kind, name, optional } of requested) {
     const found = await find<Secret | ConfigMap>(
       deps,
       kind === 'Secret' ? SECRETS : CONFIGMAPS,
@@ -133,8 +133,8 @@ function withoutData(object: Secret | ConfigMap, kind: 'Secret' | 'ConfigMap'): 
       ...(own ? { labels: own } : {}),
       ...(kept.length > 0 ? { annotations: Object.fromEntries(kept) } : {}),
     },
-    ...(type === undefined ? {} : { type }),
-    ...(immutable === undefined ? {} : { immutable }),
+    type,
+    immutable,
   };
 }
 

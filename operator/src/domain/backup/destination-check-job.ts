@@ -72,7 +72,7 @@ export function destinationCheckJob(backup: QuorumBackup, name: string, image: s
           metadata: { labels: own },
           spec: {
             ...podDefaults(uids.sidecar),
-            ...(serviceAccountName ? { serviceAccountName } : {}),
+            serviceAccountName: serviceAccountName || undefined,
             shareProcessNamespace: false,
             restartPolicy: 'Never',
             terminationGracePeriodSeconds: 5,

@@ -42,8 +42,8 @@ function daemonContainers(environment: Environment, plan: ModulePlan): Container
       // The umask lets the module use the daemon's sockets through the pod's fsGroup. The program is the first of `args`.
       command: hardenedCommand('', ['umask 0007']).with(-1, HSM_DAEMON),
       args: daemon.command,
-      ...(daemon.workingDir ? { workingDir: daemon.workingDir } : {}),
-      ...(daemon.environment?.length ? { env: daemon.environment } : {}),
+      workingDir: daemon.workingDir || undefined,
+      env: daemon.environment?.length ? daemon.environment : undefined,
       securityContext: containerSecurityContext(uids.hsmDaemon),
       resources: containerResources('sidecar', environment, daemon.resources),
       volumeMounts: daemonMounts(plan),

@@ -86,7 +86,7 @@ function databaseCa({ name, key }: { readonly name: string; readonly key: string
 
 export function secret(name: string, secretName: string, keys?: readonly string[]): Volume {
   const items = keys?.map((key) => ({ key, path: key }));
-  return { name, secret: { secretName, defaultMode: SECRET_MODE, ...(items ? { items } : {}) } };
+  return { name, secret: { secretName, defaultMode: SECRET_MODE, items: items || undefined } };
 }
 
 export function configMap(name: string, configMapName: string): Volume {

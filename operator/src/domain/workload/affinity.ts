@@ -28,7 +28,7 @@ function onSeparateHosts(consortiumName: string, database: DatabasePods | undefi
 function avoidHostsOf({ namespace, labels: matchLabels }: DatabasePods): PodAffinityTerm {
   return {
     topologyKey: HOSTNAME,
-    ...(namespace ? { namespaces: [namespace] } : {}),
+    namespaces: namespace ? [namespace] : undefined,
     labelSelector: { matchLabels },
   };
 }
@@ -89,10 +89,10 @@ export function podAffinity({ environment, consortium, role, regions, database, 
   };
   const nodeAffinity = { ...(regions.length > 0 ? withinRegions(regions) : {}), ...architecturePreference([image]) };
   const affinity: Affinity = {
-    ...(Object.keys(nodeAffinity).length > 0 ? { nodeAffinity } : {}),
-    ...(Object.keys(podAntiAffinity).length > 0 ? { podAntiAffinity } : {}),
+    nodeAffinity: Object.keys(nodeAffinity).length > 0 ? nodeAffinity : undefined,
+    podAntiAffinity: Object.keys(podAntiAffinity).length > 0 ? podAntiAffinity : undefined,
   };
-  return Object.keys(affinity).length > 0 ? { affinity } : {};
+  return affinity.nodeAffinity || affinity.podAntiAffinity ? { affinity } : {};
 }
 
 export function regionsOf(consortium: Consortium | undefined, organization: string): readonly string[] {

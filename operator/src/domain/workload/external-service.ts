@@ -33,8 +33,8 @@ export function withSettings(service: Service, settings?: ServiceSettings, live?
     metadata: { ...service.metadata, ...(Object.keys(annotations).length > 0 ? { annotations } : {}) },
     spec: {
       ...service.spec,
-      ...(loadBalancerClass ? { loadBalancerClass } : {}),
-      ...(ipFamilyPolicy ? { ipFamilyPolicy } : {}),
+      loadBalancerClass: loadBalancerClass || service.spec.loadBalancerClass,
+      ipFamilyPolicy: ipFamilyPolicy || service.spec.ipFamilyPolicy,
     },
   };
 }

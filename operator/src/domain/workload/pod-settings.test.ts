@@ -75,7 +75,7 @@ describe('a pod template', () => {
       ...scheduling,
     });
     expect(metadata).toMatchObject({ labels: { ...labels, team: 'a' }, annotations: { ...annotations, team: 'a' } });
-    expect(spec).toStrictEqual({ ...built.spec.template.spec, ...scheduling });
+    expect(spec).toEqual({ ...built.spec.template.spec, ...scheduling });
   });
 
   test('opts out of service meshes unless the settings opt in', () => {

@@ -66,7 +66,7 @@ export function withPodSettings<T extends StatefulSet | Deployment | Job>(
       labels: { ...Object.fromEntries(meshLabels), ...added, ...metadata.labels },
       annotations: { ...NO_SERVICE_MESH.annotations, ...annotations, ...metadata.annotations },
     },
-    spec: { ...scheduling, ...(spread && { topologySpreadConstraints: spread }), ...spec },
+    spec: { ...scheduling, topologySpreadConstraints: spread, ...spec },
   };
   const recorded = workload.kind === 'Job' && {
     annotations: { ...workload.metadata.annotations, [SETTINGS_ANNOTATION]: settingsHash(layers) },

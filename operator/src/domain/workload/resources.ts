@@ -48,7 +48,7 @@ export function containerResources(
   if (!provided || (!provided.requests && !provided.limits)) return standard;
   const memory = provided.limits?.memory ?? larger(provided.requests?.memory, standard.limits?.memory);
   return {
-    ...(provided.requests ? { requests: asStrings(provided.requests) } : {}),
+    requests: provided.requests ? asStrings(provided.requests) : undefined,
     limits: asStrings({ ...provided.limits, ...(memory === undefined ? {} : { memory }) }),
   };
 }

@@ -31,7 +31,7 @@ export function sidecarContainer(options: SidecarOptions): Container {
     command: hardenedCommand(NODE),
     args: [ENTRY, options.name, '--config', options.configFile],
     ...REPORT_ERRORS,
-    ...(options.env ? { env: options.env } : {}),
+    env: options.env || undefined,
     securityContext: containerSecurityContext(uids.sidecar),
     resources: containerResources('sidecar', options.environment),
     ports: [

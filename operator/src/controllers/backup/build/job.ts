@@ -72,8 +72,8 @@ export function backupJob(frame: BackupFrame, plan: BackupPlan): Job {
         metadata: { labels },
         spec: {
           ...podDefaults(uids.sidecar),
-          ...(plan.serviceAccountName ? { serviceAccountName: plan.serviceAccountName } : {}),
-          ...(nodeAffinity ? { affinity: { nodeAffinity } } : {}),
+          serviceAccountName: plan.serviceAccountName || undefined,
+          affinity: nodeAffinity ? { nodeAffinity } : undefined,
           shareProcessNamespace: false,
           restartPolicy: 'Never',
           terminationGracePeriodSeconds: 5,
@@ -110,7 +110,7 @@ function copyContainer(frame: BackupFrame, plan: BackupPlan, { folder }: ChainCo
       { name: 'config', mountPath: backupPaths.config, readOnly: true },
       { name: 'proof', mountPath: backupPaths.proof },
       { name: 'spool', mountPath: backupPaths.spool },
-      { name: 'chain', mountPath: backupPaths.chain, readOnly: true, ...(folder ? { subPath: folder } : {}) },
+      { name: 'chain', mountPath: backupPaths.chain, readOnly: true, subPath: folder || undefined },
     ],
   };
 }
@@ -174,7 +174,7 @@ function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Cont
     resources: containerResources('backup', frame.environment, plan.requirements),
     volumeMounts: [
       { name: 'config', mountPath: backupPaths.config, readOnly: true },
-      { name: 'proof', mountPath: backupPaths.proof, ...(verifies ? { readOnly: true } : {}) },
+      { name: 'proof', mountPath: backupPaths.proof, readOnly: verifies ? true : undefined },
       ...(verifies ? [] : [{ name: 'spool', mountPath: backupPaths.spool }]),
       ...(verifies && plan.config.restoreTest ? [{ name: 'scratch', mountPath: backupPaths.scratch }] : []),
       ...(verifies && plan.chain
@@ -182,7 +182,7 @@ function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Cont
         : []),
       ...plan.volumes
         .filter((volume) => volume.proof || !verifies)
-        .map(({ name, mountPath, readOnly }): VolumeMount => ({ name, mountPath, ...(readOnly ? { readOnly } : {}) })),
+        .map(({ name, mountPath, readOnly }): VolumeMount => ({ name, mountPath, readOnly: readOnly || undefined })),
     ],
   };
 }

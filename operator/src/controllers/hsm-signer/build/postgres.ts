@@ -135,7 +135,7 @@ function dataClaim(plan: PostgresPlan): NonNullable<StatefulSet['spec']['volumeC
     metadata: { name: 'data' },
     spec: {
       accessModes: ['ReadWriteOnce'],
-      ...(plan.storage.storageClassName ? { storageClassName: plan.storage.storageClassName } : {}),
+      storageClassName: plan.storage.storageClassName || undefined,
       resources: { requests: { storage: plan.storage.size } },
     },
   };

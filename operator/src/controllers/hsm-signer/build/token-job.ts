@@ -160,9 +160,10 @@ function container(frame: SignerFrame, plan: TokenPlan): Container {
     imagePullPolicy: 'IfNotPresent',
     command: hardenedCommand('/usr/local/bin/node'),
     args: ['/app/main.mjs', 'token-init', '--config', `${paths.config}/config.json`],
-    ...(Object.keys(environment).length > 0
-      ? { env: Object.entries(environment).map(([name, value]): EnvVar => ({ name, value })) }
-      : {}),
+    env:
+      Object.keys(environment).length > 0
+        ? Object.entries(environment).map(([name, value]): EnvVar => ({ name, value }))
+        : undefined,
     securityContext: containerSecurityContext(uids.sidecar),
     resources: containerResources('init', frame.environment),
     volumeMounts: [

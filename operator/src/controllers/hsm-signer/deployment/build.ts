@@ -175,7 +175,7 @@ function affinity(frame: SignerFrame, regions: readonly string[]): Affinity {
     frame.environment === 'Production'
       ? { requiredDuringSchedulingIgnoredDuringExecution: [term] }
       : { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: term }] };
-  return { ...(nodeAffinity ? { nodeAffinity } : {}), podAntiAffinity };
+  return { nodeAffinity: nodeAffinity || undefined, podAntiAffinity };
 }
 
 export function signerNetworkPolicy(frame: SignerFrame, access: DeploymentAccess): NetworkPolicy {

@@ -136,9 +136,9 @@ describe('a chain data report', () => {
 
   it.each([
     ['other', { declared: declaredHash, found: otherHash }, 'refused', `0x${otherHash}`],
-    ['empty', { detail: 'lost+found' }, 'refused', 'spec.adopt.path'],
-    ['unreadable', { detail: 'Fatal: permission denied' }, 'refused', 'permission denied'],
-    ['invalid', { detail: 'Fatal: bad genesis' }, 'refused', 'bad genesis'],
+    ['empty', { words: 'lost+found' }, 'refused', 'spec.adopt.path'],
+    ['unreadable', { words: 'Fatal: permission denied' }, 'refused', 'permission denied'],
+    ['invalid', { words: 'Fatal: bad genesis' }, 'refused', 'bad genesis'],
     ['other', {}, 'refused', 'spec.genesis.import'],
     ['raft', {}, 'refused', 'raft-wal'],
     ['used', {}, 'used', 'geth process'],

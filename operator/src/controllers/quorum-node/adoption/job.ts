@@ -73,7 +73,7 @@ export function adoptionJob(frame: NodeFrame, plan: AdoptionPlan): Job {
                     name: 'data',
                     mountPath: data,
                     readOnly: true,
-                    ...(plan.path === '' ? {} : { subPath: plan.path }),
+                    subPath: plan.path || undefined,
                   },
                   { name: 'genesis', mountPath: '/config/genesis', readOnly: true },
                   { name: 'scratch', mountPath: scratch },

@@ -30,7 +30,7 @@ export function externalPeerService(
         type,
         externalTrafficPolicy: 'Local',
         // Also filter at the load balancer, if it supports that. An empty list would allow every source.
-        ...(type === 'LoadBalancer' && remoteCidrs.length > 0 ? { loadBalancerSourceRanges: [...remoteCidrs] } : {}),
+        loadBalancerSourceRanges: type === 'LoadBalancer' && remoteCidrs.length > 0 ? [...remoteCidrs] : undefined,
         publishNotReadyAddresses: true,
         selector: frameSelector(frame),
         ports: [{ name: 'p2p', port: ports.peer, protocol: 'TCP', targetPort: ports.peer }],

@@ -22,7 +22,7 @@ export interface GethPlan extends GethFlagOptions {
 const data = ({ dataFolder }: Pick<GethPlan, 'dataFolder'>): VolumeMount => ({
   name: 'data',
   mountPath: gethPaths.data,
-  ...(dataFolder ? { subPath: dataFolder } : {}),
+  subPath: dataFolder || undefined,
 });
 const tmp: VolumeMount = { name: 'geth-tmp', mountPath: '/tmp' };
 
@@ -131,7 +131,7 @@ export function dataCopy(plan: Pick<GethPlan, 'image' | 'environment'>, path: st
     resources: containerResources('init', plan.environment),
     volumeMounts: [
       { name: 'data', mountPath: gethPaths.data },
-      { name: 'adopt', mountPath: ADOPTED, readOnly: true, ...(path === '' ? {} : { subPath: path }) },
+      { name: 'adopt', mountPath: ADOPTED, readOnly: true, subPath: path || undefined },
     ],
   };
 }
@@ -149,7 +149,7 @@ export function gethContainer(plan: GethPlan): Container {
     imagePullPolicy: 'IfNotPresent',
     command: hardenedCommand('geth', ['unset HOME', ...(plan.cleanNodeKey ? [`(${clean})`] : [])]),
     args: gethFlags(plan),
-    ...(member ? {} : { env: NO_TESSERA }),
+    env: member ? undefined : NO_TESSERA,
     ...REPORT_ERRORS,
     securityContext: containerSecurityContext(uids.geth),
     resources: containerResources('geth', plan.environment, plan.resources),

@@ -109,7 +109,7 @@ export function nodeStatefulSet(frame: NodeFrame, plan: PodPlan): StatefulSet {
           metadata: { labels: frameLabels(frame), annotations: annotations(plan) },
           spec: podSpec(frame, plan),
         },
-        ...(plan.adopt?.mode === 'InPlace' ? {} : { volumeClaimTemplates: [dataClaim(frame, plan)] }),
+        volumeClaimTemplates: plan.adopt?.mode === 'InPlace' ? undefined : [dataClaim(frame, plan)],
       },
     },
   );
@@ -210,7 +210,7 @@ function dataClaim(frame: NodeFrame, plan: PodPlan): ClaimTemplate {
     metadata: { name: 'data', labels: claimLabels(frame) },
     spec: {
       accessModes: ['ReadWriteOnce'],
-      ...(plan.storage.storageClassName ? { storageClassName: plan.storage.storageClassName } : {}),
+      storageClassName: plan.storage.storageClassName || undefined,
       resources: { requests: { storage: plan.storage.size } },
     },
   };

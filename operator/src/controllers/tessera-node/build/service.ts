@@ -30,12 +30,11 @@ export function externalTesseraService(
     { apiVersion: 'v1', kind: 'Service', name, namespace, labels: frameLabels(frame), owner },
     {
       spec: {
-        ...(type === 'Address' ? { type: 'ClusterIP' } : { type, externalTrafficPolicy: 'Local' }),
-        ...(type === 'LoadBalancer' && sources.length > 0 ? { loadBalancerSourceRanges: [...sources] } : {}),
+        type: type === 'Address' ? 'ClusterIP' : type,
+        externalTrafficPolicy: type === 'Address' ? undefined : 'Local',
+        loadBalancerSourceRanges: type === 'LoadBalancer' && sources.length > 0 ? [...sources] : undefined,
         selector: frameSelector(frame),
-        ports: [
-          { name: 'p2p', port, targetPort: ports.tesseraPeer, protocol: 'TCP', ...(nodePort ? { nodePort } : {}) },
-        ],
+        ports: [{ name: 'p2p', port, targetPort: ports.tesseraPeer, protocol: 'TCP', nodePort: nodePort || undefined }],
       },
     },
   );

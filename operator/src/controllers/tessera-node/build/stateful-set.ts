@@ -41,7 +41,7 @@ export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): S
           spec: {
             ...podDefaults(uids.tessera),
             terminationGracePeriodSeconds: GRACE_SECONDS,
-            ...(plan.aliases?.length ? { hostAliases: plan.aliases } : {}),
+            hostAliases: plan.aliases?.length ? plan.aliases : undefined,
             ...podAffinity({
               ...frame,
               regions: plan.regions,
@@ -57,7 +57,7 @@ export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): S
             volumes: volumes(frame, plan),
           },
         },
-        ...(plan.storage ? { volumeClaimTemplates: [dataClaim(frame, plan.storage)] } : {}),
+        volumeClaimTemplates: plan.storage ? [dataClaim(frame, plan.storage)] : undefined,
       },
     },
   );
@@ -84,7 +84,7 @@ function dataClaim(
     metadata: { name: 'data', labels: frameLabels(frame) },
     spec: {
       accessModes: ['ReadWriteOnce'],
-      ...(storage.storageClassName ? { storageClassName: storage.storageClassName } : {}),
+      storageClassName: storage.storageClassName || undefined,
       resources: { requests: { storage: storage.size } },
     },
   };

@@ -12,7 +12,7 @@ function secret(name: string, secretName: string, files?: Readonly<Record<string
     secret: {
       secretName,
       defaultMode: SECRET_MODE,
-      ...(files ? { items: Object.entries(files).map(([key, path]) => ({ key, path })) } : {}),
+      items: files ? Object.entries(files).map(([key, path]) => ({ key, path })) : undefined,
     },
   };
 }
