@@ -80,10 +80,7 @@ async function verify(path: string): Promise<number> {
   return problems.length === 0 ? 0 : 1;
 }
 
-/**
- * Connects to the gateway, or directly to a node on loopback for an http:// URL. `use` also receives the node's name,
- * if known.
- */
+/** Connects to the gateway, or to a node on loopback for an http:// URL. `use` gets the node's name, if known. */
 async function withSource(
   values: Values,
   use: (source: Source, node: string | undefined) => Promise<void>,

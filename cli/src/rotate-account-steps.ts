@@ -42,9 +42,7 @@ interface StepResult {
   patch?: SpecPatch | undefined;
 }
 
-/**
- * @throws Error when the old key is unknown, the names are equal, or the new key is retired or has conflicting policies
- */
+/** @throws Error if the old key is unknown, the names are equal, or the new key is retired or its policies conflict */
 export function rotationSteps(signer: HsmSigner, rotation: Rotation): Step[] {
   validateRotation(signer, rotation);
   const all: [Step['id'], string, (signer: HsmSigner, rotation: Rotation) => StepResult][] = [

@@ -1,6 +1,4 @@
-/**
- * Tests the command and its controller against an API server. There is no kubelet, so the test simulates the Job's pod.
- */
+/** Tests the command and its controller on an API server. Without a kubelet, the test simulates the Job's pod. */
 
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -8,9 +8,7 @@ import { cluster, clusterOptions, outputOption } from './options.ts';
 import { type NetworkState, readNetwork, selectNetwork } from './read.ts';
 import { count, oneLine, table } from './table.ts';
 
-/**
- * A validator that is declared, in the set, or both. Fields are undefined if unknown, as for nodes in other clusters.
- */
+/** A validator that is declared, in the set, or both. Unknown fields, as for remote nodes, are undefined. */
 export interface ValidatorRow {
   readonly consortium: string;
   readonly organization: string;

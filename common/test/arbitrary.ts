@@ -78,10 +78,7 @@ export function schemaPaths(
   return [{ path, schema }, ...children, ...entries];
 }
 
-/**
- * Returns a copy of `value` with `replacement` at `path`. Missing parents are created, and `undefined` removes the
- * field.
- */
+/** Copies `value` with `replacement` at `path`. Creates missing parents; `undefined` removes the field. */
 export function replaced(value: unknown, path: readonly string[], replacement: unknown): unknown {
   const [head, ...rest] = path;
   if (head === undefined) return replacement;

@@ -113,10 +113,7 @@ it('serves exported payloads by digest and returns 404 for others', async () => 
   }
 });
 
-/**
- * Writes a stand-in for geth that prints a state dump. Its `console` prints the dump only if PRIVATE_CONFIG is a
- * socket.
- */
+/** Writes a stand-in for geth that prints a state dump; its `console` does so only if PRIVATE_CONFIG is a socket. */
 function standIn(dumped: readonly DumpedAccount[]): string {
   const file = join(path, 'geth');
   const lines = [{ root }, { nonce: 0, balance: '0', key: '0x00' }, ...dumped].map((line) => JSON.stringify(line));

@@ -20,9 +20,7 @@ const ALIASES = new Map([
 const BOOLEAN =
   /^(http|ws|rpc|graphql|ipcdisable|mine|nodiscover|v5disc|(no)?usb|lightkdf|dev|raft|raftdnsenable|permissioned|multitenancy|revertreason|emitcheckpoints|allow-insecure-unlock|rpc\.allow-unprotected-txs|metrics(\.expensive|\.influxdb)?|pprof|vmdebug|snapshot|log\.(json|debug)|txpool\.nolocals|cache\.(noprefetch|preimages)|miner\.noverify|plugins\.(skip|local)verify|qlight\.(server|client|tls)|.*\.(enabled?|insecureskipverify))$/;
 
-/**
- * Flags with secret values. A value that starts with a dash must not be parsed as a flag, whose name would be printed.
- */
+/** Flags with secret values. A value that starts with a dash must not be parsed as a flag and printed. */
 const SECRET = /password|token|nodekeyhex|ethstats/;
 
 /** A shell variable, a command substitution or a Helm expression. */

@@ -83,9 +83,7 @@ function* mismatches(genesis: ImportedGenesis, nodes: readonly Observation[]): G
 const decode = (document: JsonObject): GenesisDocument =>
   decodeGenesis(document, '', { rejected: [], ignored: [] }) ?? {};
 
-/**
- * Converts a reported configuration to a form that `geth init` accepts and that lets validators start without Tessera.
- */
+/** Converts a reported configuration so that `geth init` accepts it and validators start without Tessera. */
 const portable = (config: JsonObject): JsonObject =>
   withoutTesseraRequirement(effectiveConfiguration(config).config) as JsonObject;
 

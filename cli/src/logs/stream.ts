@@ -21,10 +21,7 @@ export class LogStreams {
     this.#transport = new Transport(accessOf(kubeconfig, context), 8, 'kubectl-quorum');
   }
 
-  /**
-   * Yields a container's lines, each prefixed with the runtime's timestamp.
-   * @throws KubeApiError
-   */
+  /** Yields a container's lines, each prefixed with the runtime's timestamp. Throws KubeApiError. */
   async *lines({ namespace, pod, container }: Source, options: StreamOptions): AsyncGenerator<string> {
     const path = `/api/v1/namespaces/${namespace}/pods/${pod}/log`;
     const query = new URLSearchParams({ container, timestamps: 'true' });

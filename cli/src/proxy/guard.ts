@@ -1,6 +1,4 @@
-/**
- * Access control for the proxy. Any process or web page on the host can reach a loopback port, and the proxy can sign.
- */
+/** Guards the proxy, which can sign: any process or web page on the host can reach a loopback port. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { ProxyError } from './json-rpc.ts';
 

@@ -40,9 +40,7 @@ export class Session {
     this.#spellings = credential.kind === 'password' ? credential.spellings : [];
   }
 
-  /**
-   * Returns the session secret, renewing it if due. If renewal fails, the old secret is used and the gateway decides.
-   */
+  /** Returns the session secret, renewed if due. If renewal fails, the gateway decides on the old secret. */
   async secret(): Promise<string | undefined> {
     if (this.#credential.kind === 'session') return this.#credential.read();
     const [current] = this.#opened;

@@ -57,10 +57,7 @@ const isReady = ({ pod }: Gateway): boolean =>
   pod.metadata.deletionTimestamp === undefined &&
   (pod.status?.conditions ?? []).some(({ type, status }) => type === 'Ready' && status === 'True');
 
-/**
- * Ranks gateways: ready ones first, then members to spare validators, then nodes with Tessera, which have the private
- * state.
- */
+/** Ranks gateways: ready first, then members to spare validators, then nodes with Tessera for its private state. */
 function gatewaysOf({ signers, nodes, pods }: Organization): Gateway[] {
   const gateways = pods.flatMap((pod): Gateway[] => {
     const kind = labelOf(pod, labels.component) === 'node' ? 'QuorumNode' : 'HsmSigner';
@@ -133,9 +130,7 @@ type Client = Pick<RelayPlacement, 'namespace' | 'labels'>;
 const clientsOf = ({ owner }: Gateway): Client[] =>
   owner.spec.rpc.clients.map(({ namespace, podSelector }) => ({ namespace, labels: podSelector?.matchLabels ?? {} }));
 
-/**
- * The organization's own namespace is used only on request, because the admission policies refuse port-forward there.
- */
+/** The organization's namespace is used only on request, because admission refuses port-forward there. */
 const usableClients = (gateway: Gateway, only: string | undefined): Client[] =>
   clientsOf(gateway).filter(({ namespace }) =>
     only === undefined ? namespace !== gateway.pod.metadata.namespace : namespace === only,

@@ -4,9 +4,7 @@ import type { Affinity, Container, Job, Pod, PodSpec } from '@quorum-operator/co
 import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-settings.ts';
 import type { RelayPlacement } from './choose.ts';
 
-/**
- * The command keeps the Job's deadline this far ahead, so that Kubernetes removes the relay if the command is killed.
- */
+/** The Job's deadline is kept this far ahead, so that Kubernetes removes the relay if the command is killed. */
 export const LEASE_SECONDS = 90;
 
 /** The relay listens on loopback, so only a port-forward reaches it. */

@@ -105,10 +105,7 @@ export class Relay {
     return this.#waitForPod(job);
   }
 
-  /**
-   * Extends the Job's deadline. After a failure the next renewal retries, and the next connection replaces a missing
-   * Job.
-   */
+  /** Extends the Job's deadline. The next renewal retries a failure, and the next connection replaces a lost Job. */
   #renew({ metadata: { name, creationTimestamp } }: Job): void {
     const { client } = this.#settings;
     const age = Math.max(0, Math.ceil((client.clock.now().getTime() - Date.parse(creationTimestamp!)) / 1000));

@@ -54,9 +54,7 @@ export function faultsOf(resource: Resource): Condition[] {
   return faults.filter((fault, index) => !faults.slice(0, index).some((earlier) => explains(earlier, fault, resource)));
 }
 
-/**
- * NotInSet is normal for members and standby validators. A declared validator outside the set reports that in `Ready`.
- */
+/** NotInSet is normal for members and standbys. A declared validator outside the set reports it in `Ready`. */
 function isFault({ type, status, reason }: Condition): boolean {
   return status === 'False' && !FALSE_IS_NO_FAULT.has(type) && !WARNINGS.has(reason) && reason !== 'NotInSet';
 }

@@ -17,10 +17,7 @@ export interface Rule<T> {
   readonly message: string;
   /** The same rule in TypeScript, so that manifests are checked without an API server. */
   readonly check?: (self: T) => boolean;
-  /**
-   * Machine-readable reason. Defaults to `FieldValueInvalid`. `FieldValueDuplicate` is excluded because it drops the
-   * message.
-   */
+  /** Defaults to `FieldValueInvalid`. `FieldValueDuplicate` is excluded because it drops the message. */
   readonly reason?: 'FieldValueForbidden' | 'FieldValueRequired';
   /** Makes `oldSelf` a CEL optional, so that the rule also runs on create. */
   readonly optionalOldSelf?: true;

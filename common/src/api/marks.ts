@@ -1,19 +1,13 @@
 import { GROUP } from '../base/names.ts';
 import type { KubeObject } from '../kube/types.ts';
 
-/**
- * Annotation that confirms a deletion. The admission policies in `policy-keys.yaml` require its value to be the
- * object's name.
- */
+/** Annotation that confirms a deletion. `policy-keys.yaml` requires its value to be the object's name. */
 export const CONFIRM_DELETION = `${GROUP}/confirm-deletion`;
 
 export const ARGO_SYNC_OPTIONS = 'argocd.argoproj.io/sync-options';
 export const FLUX_PRUNE = 'kustomize.toolkit.fluxcd.io/prune';
 
-/**
- * Argo CD and Flux read these from the live object, both when pruning and when its Application or Kustomization is
- * deleted.
- */
+/** Argo CD and Flux read these from the live object when they prune or delete an Application or Kustomization. */
 export const NO_PRUNE_MARKS = { [ARGO_SYNC_OPTIONS]: 'Prune=false,Delete=false', [FLUX_PRUNE]: 'disabled' } as const;
 
 export interface MissingMarks {
@@ -44,10 +38,7 @@ interface FieldManager {
   readonly fieldsV1?: { readonly 'f:metadata'?: { readonly 'f:annotations'?: object } };
 }
 
-/**
- * Whether another tool owns the sync options. An annotation is a single field, so that tool would revert any addition
- * as drift.
- */
+/** Whether another tool owns the sync options. An annotation is one field, so it would revert any addition. */
 function areSyncOptionsApplied({ metadata }: KubeObject): boolean {
   return ((metadata.managedFields ?? []) as FieldManager[]).some(
     ({ manager = '', operation, fieldsV1 }) =>

@@ -25,10 +25,7 @@ export const quantity = z
     allOf: [{ anyOf: [{ enum: [FRACTION_HINT] }, { multipleOf: 1 }] }],
   });
 
-/**
- * Builds the CEL expression for a quantity field's value. Avoids `string()`, whose result is unbounded in the cost
- * estimate.
- */
+/** CEL expression for a quantity field's value. Avoids `string()`, which is unbounded in the cost estimate. */
 export function celQuantity(field: string): string {
   return `(type(${field}) == string ? quantity(${field}) : quantity('0').add(int(${field})))`;
 }

@@ -99,9 +99,7 @@ function convertKeyword(keyword: string, value: unknown, path: string): unknown 
   return value;
 }
 
-/**
- * Drops redundant keywords: the API server itself prunes or refuses unknown fields, and map keys are always strings.
- */
+/** Drops redundant keywords: the API server prunes or refuses unknown fields, and map keys are always strings. */
 function withoutZodOnlyKeywords(source: Json): Json {
   const { $schema: _schema, ...node } = source;
   if (node['x-kubernetes-int-or-string'] === true) delete node.anyOf;

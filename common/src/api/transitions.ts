@@ -12,9 +12,7 @@ import {
 
 const SAFE = Number.MAX_SAFE_INTEGER;
 
-/**
- * Settings that take effect at a block. Includes only the GoQuorum 24.4.1 settings that have been tested on networks.
- */
+/** Settings that take effect at a block. Only those of GoQuorum 24.4.1 that were tested on networks. */
 const settings = {
   block: integer(1, SAFE).describe(
     'First block that the settings apply to. It must be far enough ahead for a rollout to finish.',

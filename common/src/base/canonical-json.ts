@@ -15,10 +15,7 @@ export function sortedJson(value: unknown): string {
   return write(value, false);
 }
 
-/**
- * Hand-written because a replacer makes JSON.stringify ten times slower, and this runs for every audit entry and
- * reconciled object.
- */
+/** Hand-written: a replacer makes JSON.stringify ten times slower, and this runs per audit entry and reconcile. */
 function write(value: unknown, exact: boolean): string {
   if (typeof value === 'string') return quoted(value);
   if (typeof value !== 'object' || value === null) {

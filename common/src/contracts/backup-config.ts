@@ -101,9 +101,7 @@ export const backupConfigSchema = z.strictObject({
   /** TesseraNodes with an embedded database, which is read through the Tessera sidecar. */
   embedded: z.array(z.strictObject({ name, url: z.url({ protocol: /^https$/ }), serverName: name, tls })).default([]),
   logsDirectory: file.optional(),
-  /**
-   * VolumeSnapshot with chain data. `shown` is the result of its restore test, as an entry for the backup's contents.
-   */
+  /** VolumeSnapshot with chain data. `shown` is its restore test's result, listed in the backup's contents. */
   snapshot: z
     .strictObject({
       name,

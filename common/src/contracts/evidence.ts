@@ -29,10 +29,7 @@ export type SeccompMode = 'disabled' | 'strict' | 'filter' | 'unknown';
 /** A resource limit, in bytes for core files. */
 export type Limit = number | 'unlimited';
 
-/**
- * Result of the sidecar's attempt to open a private /proc entry of another container's process. `refused` is the secure
- * result.
- */
+/** Result of opening a private /proc entry of another container's process. `refused` is the secure result. */
 export type Access = 'refused' | 'allowed' | 'absent';
 
 /**
@@ -117,10 +114,7 @@ export interface ListenerEvidence {
   readonly port: number;
   /** Whether the port requires a client certificate for every request. */
   readonly mutual: boolean;
-  /**
-   * Whether the port trusts a different CA than the issuer of the pod's own certificate, and so must refuse that
-   * certificate.
-   */
+  /** Whether the port trusts another CA than the issuer of the pod's certificate, and so must refuse it. */
   readonly foreign?: boolean;
   readonly withoutCertificate: HandshakeEvidence;
   /** Handshake with the pod's own certificate. Absent if not attempted. */
@@ -145,18 +139,13 @@ export interface SelfTest {
   readonly shown: string;
 }
 
-/**
- * Self-tests that a signing gateway runs every few minutes. They use canaries and touch no real user, account or nonce.
- */
+/** Self-tests that a signing gateway runs every few minutes, on canaries instead of real users, accounts or nonces. */
 export interface SelfTests {
   /** RFC 3339. */
   readonly time: string;
   /** Checks that a canary password appears in nothing that is stored, logged or returned. */
   readonly passwords?: SelfTest;
-  /**
-   * Checks that the right password opens a sealed canary, and that a wrong password is rejected without calling the
-   * HSM.
-   */
+  /** Checks that the right password opens a sealed canary, and that a wrong one fails without an HSM call. */
   readonly userSecrets?: SelfTest;
   /** Checks the handling of an account without funds, on the real chain. */
   readonly funds?: SelfTest;
@@ -270,10 +259,7 @@ export interface Evidence {
   readonly database?: DatabaseEvidence;
 }
 
-/**
- * Results of the ingress probe, a pod that no NetworkPolicy allows, as indices into its targets. Unlisted targets are
- * filtered.
- */
+/** Results of the ingress probe, which no NetworkPolicy allows, by target index. Unlisted targets are filtered. */
 export interface IngressProbeFindings {
   readonly open: readonly number[];
   readonly closed: readonly number[];

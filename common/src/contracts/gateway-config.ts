@@ -14,10 +14,7 @@ const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'must be an address: 0x 
 const listener = (defaultPort: number) =>
   z.strictObject({ host: z.string().min(1).optional(), port: port.default(defaultPort) }).prefault({});
 
-/**
- * HSM client options; mirrors HsmOptions in hsm/types.ts. The account token's PIN is not here: it comes from user
- * sessions.
- */
+/** Mirrors HsmOptions in hsm/types.ts. The account token's PIN is not here: it comes from user sessions. */
 const hsmOptions = z.strictObject({
   modulePath: path,
   tokenLabel: z.string().min(1).max(32),

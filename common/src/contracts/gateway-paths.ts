@@ -6,9 +6,7 @@ export function messageWithAdvice(message: string, { reason, action }: { reason:
   return `${message.replace(/\.$/, '')}. ${action.replace(/\.$/, '')}. [${reason}]`;
 }
 
-/**
- * Extracts the gateway's `reason` from a JSON-RPC error of either path. Undefined for a node's own error at GETH_PATH.
- */
+/** Extracts the gateway's `reason` from a JSON-RPC error. Undefined for a node's own error at GETH_PATH. */
 export function reasonOf(error: { code?: unknown; message?: unknown; data?: unknown }): string | undefined {
   const reason = (error.data as { reason?: unknown } | null | undefined)?.reason;
   if (typeof reason === 'string') return reason;

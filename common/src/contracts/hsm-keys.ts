@@ -27,10 +27,7 @@ export interface HsmKeyAttributes {
   readonly sign: boolean;
   readonly derive: boolean;
   readonly modifiable: boolean;
-  /**
-   * Whether the key can sign but not decrypt, unwrap, sign with recovery or derive. Absent if an older sidecar read the
-   * key.
-   */
+  /** Whether the key can only sign, not decrypt, unwrap, sign with recovery or derive. Older sidecars omit it. */
   readonly signOnly?: boolean;
 }
 
@@ -45,9 +42,7 @@ export interface HsmKey {
   readonly attributes: HsmKeyAttributes;
 }
 
-/**
- * Attributes of the private sealing key, as read from the module. An unreported attribute takes its less secure value.
- */
+/** Attributes of the private sealing key from the module. An unreported one takes its less secure value. */
 export interface SealingKeyAttributes {
   readonly sensitive: boolean;
   readonly extractable: boolean;

@@ -3,10 +3,7 @@ import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { tokenRuleFields } from '../api/token-rules.ts';
 
-/**
- * Environment variable with the file's path. It is not a field of door.json, because release 0.1.0 refuses unknown
- * fields.
- */
+/** Environment variable with the file's path. Not in `door.json`, because release 0.1.0 refuses unknown fields. */
 export const ISSUERS_FILE_VARIABLE = 'ISSUERS_FILE';
 
 /** One public key of an issuer (RFC 7517). Other members are passed through unchecked. */

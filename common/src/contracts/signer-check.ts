@@ -95,9 +95,7 @@ export const checkConfigSchema = z.object({
 });
 export type CheckConfig = z.infer<typeof checkConfigSchema>;
 
-/**
- * Computes the hex fingerprint of a token's PIN. PINs are short, so the result and the salt must be kept in a Secret.
- */
+/** Hex fingerprint of a token's PIN. PINs are short, so the result and the salt must be kept in a Secret. */
 export function checkFingerprint(salt: string, tokenLabel: string, pin: string): string {
   return createHmac('sha256', salt).update(`${tokenLabel}\n${pin}`).digest('hex');
 }

@@ -26,10 +26,7 @@ export interface SignerStatus {
     address: string;
     keyId: string;
     ready: boolean;
-    /**
-     * Whether the key made a valid test signature at the last login. Absent before the first login, and from an older
-     * sidecar.
-     */
+    /** Whether the key passed a test signature at the last login. Absent before a login, or from older sidecars. */
     verified?: boolean;
     problem?: string;
   }[];

@@ -47,10 +47,7 @@ const replacement = z.strictObject({
   sealingKey: z.string().optional(),
 });
 
-/**
- * Configuration of `token-init`. It uses two tokens, or two users of one token, so that the service PIN unlocks no
- * account.
- */
+/** Configuration of `token-init`. Two tokens, or two users of one, keep the service PIN from unlocking accounts. */
 export const tokenConfigSchema = z.strictObject({
   modulePath: file,
   /**

@@ -1,7 +1,4 @@
-/**
- * Exit code of `token-init` when the token refused a PIN. Tokens lock after a few wrong PINs, so the Job must not
- * retry.
- */
+/** Exit code of `token-init` for a refused PIN. Tokens lock after a few wrong PINs, so the Job must not retry. */
 export const EXIT_PIN_REFUSED = 64;
 
 /** Start of the termination message of `token-init` when it refused an imported key. */

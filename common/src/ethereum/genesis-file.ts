@@ -56,10 +56,7 @@ export function cleanGenesis(text: string): string {
   return json;
 }
 
-/**
- * Reads a ConfigMap's bytes under a key, or under that key with `.gz`. kubectl puts files that are not UTF-8 in
- * `binaryData`.
- */
+/** Reads a ConfigMap's bytes under a key, or that key with `.gz`. kubectl puts non-UTF-8 files in `binaryData`. */
 export function configMapFile(configMap: ConfigMap, key: string): Buffer | undefined {
   const text = configMap.data?.[key];
   if (typeof text === 'string') return Buffer.from(text);

@@ -13,10 +13,7 @@ export interface NodeIdentity {
   readonly nodeId: string;
 }
 
-/**
- * A node key as stored in Secret `<node>-nodekey`. `nodekey` is the private key: 64 hex digits, as geth's `--nodekey`
- * reads it.
- */
+/** Content of Secret `<node>-nodekey`. `nodekey` is the private key in 64 hex digits, for geth's `--nodekey`. */
 export interface NodeKey extends NodeIdentity {
   readonly nodekey: string;
 }

@@ -14,10 +14,7 @@ export interface TarEntry {
   readonly type?: Header['type'];
 }
 
-/**
- * Streams a tar archive with owner-only modes.
- * @throws Error when a body's length differs from its `size`
- */
+/** Streams a tar archive with owner-only modes. Throws if a body's length differs from its `size`. */
 export async function* writeEntries(
   entries: AsyncIterable<TarEntry> | Iterable<TarEntry>,
   mtime: Date,

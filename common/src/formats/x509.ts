@@ -132,10 +132,7 @@ interface ParsedCa {
   fields?: CertificateFields;
 }
 
-/**
- * Parsed CAs, keyed by a hash of their PEM. A CA issues for many nodes in a row, so the cache is kept only for
- * RECENT_MS.
- */
+/** Parsed CAs by the hash of their PEM. A CA issues for many nodes in a row, so RECENT_MS is long enough. */
 const recent = new Map<string, ParsedCa>();
 const RECENT_MS = 10_000;
 

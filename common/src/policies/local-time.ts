@@ -10,10 +10,7 @@ export interface LocalTime {
   readonly day: string;
 }
 
-/**
- * A weekly time window, in minutes since midnight. `to` can be 1440, and falls on the next day if it is not after
- * `from`.
- */
+/** A weekly window in minutes since midnight. `to` can be 1440, and is on the next day unless after `from`. */
 export interface Window {
   days: ReadonlySet<Weekday>;
   from: number;

@@ -131,10 +131,7 @@ class Instance {
   }
 }
 
-/**
- * Returns a command prefix that makes Linux kill the server with its parent, so that a killed test run leaves none
- * behind.
- */
+/** Command prefix that makes Linux kill the server with its parent, so that a killed test run leaves none behind. */
 async function dieWithParent(): Promise<string[]> {
   const setpriv = process.platform === 'linux' ? await findProgram('setpriv') : undefined;
   return setpriv ? [setpriv, '--pdeathsig', 'KILL', '--'] : [];

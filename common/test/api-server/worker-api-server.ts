@@ -3,9 +3,7 @@ import type { ApiServer } from './api-server.ts';
 
 export type WorkerApiServer = Pick<ApiServer, 'kubeconfig' | 'auditLog'>;
 
-/**
- * Returns this worker's API server. Files that run in the same worker share it, so each must create its own namespaces.
- */
+/** Returns this worker's API server. Its test files share it, so each must create its own namespaces. */
 export function apiServer(): WorkerApiServer {
   const worker = Number(process.env.VITEST_POOL_ID);
   const server = inject('apiServers')[worker - 1];

@@ -10,10 +10,7 @@ export function cacheDirectory(environment: NodeJS.ProcessEnv = process.env): st
   return join(environment.XDG_CACHE_HOME || join(homedir(), '.cache'), 'quorum-operator');
 }
 
-/**
- * Returns a cluster's directory. Names become host names and cgroup names, so they must be DNS labels of at most 40
- * characters.
- */
+/** A cluster's directory. Names become host and cgroup names, so they must be DNS labels of up to 40 characters. */
 export function clusterDirectory(name: string, environment: NodeJS.ProcessEnv = process.env): string {
   if (!/^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$/.test(name)) {
     throw new Error(

@@ -2,9 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 
 const FIRST = 10_000;
-/**
- * Each vitest worker has its own port range, so that another worker cannot take a free port before the server binds it.
- */
+/** Each vitest worker has its own port range, so that no other takes a free port before the server binds it. */
 const WORKERS = 8;
 const PORTS_PER_WORKER = 2_750;
 

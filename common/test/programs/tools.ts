@@ -241,9 +241,7 @@ export function programPath(program: Program): string {
 /** Root always gets the pinned versions, which the local cluster is tested with. */
 const FROM_PATH_WITHOUT_ROOT: readonly Program[] = ['kind', 'kubectl', 'helm'];
 
-/**
- * Finds a program without downloading or building it: in the cache, or on PATH for kind, kubectl and helm without root.
- */
+/** Finds a program without installing it: in the cache, or on PATH for kind, kubectl and helm without root. */
 export async function findTool(program: Program): Promise<string | undefined> {
   if (await isExecutable(programPath(program))) return programPath(program);
   return process.getuid?.() !== 0 && FROM_PATH_WITHOUT_ROOT.includes(program) ? findProgram(program) : undefined;
@@ -492,10 +490,7 @@ async function cacheModuleFile(folder: string, name: string, module: string, pat
   return kept;
 }
 
-/**
- * Copies a text file or directory without its modes. Go's module cache is read-only, and a read-only copy could not be
- * removed.
- */
+/** Copies a text file or directory without modes. A copy of Go's read-only module cache could not be removed. */
 async function copyText(from: string, to: string): Promise<void> {
   if (!(await stat(from)).isDirectory()) return writeFile(to, await readFile(from));
   await mkdir(to);

@@ -118,9 +118,7 @@ async function tryDelete(manifest: Manifest, call: Call = {}): Promise<string> {
 
 const REFUSED = /'quorum-operator-\w+-keys'/;
 
-/**
- * Needs its own API server: the policies cover every namespace, and the last test deletes the CRDs. No operator runs.
- */
+/** Needs its own API server, without an operator: the policies are cluster-wide, and the last test deletes the CRDs. */
 describe.skipIf(findHelm() === undefined)('deletion of keys, with helm', () => {
   beforeAll(async () => {
     kubectl = (await ensurePrograms(['kubectl'], () => {})).kubectl;

@@ -1,7 +1,4 @@
-/**
- * Tests that the operator fetches keys from npm's oidc-provider and the API server, and that a gateway process reloads
- * them.
- */
+/** Tests that the operator fetches keys from oidc-provider and the API server, and that a gateway reloads them. */
 import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
 import { createServer, type Server } from 'node:https';

@@ -15,9 +15,7 @@ import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
 const CLOUDS_NAMESPACE = 'payload-clouds';
 const NAME = 'clouds';
 const HOST = `${NAME}.${CLOUDS_NAMESPACE}.svc`;
-/**
- * Separate ports, so that a NetworkPolicy for one cloud does not open the other. Azure's login shares its vault's port.
- */
+/** Separate ports keep a NetworkPolicy for one cloud from opening the other. Azure's login uses its vault's port. */
 const PORTS = { aws: 8443, azure: 8444 };
 const addressOf = (cloud: keyof typeof PORTS) => `https://${HOST}:${PORTS[cloud]}`;
 const PROGRAM = ['main.ts', 'run.ts', 'signature.ts'];

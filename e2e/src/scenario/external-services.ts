@@ -87,9 +87,7 @@ export class ExternalServices {
     return { parts, issuer };
   }
 
-  /**
-   * Creates what no backup contains: the users' JWK Set, HSM and database credentials, and an empty database server.
-   */
+  /** Creates what no backup contains: the users' JWK Set, HSM and database credentials, and an empty database. */
   async provide(issuer: Issuer): Promise<void> {
     const secret = (name: string, content: object) => ({
       apiVersion: 'v1',

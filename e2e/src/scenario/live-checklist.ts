@@ -39,10 +39,7 @@ export function failingOf(report: ChecklistReport | undefined, expected?: { read
 /** Promised maximum time from a fault to its verdict. */
 const PROMISED_SECONDS = 60;
 
-/**
- * Uses the operator's timestamps, so the time to read the report does not count. `since` is the Unix time of the fault
- * in ms.
- */
+/** Uses the operator's timestamps, so reading the report does not count. `since` is the fault's Unix time in ms. */
 export function lateRows(
   report: ChecklistReport | undefined,
   expected: readonly ExpectedRow[],

@@ -52,9 +52,7 @@ export async function secretTexts(cluster: Cluster, name: string, namespace: str
   return (key) => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
 }
 
-/**
- * Calls Q2T `/upcheck` as a node twice per second, on a new connection each time. Returns each status code or error.
- */
+/** Calls Q2T `/upcheck` as a node twice per second, each on a new connection. Returns each status or error. */
 export async function upchecksDuring(
   cluster: Cluster,
   images: Images,

@@ -86,9 +86,7 @@ export interface OperatorConfig {
   readonly trustSpreadSeconds: number;
   readonly leaderElection: boolean;
   readonly logLevel: string;
-  /**
-   * Namespace of Prometheus, whose pods may reach the ops port of every ledger pod. If absent, only the operator may.
-   */
+  /** Namespace of Prometheus, whose pods may reach every ledger pod's ops port. If absent, only the operator may. */
   readonly monitoringNamespace?: string;
   /** Intrusion detection sensors and log collectors that the checklist expects on the hosts of ledger pods. */
   readonly checklist: { readonly sensors?: HostAgentSelector; readonly collectors?: HostAgentSelector };

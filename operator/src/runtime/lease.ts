@@ -19,9 +19,7 @@ export interface LeaseOptions {
   renewDeadlineMs?: number;
   /** Delay between attempts. Defaults to 2 s. */
   retryMs?: number;
-  /**
-   * Called when the lease is lost, but not after `release`. The process must stop acting at once, ideally by exiting.
-   */
+  /** Called when the lease is lost, but not after `release`. The process must stop at once, ideally by exiting. */
   onLost(): void;
   log?: Logger;
   now?: () => Date;

@@ -13,10 +13,7 @@ import { steps } from '../domain/backup/steps.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 
-/**
- * `backup-<step> --config F`.
- * @throws Error after writing the reason to the termination message
- */
+/** `backup-<step> --config F`. Writes the reason for a failure to the termination message, then throws. */
 export async function runBackup(step: BackupStep, configFile: string, terminationLog = TERMINATION_LOG): Promise<void> {
   const log = createLogger('info', `backup-${step}`);
   try {

@@ -12,10 +12,7 @@ const configuration = z.strictObject({
   retentionDays: z.int().min(1),
 });
 
-/**
- * `log-export --config F`: seals and copies new logs, then exits.
- * @throws Error for an invalid configuration or key
- */
+/** `log-export --config F`: seals and copies new logs, then exits. Throws for an invalid configuration or key. */
 export async function runLogExport(configFile: string): Promise<void> {
   const log = createLogger('info', 'log-export');
   const { keyFile, ...options } = configuration.parse(JSON.parse(readFileSync(configFile, 'utf8')));

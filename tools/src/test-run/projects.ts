@@ -22,10 +22,7 @@ export type Project = keyof typeof PROJECTS;
 
 const CORES = availableParallelism();
 
-/**
- * Integration and API tests often wait, so they get one extra worker; more only add load. Each API worker has its own
- * server.
- */
+/** Integration and API tests often wait, so they get one extra worker, not more. Each API worker has a server. */
 export const WORKERS: Readonly<Record<Project, number>> = {
   unit: CORES,
   integration: CORES + 1,

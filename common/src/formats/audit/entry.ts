@@ -1,6 +1,4 @@
-/**
- * The purpose of a signature. It is derived from the request's content, never from a label that the client supplies.
- */
+/** The purpose of a signature. It is derived from the request's content, never from a client's label. */
 export type Purpose =
   | {
       kind: 'transaction';
@@ -100,10 +98,7 @@ export interface AuditActor {
   subject: string;
 }
 
-/**
- * The authorization decision. `rules` names the rules that allowed the request, followed by the one that refused it, if
- * any.
- */
+/** The authorization decision. `rules` lists the rules that allowed the request, then any that refused it. */
 export interface Verdict {
   result: 'allowed' | 'refused';
   rules: string[];

@@ -10,9 +10,7 @@ export function parsePublicKey(key: string): string {
   throw new Error(`not a public key: ${key.slice(0, 20)}…; expected an uncompressed point, 0x04 and 128 hex digits`);
 }
 
-/**
- * Half the order of secp256k1. Only the lower of the two valid s values is accepted, so a signature has one encoding.
- */
+/** Half the order of secp256k1. Only the lower of the two valid s values is accepted, for a unique encoding. */
 const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
 
 /** Recovers the signing key. Returns undefined if the signature is malformed or not low-s. */

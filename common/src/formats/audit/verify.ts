@@ -44,9 +44,7 @@ export interface AuditReport {
   last: { number: number; time: string; hash: string } | undefined;
   /** Number of anchors whose checkpoints were found. Anchors before the export's beginning are ignored. */
   anchors: number;
-  /**
-   * Number of entries after the last checkpoint. These could be truncated or rewritten without a trace in this file.
-   */
+  /** Number of entries after the last checkpoint. They could be cut or rewritten without a trace in this file. */
   uncovered: number;
   heads: Head[];
   /** Losses that gateways have recorded in the log. Absent when there are none. */

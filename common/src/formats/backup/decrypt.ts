@@ -87,10 +87,7 @@ async function diagnose(
   return damaged(`its ${part} was changed${expected ? '' : ' or truncated'} after it was written`);
 }
 
-/**
- * Counts and hashes the bytes read. A reader that stops early does not close the source, so the rest can still be
- * measured.
- */
+/** Counts and hashes the bytes read. Stopping early leaves the source open, so the rest can still be measured. */
 class MeasuredStream implements AsyncIterable<Uint8Array> {
   size = 0;
   start = Buffer.alloc(0);
@@ -120,9 +117,7 @@ class MeasuredStream implements AsyncIterable<Uint8Array> {
     this.#chunks.return(undefined).catch(() => undefined);
   }
 
-  /**
-   * Describes a checksum mismatch. Also returns undefined without `expected`, or if the source was not read to its end.
-   */
+  /** Describes a checksum mismatch. Undefined without `expected`, or if the source was not read to its end. */
   mismatch(expected: Checksum | undefined): string | undefined {
     if (!expected || !this.#ended) return undefined;
     if (this.size < expected.size) return `it is truncated, with ${this.size} of ${expected.size} bytes`;

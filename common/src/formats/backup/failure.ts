@@ -17,9 +17,7 @@ export class BackupError extends Error {
   }
 }
 
-/**
- * The credentials are valid but lack a permission. Without permission to list, S3 also returns this for a missing key.
- */
+/** The credentials lack a permission. Without permission to list, S3 also returns this for a missing key. */
 export class AccessDeniedError extends BackupError {
   constructor(message: string) {
     super('DestinationRefused', message);

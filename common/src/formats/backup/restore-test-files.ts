@@ -1,7 +1,4 @@
-/**
- * Files through which restore test containers exchange data with third-party programs, such as geth's exit code and
- * output.
- */
+/** Files through which restore test containers exchange data with other programs, such as geth's exit code. */
 export const restoreTestFiles = {
   exit: 'exit',
   log: 'log',

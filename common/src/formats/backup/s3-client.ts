@@ -18,10 +18,7 @@ export interface WebIdentity {
   readonly stsEndpoint: string;
   /** Session name shown in the provider's audit log. */
   readonly sessionName: string;
-  /**
-   * Called for each refresh, because the kubelet rotates the token.
-   * @throws BackupError
-   */
+  /** Called for each refresh, because the kubelet rotates the token. Throws BackupError. */
   readToken(): string;
 }
 

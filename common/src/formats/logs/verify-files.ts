@@ -1,6 +1,4 @@
-/**
- * Streams log files and export directories into LogVerifier line by line, so that memory does not grow with the log.
- */
+/** Streams log files and export directories into LogVerifier line by line, to keep memory use constant. */
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';

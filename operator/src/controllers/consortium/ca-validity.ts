@@ -17,9 +17,7 @@ export function expiringCas(observation: Observation, only?: 'here'): { expired:
   return { expired, expiring };
 }
 
-/**
- * Lists organizations that have no CA certificate valid yet, with the earliest start time. Skips unreadable bundles.
- */
+/** Lists organizations with no CA certificate valid yet, with the earliest start time. Skips unreadable bundles. */
 export function notYetValidCas({ consortium, organizations, now }: Observation): string[] {
   const bundles = [
     ...organizations.map(({ name, ca }) => ({ name, pem: ca.kind === 'present' ? ca.value : '' })),

@@ -193,9 +193,7 @@ function requeueAtExpiry({ now }: ControllerDeps, open: readonly Emergency[]): O
   return breakGlassExpiry ? { kind: 'requeue', afterSeconds: secondsUntil(breakGlassExpiry, now()) } : { kind: 'done' };
 }
 
-/**
- * Placeholder for a deleted Consortium, used as the subject of events. Its namespaces and their policies still exist.
- */
+/** Placeholder for a deleted Consortium, as the subject of events. Its namespaces and policies still exist. */
 function deletedConsortium({ name }: Key): Consortium {
   return { apiVersion: apiVersionOf(CONSORTIUMS), kind: CONSORTIUMS.kind, metadata: { name } } as Consortium;
 }

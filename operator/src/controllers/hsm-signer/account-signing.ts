@@ -1,7 +1,4 @@
-/**
- * Derives from the gateways' reports whether accounts can sign. The token Job's record shows only that a key once
- * existed.
- */
+/** Whether accounts can sign, from the gateways' reports. The token Job's record shows only that a key existed. */
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
 import { isProtected } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { reasons } from '../../domain/reasons/hsm-signer.ts';

@@ -42,9 +42,7 @@ import { inspect } from '../../domain/pki/inspect.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { hsmSignerController } from './controller.ts';
 
-/**
- * The test API server runs no Jobs or pods. The tests run the token Job's real program with SoftHSM and the Job's RBAC.
- */
+/** The test API server runs no pods, so the tests run the token Job's program with SoftHSM and the Job's RBAC. */
 
 const unique = Date.now().toString(36);
 const folder = mkdtempSync(join(tmpdir(), 'hsm-signer-api-'));

@@ -42,10 +42,7 @@ async function fetchClusterKeys(client: KubeClient, issuer: string): Promise<Jwk
   return signatureKeysOf(await client.send({ ...call, path: '/openid/v1/jwks', accept: 'application/jwk-set+json' }));
 }
 
-/**
- * Uses HTTPS_PROXY and NO_PROXY.
- * @throws FetchError
- */
+/** Uses HTTPS_PROXY and NO_PROXY. Throws FetchError. */
 export async function fetchOverHttps(
   { issuer, jwksUri }: Pick<IssuerSpec, 'issuer' | 'jwksUri'>,
   { allowedHosts, ca, timeoutMs = TIMEOUT_MS }: HttpsOptions,

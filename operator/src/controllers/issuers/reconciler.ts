@@ -19,10 +19,7 @@ import { fetchKeys } from './fetch.ts';
 import { queryGateways, refreshMount } from './gateways.ts';
 import { KeySources, type KeysResult, READ_EVERY_MS } from './key-sources.ts';
 
-/**
- * Requeue delays, in seconds. Fetched issuers use `soon`, because a gateway may hold a request until the operator polls
- * it.
- */
+/** Requeue delays in seconds. Fetched issuers use `soon`: a gateway may hold a request until the operator polls. */
 const REQUEUE_SECONDS = { soon: 2, later: 10 } as const;
 
 export interface GatewayOwner extends Pick<ChildIdentity, 'program' | 'component'> {

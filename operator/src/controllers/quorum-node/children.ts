@@ -159,9 +159,7 @@ async function tesseraClientCa(
   );
 }
 
-/**
- * Deletes Tessera client certificates that no pod of the node uses any longer, because each grants access to payloads.
- */
+/** Deletes the node's unused Tessera client certificates, because each grants access to payloads. */
 export async function removeOldCertificates(
   deps: Pick<ChildDeps, 'client' | 'informers'>,
   observation: NodeObservation,

@@ -29,9 +29,7 @@ export const genesisRunnable: Policy = ({ node, consortium, genesis, statefulSet
   );
 };
 
-/**
- * Blocks the first start until adopted data is validated, because `geth init` would silently overwrite its settings.
- */
+/** Blocks the first start until adopted data is validated, as `geth init` would silently overwrite its settings. */
 export const adoptedDataValid: Policy = (observation) => {
   const { node, genesis, adoption } = observation;
   if (!node.spec.adopt || !genesis || wasStarted(observation) || adoption?.kind === 'fits') return undefined;

@@ -139,9 +139,7 @@ function chainConfigMapName(consortium: Consortium | undefined, name: string): s
   return undecided ? undefined : (configured ?? objectNames.genesis(name));
 }
 
-/**
- * Falls back to the API server: a Secret from `kubectl create secret` lacks the operator's labels and is not cached.
- */
+/** Falls back to the API server: a Secret from `kubectl create` lacks the operator's labels and is not cached. */
 async function readNodeKey(
   deps: GatherDeps,
   node: QuorumNode,

@@ -22,10 +22,7 @@ export interface MonitoringDeps extends CertificateDeps {
   };
 }
 
-/**
- * URI of role `monitoring`, issued by the operator's CA. Every gateway in the cluster grants it metrics, status and
- * evidence.
- */
+/** URI of role `monitoring` under the operator's CA. Every gateway grants it metrics, status and evidence. */
 export const MONITORING_URI = certificateUri('operator', 'operator', 'monitoring', 'prometheus');
 
 /** Call only after the operator's CA exists. */

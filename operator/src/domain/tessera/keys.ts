@@ -20,10 +20,7 @@ export function generateTesseraKey(): TesseraKey {
   return { privateKey, publicKey: spki.subarray(spki.length - RAW_LENGTH).toString('base64') };
 }
 
-/**
- * Derives the public key from a private key, both in base64.
- * @throws Error, which does not quote the key, unless it is 32 bytes
- */
+/** Derives the public key, both in base64. Throws, without quoting the private key, unless it is 32 bytes. */
 export function publicKeyOf(privateKey: string): string {
   const raw = Buffer.from(privateKey.trim(), 'base64');
   if (raw.length !== RAW_LENGTH) throw new Error('a Tessera key must be 32 bytes in base64');

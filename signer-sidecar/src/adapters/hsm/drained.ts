@@ -3,10 +3,7 @@ import type { SigningPool } from './pool.ts';
 
 const DRAIN_MS = 5_000;
 
-/**
- * Waits for pending signatures. On timeout the process is replaced, so that a hung signature cannot keep the token
- * logged in.
- */
+/** Waits for pending signatures. A timeout replaces the process, so a hung one cannot keep the token logged in. */
 export async function drained(pool: SigningPool): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {

@@ -54,9 +54,7 @@ export class LoginAttempts {
     return this.#deadline !== undefined;
   }
 
-  /**
-   * Starts a step, or ends the last one if undefined. Each step gets the full deadline, however many keys there are.
-   */
+  /** Starts a step, or ends the last one if undefined. Each gets the full deadline, however many keys exist. */
   step(step: LoginStep | undefined): void {
     clearTimeout(this.#deadline);
     this.#deadline = step && setTimeout(() => this.#parts.hangs(step), this.#parts.tuning.loginTimeoutMs);

@@ -101,10 +101,7 @@ export const outcomeUnknown = (transactionId: string, cause: unknown) =>
     { cause },
   );
 
-/**
- * A repeated request whose first transaction was abandoned. Until that nonce is used, a stalled node may still get it
- * mined.
- */
+/** A repeated request whose first transaction was abandoned. A stalled node may mine it until the nonce is used. */
 export const earlierNotSettled = (transactionId: string, hash: string) =>
   new RpcError(
     codes.server,

@@ -64,10 +64,7 @@ export function runProbeProcess(
   });
 }
 
-/**
- * Returns ldd-style output. The loader lists every missing library, whereas dlopen names only the first. No module code
- * runs.
- */
+/** Returns ldd-style output, without running module code. Unlike dlopen, the loader lists every missing library. */
 export function traceLibraries(modulePath: string, environment: Readonly<Record<string, string>>): string {
   const env = { ...environment, LD_TRACE_LOADED_OBJECTS: '1', LD_PRELOAD: modulePath };
   const { stdout, stderr } = spawnSync(process.execPath, ['--version'], { env, encoding: 'utf8', timeout: START_MS });

@@ -15,9 +15,7 @@ import { validGrants } from './session-rows.ts';
 
 /** Lifetime of the grant for a password sent with a request. */
 const PASSWORD_GRANT_MS = 60_000;
-/**
- * How long a password keeps the token logged in, so that occasional use avoids a login. Equals a session's lifetime.
- */
+/** How long a password keeps the token logged in, to avoid a login per use. Equals a session's lifetime. */
 const PASSWORD_HOLD_MS = 900_000;
 /** Interval of the check for revocations by other gateways. */
 const CHECK_MS = 2_000;

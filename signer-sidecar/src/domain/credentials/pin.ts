@@ -24,10 +24,7 @@ export interface PinChange {
   changedAtToken: boolean;
 }
 
-/**
- * Returns the version of the now active credential.
- * @throws RpcError; the old credential stays active
- */
+/** Returns the version of the now active credential. After an RpcError, the old credential stays active. */
 export function changePin(
   organization: Organization,
   requester: Requester,

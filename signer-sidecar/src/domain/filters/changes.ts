@@ -1,7 +1,4 @@
-/**
- * Blocks are final, so all nodes return the same changes for the same blocks. A node that is behind the filter returns
- * none.
- */
+/** Blocks are final, so all nodes return the same changes for them. A node behind the filter returns none. */
 import { type CallForwarder, isBatchTooLarge, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { type Criteria, logQuery, quantity } from './criteria.ts';
 import { FILTER_LIMITS, type Progress } from './filter.ts';
@@ -27,10 +24,7 @@ const MAX_HASHES = 50_000;
 /** Above the 5120 transactions that geth's pool holds by default. */
 const MAX_POOLED = 8_192;
 
-/**
- * Calls `method` once per parameter list. Unlike `ChainClient.call`, it limits the response size.
- * @throws RpcError
- */
+/** Calls `method` per parameter list. Unlike `ChainClient.call`, it limits the response size. Throws RpcError. */
 export async function results<Result>(
   node: CallForwarder,
   method: string,

@@ -40,10 +40,7 @@ export const FILTER_LIMITS = {
 
 /** Storage for filters. Methods reject only with RpcError. */
 export interface FilterStore {
-  /**
-   * Also removes the filters that have expired at `filter.polledAt`.
-   * @throws RpcError `too_many_filters`
-   */
+  /** Also removes the filters that have expired at `filter.polledAt`. Throws RpcError `too_many_filters`. */
   add(filter: Filter): Promise<void>;
   find(owner: string, id: string): Promise<Filter | undefined>;
   touch(filter: Filter, now: number): Promise<void>;

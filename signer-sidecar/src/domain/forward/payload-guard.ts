@@ -93,10 +93,7 @@ export class PayloadGuard extends Upstream {
     );
   }
 
-  /**
-   * Returns the response, or undefined if the call is safe to forward to geth.
-   * @throws RpcError
-   */
+  /** Returns the response, or undefined if the call is safe to forward to geth. Throws RpcError. */
   async #intercept({ method, params }: Call): Promise<UpstreamResponse | undefined> {
     const first: unknown = Array.isArray(params) ? params[0] : undefined;
     if (typeof first !== 'string') return undefined;

@@ -54,10 +54,7 @@ export class PrivateRoute implements PayloadStore {
     return (await this.#callMember(this.#members(stored.manager), 'door_holdsPayload', params)) === true;
   }
 
-  /**
-   * Sends a signed private transaction to a node whose Tessera has its payload.
-   * @throws RpcError if no such node responds
-   */
+  /** Sends a signed private transaction to a node whose Tessera has its payload. Throws RpcError if none responds. */
   async send(raw: string, { args, manager: tesseraName }: PrivateSend): Promise<UpstreamResponse> {
     let last: unknown;
     for (const node of inOrder(this.#nodes.all())) {

@@ -123,10 +123,7 @@ export class PrivateState implements ChainClient, CallForwarder {
     return response!.result;
   }
 
-  /**
-   * Returns an error for each call on which the Tesseras disagree.
-   * @throws RpcError if a private state is unavailable
-   */
+  /** Returns an error per call on which the Tesseras disagree. Throws RpcError if a private state is unavailable. */
   batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
     return this.#route<(typeof calls)[number], UpstreamResponse>(calls, {
       send: (node, some) => node.batch(some),

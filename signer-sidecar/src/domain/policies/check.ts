@@ -1,6 +1,4 @@
-/**
- * Daily limits are not decided here: they are returned as budgets, which spending.ts charges during nonce allocation.
- */
+/** Daily limits are not decided here. They are returned as budgets, which spending.ts charges with the nonce. */
 
 import type { CompiledPolicy, PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import { type LocalTime, localTime, within } from '@quorum-operator/common/policies/local-time.ts';

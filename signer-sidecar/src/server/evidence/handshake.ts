@@ -64,10 +64,7 @@ export async function probeUnixSocket(socket: Omit<UnixSocketEvidence, 'answers'
   return { ...socket, answers: await answersPlaintext({ path: socket.path }) };
 }
 
-/**
- * Only a response counts as accepted: with TLS 1.3, a client learns after the handshake that its certificate was
- * rejected.
- */
+/** Only a response counts as accepted: in TLS 1.3, a client learns of a rejected certificate after the handshake. */
 export function handshake(
   to: { readonly host: string; readonly port: number },
   organizationCa: string,

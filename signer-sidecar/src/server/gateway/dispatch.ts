@@ -72,10 +72,7 @@ const PARTS_BYTES = 1024 * 1024;
 /** Served from Tessera, outside the response budget, so a batch's payloads are fetched and charged one by one. */
 const PAYLOAD_METHOD = 'eth_getQuorumPayload';
 
-/**
- * Charges a result that was not charged while it was read.
- * @throws RpcError
- */
+/** Charges a result that was not charged while it was read. Throws RpcError. */
 function chargeResult(result: unknown, budget: ResponseBudget): unknown {
   budget.keep(JSON.stringify(result ?? null).length);
   return result;
@@ -226,10 +223,7 @@ export class Dispatcher {
     if (call !== undefined) await this.#state.refusePublicTo(call.to, call.data);
   }
 
-  /**
-   * Authorizes a call and decides where it is handled.
-   * @throws RpcError if it is refused
-   */
+  /** Authorizes a call and decides where it is handled. Throws RpcError if it is refused. */
   #admit(call: RpcCall, { identity, subscriptions }: RpcCaller): 'passed' | 'here' {
     const kind = methodKind(call.method);
     if (kind.kind === 'refused') throw kind.error;

@@ -1,7 +1,4 @@
-/**
- * Bad input must get a clean, timely error and never a signature. The environment variables CASES and SEED select the
- * cases.
- */
+/** Bad input must get a clean, timely error and never a signature. The variables CASES and SEED select cases. */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
 import { Agent, request } from 'node:https';

@@ -37,10 +37,7 @@ export function parsedCost(text: string): number {
   return cost;
 }
 
-/**
- * Raises a body's charge to `cost`.
- * @throws RpcError `memory_exhausted`
- */
+/** Raises a body's charge to `cost`. Throws RpcError `memory_exhausted`. */
 export function chargeParsed(charge: Charge, cost: number): void {
   if (!charge.take(Math.max(cost - charge.bytes, 0))) throw memoryExhausted();
 }

@@ -28,10 +28,7 @@ const signedResponse = z
   })
   .meta({ id: 'SignedReport' });
 
-/**
- * `key` is the service token's. Statements have their own signing domain, so none can pass as a transaction or
- * checkpoint.
- */
+/** `key` is the service token's. A separate signing domain keeps statements from passing as anything else. */
 export function reportRoutes(
   context: Pick<SignerContext, 'audit' | 'node' | 'chainConfig'>,
   organization: string,

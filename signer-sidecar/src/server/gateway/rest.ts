@@ -48,10 +48,7 @@ function paramsOf(pattern: string, path: string): Record<string, string> | undef
   return params;
 }
 
-/**
- * Returns the audit rule that grants the route's scope.
- * @throws RpcError 403 that names the missing scope
- */
+/** Returns the audit rule that grants the route's scope. Throws a 403 RpcError that names a missing scope. */
 export function checkScope({ scope }: RestRoute, { identity }: Pick<Caller, 'identity'>, path: string): string[] {
   if (!scope.startsWith('rpc://')) {
     if (identity.scopes.has(scope)) return [`scope ${scope}`];

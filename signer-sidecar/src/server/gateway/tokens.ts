@@ -67,9 +67,7 @@ export class TokenVerifier {
     this.replaceIssuers(issuers);
   }
 
-  /**
-   * Withdraws an identity if the key that verified it is gone or its issuer's rules have changed. Others stay cached.
-   */
+  /** Withdraws an identity if its verifying key is gone or its issuer's rules changed. Others stay cached. */
   replaceIssuers(issuers: readonly TokenIssuer[]): void {
     const keys = new Map<string, TrustedKey>();
     for (const issuer of issuers) {

@@ -29,9 +29,7 @@ afterEach(() => {
   server.close();
 });
 
-/**
- * Leaves the response's body unread. The returned function reads it, pausing after every 3 MiB, and counts the bytes.
- */
+/** Leaves the body unread. The returned function reads it, pausing after every 3 MiB, and counts the bytes. */
 async function startResponse(user: string): Promise<(pauseMs?: number) => Promise<number>> {
   const request = get({ port: (server.address() as AddressInfo).port, path: `/${user}`, agent: false });
   const [response] = (await once(request, 'response')) as [IncomingMessage];

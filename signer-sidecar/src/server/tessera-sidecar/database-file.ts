@@ -22,10 +22,7 @@ export interface DatabaseFile {
   readonly pieces: AsyncIterable<Uint8Array>;
 }
 
-/**
- * Returns undefined if there is no database yet.
- * @throws Error if the file is written continuously
- */
+/** Returns undefined if there is no database yet. Throws if the file is written continuously. */
 export async function databaseFile(directory: string): Promise<DatabaseFile | undefined> {
   const name = (await readdir(directory)).find((file) => FILE.test(file));
   if (name === undefined) return undefined;

@@ -27,9 +27,7 @@ export class AuditTail {
     }
   }
 
-  /**
-   * Passes each batch to `onEntries` until it returns true and nothing was written for `quietMs`. Throws on timeout.
-   */
+  /** Passes batches to `onEntries` until it returns true and nothing is written for `quietMs`. Throws on timeout. */
   async untilQuiet(quietMs: number, timeoutMs: number, onEntries: (entries: AuditEntry[]) => boolean): Promise<void> {
     const deadline = performance.now() + timeoutMs;
     for (let last = performance.now(), complete = false; !complete || performance.now() - last < quietMs; ) {

@@ -23,9 +23,7 @@ export interface OperatorProcess {
 }
 
 export interface BundledOperator extends OperatorProcess {
-  /**
-   * Scrapes once. The returned function sums the samples whose labels contain `labels`, e.g. `controller="quorumnode"`.
-   */
+  /** Scrapes once. The returned function sums the samples with `labels`, such as `controller="quorumnode"`. */
   metrics(): Promise<(name: string, labels?: string) => number>;
 }
 

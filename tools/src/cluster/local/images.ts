@@ -9,9 +9,7 @@ import { mergeImageArchives } from '../merge-archives.ts';
 import { CONTAINERD_SOCKET, type NodeLayout, PAUSE_IMAGE } from './layout.ts';
 import { ENVIRONMENT, inside } from './namespaces.ts';
 
-/**
- * Builds the pause image from the host's catatonit, which also reaps orphans in pods that share a process namespace.
- */
+/** Builds the pause image from the host's catatonit, which also reaps orphans in a shared process namespace. */
 export async function pauseImage(catatonit: string): Promise<string> {
   const hash = createHash('sha256')
     .update(await readFile(catatonit))

@@ -24,9 +24,7 @@ const NO_ZONE = '(no zone label)';
 /** Validators that the Consortium does not declare count as one organization. */
 const UNDECLARED = '(not declared)';
 
-/**
- * Validator sets are compared only among nodes within this many blocks of the head. A syncing node reports an old set.
- */
+/** Only nodes within this many blocks of the head are compared. A syncing node reports an old validator set. */
 const NEAR_BLOCKS = 10;
 
 export const consortiumBft: Control = {

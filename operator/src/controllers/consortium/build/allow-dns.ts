@@ -5,9 +5,7 @@ import { manifest } from '../../../domain/workload/manifest.ts';
 import { peersOfHost, podsIn } from '../../../domain/workload/network-policy.ts';
 import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
 
-/**
- * Default address of NodeLocal DNSCache. Always allowed: other node pools may use it even if the operator's does not.
- */
+/** Default address of NodeLocal DNSCache. Always allowed, as node pools other than the operator's may use it. */
 const NODE_LOCAL_CACHE = '169.254.20.10';
 
 const udpAndTcp = (port: number) => ['UDP', 'TCP'].map((protocol) => ({ port, protocol }));

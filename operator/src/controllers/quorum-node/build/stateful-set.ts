@@ -69,9 +69,7 @@ export const GENESIS_VOLUME = 'genesis';
 /** StatefulSet annotation: the QuorumNode generation that it was built from. */
 export const GENERATION_ANNOTATION = 'quorum-operator.io/node-generation';
 
-/**
- * StatefulSet annotation: the images that the operator requested. Admission webhooks may rewrite those in the template.
- */
+/** StatefulSet annotation with the requested images. Admission webhooks may rewrite those in the template. */
 export const IMAGES_ANNOTATION = 'quorum-operator.io/images';
 
 export const imagesKey = ({ geth, sidecar }: PodPlan['images']) => `${geth} ${sidecar}`;

@@ -55,10 +55,7 @@ interface AtNonce<Transaction> {
   transaction: Transaction;
 }
 
-/**
- * Assigns consecutive nonces and prepares the transactions. A wrong explicit nonce or a refusal fails only its own
- * request.
- */
+/** Assigns consecutive nonces and prepares the transactions. A wrong nonce or a refusal fails only its request. */
 export async function prepareInOrder(
   fresh: QueuedRequest[],
   first: number,
