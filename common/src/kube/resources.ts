@@ -1,89 +1,58 @@
-import type {
-  ClusterRole,
-  ConfigMap,
-  ControllerRevision,
-  CoreEvent,
-  CustomResourceDefinition,
-  Deployment,
-  EndpointSlice,
-  Job,
-  KubeEvent,
-  KubeNode,
-  Lease,
-  LimitRange,
-  Namespace,
-  NetworkPolicy,
-  PersistentVolumeClaim,
-  Pod,
-  PodDisruptionBudget,
-  ResourceQuota,
-  Role,
-  RoleBinding,
-  Secret,
-  Service,
-  ServiceAccount,
-  StatefulSet,
-} from './manifests.ts';
+import type * as k8s from './manifests.ts';
 import type { KubeObject, ResourceType } from './types.ts';
 
 function resource<T extends KubeObject>(
   group: string,
-  version: string,
   plural: string,
   kind: T['kind'],
   namespaced = true,
 ): ResourceType<T> {
-  return Object.freeze({ group, version, plural, kind, namespaced });
+  return Object.freeze({ group, version: 'v1', plural, kind, namespaced });
 }
 
-export const NAMESPACES = resource<Namespace>('', 'v1', 'namespaces', 'Namespace', false);
-export const NODES = resource<KubeNode>('', 'v1', 'nodes', 'Node', false);
-export const PODS = resource<Pod>('', 'v1', 'pods', 'Pod');
-export const SERVICES = resource<Service>('', 'v1', 'services', 'Service');
-export const SECRETS = resource<Secret>('', 'v1', 'secrets', 'Secret');
-export const CONFIGMAPS = resource<ConfigMap>('', 'v1', 'configmaps', 'ConfigMap');
-export const PERSISTENTVOLUMECLAIMS = resource<PersistentVolumeClaim>(
+export const NAMESPACES = resource<k8s.Namespace>('', 'namespaces', 'Namespace', false);
+export const NODES = resource<k8s.KubeNode>('', 'nodes', 'Node', false);
+export const PODS = resource<k8s.Pod>('', 'pods', 'Pod');
+export const SERVICES = resource<k8s.Service>('', 'services', 'Service');
+export const SECRETS = resource<k8s.Secret>('', 'secrets', 'Secret');
+export const CONFIGMAPS = resource<k8s.ConfigMap>('', 'configmaps', 'ConfigMap');
+export const PERSISTENTVOLUMECLAIMS = resource<k8s.PersistentVolumeClaim>(
   '',
-  'v1',
   'persistentvolumeclaims',
   'PersistentVolumeClaim',
 );
-export const SERVICEACCOUNTS = resource<ServiceAccount>('', 'v1', 'serviceaccounts', 'ServiceAccount');
-export const RESOURCEQUOTAS = resource<ResourceQuota>('', 'v1', 'resourcequotas', 'ResourceQuota');
-export const LIMITRANGES = resource<LimitRange>('', 'v1', 'limitranges', 'LimitRange');
-export const ENDPOINTSLICES = resource<EndpointSlice>('discovery.k8s.io', 'v1', 'endpointslices', 'EndpointSlice');
-export const STATEFULSETS = resource<StatefulSet>('apps', 'v1', 'statefulsets', 'StatefulSet');
-export const DEPLOYMENTS = resource<Deployment>('apps', 'v1', 'deployments', 'Deployment');
-export const CONTROLLERREVISIONS = resource<ControllerRevision>(
+export const SERVICEACCOUNTS = resource<k8s.ServiceAccount>('', 'serviceaccounts', 'ServiceAccount');
+export const RESOURCEQUOTAS = resource<k8s.ResourceQuota>('', 'resourcequotas', 'ResourceQuota');
+export const LIMITRANGES = resource<k8s.LimitRange>('', 'limitranges', 'LimitRange');
+export const ENDPOINTSLICES = resource<k8s.EndpointSlice>('discovery.k8s.io', 'endpointslices', 'EndpointSlice');
+export const STATEFULSETS = resource<k8s.StatefulSet>('apps', 'statefulsets', 'StatefulSet');
+export const DEPLOYMENTS = resource<k8s.Deployment>('apps', 'deployments', 'Deployment');
+export const CONTROLLERREVISIONS = resource<k8s.ControllerRevision>(
   'apps',
-  'v1',
   'controllerrevisions',
   'ControllerRevision',
 );
-export const JOBS = resource<Job>('batch', 'v1', 'jobs', 'Job');
-export const NETWORKPOLICIES = resource<NetworkPolicy>('networking.k8s.io', 'v1', 'networkpolicies', 'NetworkPolicy');
-export const PODDISRUPTIONBUDGETS = resource<PodDisruptionBudget>(
+export const JOBS = resource<k8s.Job>('batch', 'jobs', 'Job');
+export const NETWORKPOLICIES = resource<k8s.NetworkPolicy>('networking.k8s.io', 'networkpolicies', 'NetworkPolicy');
+export const PODDISRUPTIONBUDGETS = resource<k8s.PodDisruptionBudget>(
   'policy',
-  'v1',
   'poddisruptionbudgets',
   'PodDisruptionBudget',
 );
-export const ROLES = resource<Role>('rbac.authorization.k8s.io', 'v1', 'roles', 'Role');
-export const ROLEBINDINGS = resource<RoleBinding>('rbac.authorization.k8s.io', 'v1', 'rolebindings', 'RoleBinding');
-export const CLUSTERROLES = resource<ClusterRole>(
+export const ROLES = resource<k8s.Role>('rbac.authorization.k8s.io', 'roles', 'Role');
+export const ROLEBINDINGS = resource<k8s.RoleBinding>('rbac.authorization.k8s.io', 'rolebindings', 'RoleBinding');
+export const CLUSTERROLES = resource<k8s.ClusterRole>(
   'rbac.authorization.k8s.io',
-  'v1',
   'clusterroles',
   'ClusterRole',
   false,
 );
-export const LEASES = resource<Lease>('coordination.k8s.io', 'v1', 'leases', 'Lease');
+export const LEASES = resource<k8s.Lease>('coordination.k8s.io', 'leases', 'Lease');
 /** Events in the core API group, which the workload controllers write to. */
-export const CORE_EVENTS = resource<CoreEvent>('', 'v1', 'events', 'Event');
-export const EVENTS = resource<KubeEvent>('events.k8s.io', 'v1', 'events', 'Event');
-export const CUSTOMRESOURCEDEFINITIONS = resource<CustomResourceDefinition>(
+export const CORE_EVENTS = resource<k8s.CoreEvent>('', 'events', 'Event');
+export const EVENTS = resource<k8s.KubeEvent>('events.k8s.io', 'events', 'Event');
+export const CUSTOMRESOURCEDEFINITIONS = resource<k8s.CustomResourceDefinition>(
   'apiextensions.k8s.io',
-  'v1',
   'customresourcedefinitions',
   'CustomResourceDefinition',
   false,
