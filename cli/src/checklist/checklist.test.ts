@@ -133,7 +133,7 @@ describe('a signed page', () => {
     expect(verify(file, [])).toMatchObject({ ok: true, trustedKey: false });
   });
 
-  test('is refused when its key is not trusted', () => {
+  test('refuses a page signed with an untrusted key', () => {
     const other = new SigningKey(`0x${'78'.repeat(32)}`).publicKey;
     expect(verify(file, [other]).faults[0]).toMatch(/not trusted.*0x04[0-9a-f]{128}/);
     expect(() => verify(file, ['no key'])).toThrow('--key');

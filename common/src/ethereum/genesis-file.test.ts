@@ -40,7 +40,7 @@ describe('a genesis file', () => {
     expect(decodeGenesisFile(gzipSync(file))).toBe(text);
   });
 
-  it('is limited to exactly 8 MiB, also in UTF-16', () => {
+  it('limits the file to exactly 8 MiB, also in UTF-16', () => {
     const largest = '{}'.padEnd(MAX_GENESIS_BYTES);
     expect(decodeGenesisFile(gzipSync(largest))).toHaveLength(8 * MIB);
     expect(decodeGenesisFile(gzipSync(utf16le(`\uFEFF${largest}`)))).toHaveLength(8 * MIB);
@@ -52,13 +52,13 @@ describe('a genesis file', () => {
     expect(() => decodeGenesisFile(Buffer.from(incompressible(1010 * 1024)))).toThrow('1000 KiB');
   });
 
-  it('is refused early if it would unpack to a gigabyte', () => {
+  it('refuses a gzip file early if it would unpack to a gigabyte', () => {
     const members = Array<Buffer>(1000).fill(gzipSync(Buffer.alloc(MIB)));
     const damagedEnd = members[0]!.subarray(0, 20);
     expect(() => decodeGenesisFile(Buffer.concat([...members, damagedEnd]))).toThrow('8 MiB');
   });
 
-  it('is reported as damaged if its gzip is truncated', () => {
+  it('reports a truncated gzip file as damaged', () => {
     expect(() => decodeGenesisFile(gzipSync(text).subarray(0, 30))).toThrow(/gzip.*damaged/);
   });
 
@@ -66,7 +66,7 @@ describe('a genesis file', () => {
     ['a byte order mark', '\uFEFF{"a":1}\n', '{"a":1}\n'],
     ['text after the JSON value', '{"a":1}\nEOF\n', '{"a":1}\n'],
     ['nothing from broken JSON', '{"a":1,}', '{"a":1,}'],
-  ])('is cleaned by removing %s', (_, input, clean) => {
+  ])('removes %s from the file', (_, input, clean) => {
     expect(cleanGenesis(input)).toBe(clean);
   });
 });
@@ -76,18 +76,18 @@ describe('a genesis in a ConfigMap', () => {
     ['data', { data: { 'genesis.json': text } }],
     ['binaryData', { binaryData: { 'genesis.json': utf16le(text).toString('base64') } }],
     ['binaryData with .gz', { binaryData: { 'genesis.json.gz': gzipSync(text).toString('base64') } }],
-  ])('is found in %s', (_, content) => {
+  ])('finds the genesis in %s', (_, content) => {
     expect(decodeGenesisFile(configMapFile(configMap(content), 'genesis.json')!)).toBe(text);
     expect(configMapFile(configMap(content), 'other.json')).toBeUndefined();
   });
 
-  it('is stored as text while it fits', () => {
+  it('stores the genesis as text while it fits', () => {
     const files = { 'genesis.json': text, configHash: 'ab' };
     expect(genesisContent(files)).toEqual({ data: files });
     expect(storedGenesis(configMap(genesisContent(files)))).toBe(text);
   });
 
-  it('is stored compressed when it does not fit', () => {
+  it('compresses a genesis that does not fit', () => {
     const large = text.padEnd(MIB);
     const content = genesisContent({ 'genesis.json': large, configHash: 'ab' });
     expect(content).toEqual({
@@ -98,7 +98,7 @@ describe('a genesis in a ConfigMap', () => {
   });
 
   it.each([undefined, configMap({}), configMap({ binaryData: { [COMPRESSED_GENESIS_KEY]: 'H4sI' } })])(
-    'is undefined when missing or damaged: %j',
+    'returns undefined for a missing or damaged genesis: %j',
     (stored) => expect(storedGenesis(stored)).toBeUndefined(),
   );
 });

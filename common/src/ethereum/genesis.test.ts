@@ -32,7 +32,7 @@ describe('extraData', () => {
     expect((hex.length - 2) / 2).toBe(188);
   });
 
-  it('is the same for the same set in any order and case', () => {
+  it('encodes the same validators identically in any order and case', () => {
     const mixed = ['0xAB5801A7D398351B8BE11C439E05C5B3259AEC9B', ...addresses];
     expect(extraData('QBFT', mixed)).toBe(
       extraData(
@@ -123,7 +123,7 @@ describe('createGenesis', () => {
     expect(alloc).toEqual({ [addresses[0]!]: { balance: '0x33b2e3c9fd0803ce8000000', nonce: '0x3', code: '0x6000' } });
   });
 
-  it('is deterministic, and hashes exactly the bytes that it returns', () => {
+  it('creates a deterministic genesis, and hashes exactly the bytes that it returns', () => {
     const first = createGenesis(parameters);
     const second = createGenesis({ ...parameters, validators: [...addresses].reverse() });
     expect(second).toEqual(first);

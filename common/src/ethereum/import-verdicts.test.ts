@@ -39,11 +39,11 @@ describe('the effective configuration', () => {
     ['the ignored key qbft.epoch', { qbft: { ...qbft, epoch: 100 } }],
     ['defaults written out', { maxCodeSize: 0, isMPS: false, transitions: [], qbft: { ...qbft, epochlength: 30000 } }],
     ['keys in another case', { qbft: undefined, QBFT: qbft }],
-  ])('is the same with %s', (_, config) => {
+  ])('gives the same configuration with %s', (_, config) => {
     expect(read(file(config)).effective).toEqual(read(file({})).effective);
   });
 
-  it('is unaffected by a byte order mark, as is the genesis hash', () => {
+  it('ignores a byte order mark in the configuration and the genesis hash', () => {
     expect(read(`\uFEFF${file({})}`)).toEqual(read(file({})));
   });
 
@@ -149,7 +149,7 @@ describe('the verdict list', () => {
     expect(findings(read(text, { gasLimit: '10000000' }))).toEqual([]);
   });
 
-  it('is capped when a mistake repeats in every account', () => {
+  it('caps the verdicts when a mistake repeats in every account', () => {
     const accounts = Array.from({ length: 500 }, (_, index) => [String(index).padStart(40, '0'), { balance: 1 }]);
     expect(findings(read(file({}, { alloc: Object.fromEntries(accounts) })))).toHaveLength(20);
   });

@@ -59,7 +59,7 @@ describe('an imported genesis', () => {
     expect(genesis.verdicts.filter((candidate) => candidate.verdict !== 'Safe')).toEqual([]);
   });
 
-  it('is kept byte for byte, white space included', () => {
+  it('keeps the file byte for byte, white space included', () => {
     const text = JSON.stringify(JSON.parse(created.json), null, 4);
     const genesis = parseImportedGenesis(text);
     if (genesis.kind !== 'genesis') throw new Error(genesis.message);
@@ -73,7 +73,7 @@ describe('an imported genesis', () => {
     ['not an object', '[]'],
     ['missing config', '{"alloc":{}}'],
     ['missing a chain ID', '{"config":{"qbft":{}}}'],
-  ])('is refused when it is %s', (_, text) => {
+  ])('refuses a genesis that is %s', (_, text) => {
     expect(parseImportedGenesis(text).kind).toBe('invalid');
   });
 
@@ -102,7 +102,7 @@ describe('an imported genesis', () => {
     ['a large transaction size', { config: { txnSizeLimit: 256 } }, 'config.txnSizeLimit', 'Fatal'],
     ['a large gas limit', { gasLimit: '0xE0000000' }, 'gasLimit', 'Risky'],
     ['a fork GoQuorum does not have', { config: { londonBlock: 0 } }, 'config.londonBlock', 'Risky'],
-  ])('with %s gets a verdict instead of a refusal', (_, patch, setting, expected) => {
+  ])('gives a verdict instead of refusing a genesis with %s', (_, patch, setting, expected) => {
     expect(verdict(imported(patch), setting)).toBe(expected);
   });
 
@@ -154,7 +154,7 @@ describe('an imported genesis', () => {
     expect(verdict(genesis, 'extraData')).toBe(expected);
   });
 
-  it('is read with case-insensitive keys, as GoQuorum does', () => {
+  it('reads keys case-insensitively, as GoQuorum does', () => {
     const genesis = imported(qbft({ maxRequestTimeoutSeconds: null, MaxRequestTimeoutSeconds: 30 }));
     expect(verdict(genesis, 'config.qbft.maxRequestTimeoutSeconds')).toBe('Safe');
   });

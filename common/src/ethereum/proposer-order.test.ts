@@ -31,11 +31,11 @@ describe('the proposer order', () => {
     ['all validators were restarted', blocks(a, D, c, d, a, D), true],
     ['all validators were restarted and one is down', blocks(a, D, c, [a, 1], D, c), true],
     ['the blocks have no round numbers', [{ proposer: a }, { proposer: c }], true],
-  ])('is classified as settled or not when %s', (_, proposals, settled) => {
+  ])('classifies the order as settled or not when %s', (_, proposals, settled) => {
     expect(isProposerOrderSettled(four, proposals)).toBe(settled);
   });
 
-  it('is always settled if both orders give the same turns', () => {
+  it('counts the order as settled if both orders give the same turns', () => {
     expect(isProposerOrderSettled([a, c], blocks(a, c))).toBe(true);
   });
 

@@ -103,7 +103,7 @@ describe('the example, applied before the operator runs', () => {
     expect(applied.stderr).toBe('');
   });
 
-  test('is in progress for kstatus, Argo CD and kubectl wait', async () => {
+  test('kstatus, Argo CD and kubectl wait report the resources as in progress', async () => {
     for (const [type, name] of [
       [CONSORTIUMS, 'demo'],
       [QUORUMNODES, 'alpha-validator'],

@@ -43,7 +43,7 @@ describe.skipIf(binary === undefined)('the receipts of a whole block on real GoQ
     expect(await chain.blockReceipts(`0x${'00'.repeat(32)}`)).toBeUndefined();
   });
 
-  test('are not available from a node without --graphql', { timeout: 180_000 }, async () => {
+  test("cannot read a block's receipts from a node without --graphql", { timeout: 180_000 }, async () => {
     const { chain, hashes } = await minedOnNewNode(false);
     expect(await chain.blockReceipts(hashes[0]!)).toBeUndefined();
   });

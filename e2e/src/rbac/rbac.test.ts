@@ -54,12 +54,12 @@ describe('grants', () => {
     expect(covering.map(grantName)).toEqual(expected);
   });
 
-  test('are used only by admitted requests, and an apply that creates uses patch and create', () => {
+  test('counts only admitted requests, and an apply that creates as patch and create', () => {
     const uses = usesOf([entry({ verb: 'patch', code: 201 }), entry({ verb: 'patch' }), entry({ code: 403 })]);
     expect(uses.map(({ verb }) => verb)).toEqual(['patch', 'create', 'patch']);
   });
 
-  test('that are cluster-wide count as unused if a narrower grant covers the request', () => {
+  test('counts a cluster-wide grant as unused if a narrower one covers the request', () => {
     const everywhere: Grant = { where: 'cluster', group: '', resource: 'secrets', verb: 'get' };
     const unused = (...uses: Partial<AuditEntry>[]) =>
       unusedOf([everywhere, ...grants], uses.map(entry), new Set(['org'])).map(grantName);
@@ -74,14 +74,14 @@ describe('a denied request', () => {
   const bound = entry({ verb: 'patch', resource: 'rolebindings', name: 'ours', namespace: 'org' });
   const unexplained = (...others: AuditEntry[]) => unexplainedRefusals([...others, refused], 'operator', 'ours');
 
-  test('is unexplained while permissions are stable', () => {
+  test('reports a denial as unexplained while permissions are stable', () => {
     expect(unexplained()).toEqual([refused]);
     expect(unexplained(bound)).toEqual([refused]);
     expect(unexplained({ ...bound, namespace: 'other', time: refused.time })).toEqual([refused]);
     expect(unexplained({ ...bound, code: 403, user: 'anybody', time: refused.time })).toEqual([refused]);
   });
 
-  test('is explained while the RoleBinding changes or the namespace terminates', () => {
+  test('excuses a denial while the RoleBinding changes or the namespace terminates', () => {
     expect(unexplained({ ...bound, time: '2026-01-01T00:00:59Z' })).toEqual([]);
     const going = entry({ verb: 'delete', resource: 'namespaces', name: 'org' });
     const gone = entry({ verb: 'update', resource: 'namespaces/finalize', name: 'org', time: '2026-01-01T00:00:20Z' });
@@ -90,14 +90,14 @@ describe('a denied request', () => {
     expect(unexplained(going, { ...gone, time: '2026-01-01T00:00:45Z' })).toEqual([]);
   });
 
-  test('is explained in a new namespace until the first RoleBinding', () => {
+  test('excuses a denial in a new namespace until the first RoleBinding', () => {
     const created = entry({ verb: 'patch', resource: 'namespaces', name: 'org', code: 201 });
     expect(unexplained(created)).toEqual([]);
     expect(unexplained(created, bound)).toEqual([refused]);
     expect(unexplained(created, { ...bound, time: '2026-01-01T00:00:45Z' })).toEqual([]);
   });
 
-  test('is ignored if another user made it', () => {
+  test("ignores another user's denied request", () => {
     expect(unexplainedRefusals([{ ...refused, user: 'anybody' }], 'operator', 'ours')).toEqual([]);
   });
 });

@@ -220,7 +220,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       };
     }
 
-    test('with synchronous replication no transaction is lost or duplicated', async () => {
+    test('loses and duplicates no transaction with synchronous replication', async () => {
       const { replica, link } = await startReplica('sync');
       await underLoad(async () => {
         await morePass();
@@ -240,7 +240,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       for (const number of acknowledged.keys()) expect(audit.text).toContain(`"selector":"${toBeHex(number, 4)}"`);
     }, 300_000);
 
-    test('with asynchronous replication no transaction is duplicated, and the audit log records its gap', async () => {
+    test('duplicates no transaction with asynchronous replication, and the audit log records its gap', async () => {
       await setStandbys('');
       const from = acknowledged.size;
       const { replica, link } = await startReplica('async');

@@ -45,7 +45,7 @@ describe.skipIf(binary === undefined).each(['QBFT', 'IBFT'] as const)(
       }
     });
 
-    test('are rejected after a change to a header field or to extraData', async () => {
+    test('rejects the seals after a change to a header field or to extraData', async () => {
       const [one, other] = [await header(3), await header(4)];
       expect(readSealing({ ...one, stateRoot: `0x${'12'.repeat(32)}` }).fault).toBe('hash');
       expect(readSealing({ ...one, timestamp: other.timestamp }).fault).toBe('hash');

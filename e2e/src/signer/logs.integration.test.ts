@@ -76,7 +76,7 @@ describe('chained log lines', () => {
     lines ??= await sealedLines();
   });
 
-  test('are valid JSON without secrets, and verify also when wrapped by a collector or repeated', () => {
+  test('writes valid JSON without secrets, which verifies also when wrapped by a collector or repeated', () => {
     expect(lines.every((line) => JSON.parse(line).chain.writer === 'demo/alpha/alpha-member/1')).toBe(true);
     expect(lines.join('\n')).not.toContain('CANARY');
     expect(verify(lines)).toMatchObject({ ok: true, lines: 7, checkpoints: 2, repeated: 0 });

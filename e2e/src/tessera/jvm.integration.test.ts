@@ -87,7 +87,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
 
   const perfData = (pid: number) => existsSync(join(tmpdir(), `hsperfdata_${userInfo().username}`, `${pid}`));
 
-  test("are accepted, and can be read back from the running process's arguments", async () => {
+  test('the JVM accepts the options, and its process arguments show them', async () => {
     const { child } = await waiting('read-back', options);
     const evidence = readEvidence([{ container: 'tessera', uid: process.getuid!(), command: `${folder}/classes` }]);
     expect(jvmFacts(evidence.processes.filter(({ pid }) => pid === child.pid))).toEqual({

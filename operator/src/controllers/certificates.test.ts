@@ -244,7 +244,7 @@ describe('Consortium', () => {
     expect(ready?.reason).not.toMatch(/^Certificate/);
   });
 
-  it("is not Ready when a hosted organization's CA has expired", () => {
+  it("the Consortium is not Ready when a hosted organization's CA has expired", () => {
     const { conditions } = report(pem('long'), { bravo: 'ended' }).status;
     expect(conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
       status: 'False',

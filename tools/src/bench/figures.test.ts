@@ -9,7 +9,7 @@ describe('a figure', () => {
     [{ comparison: '<', value: 60 }, 59.9, 60],
     [{ comparison: '>=', value: 0.5 }, 0.5, 0.49],
     [{ comparison: '==', value: 0 }, 0, 1],
-  ] as const)('with goal %o is met by %d and missed by %d', (goal, good, bad) => {
+  ] as const)('goal %o is met by %d and missed by %d', (goal, good, bad) => {
     expect(isMet(figure(good, goal))).toBe(true);
     expect(isMet(figure(bad, goal))).toBe(false);
     expect(isMet(figure(Number.NaN, goal))).toBe(false);
@@ -21,11 +21,11 @@ describe('a figure', () => {
     [figure(0, { comparison: '==', value: 0 }), 'figure part.thing_ratio 0 goal == 0'],
     [figure(1234.5, { comparison: '<', value: 1000 }), 'figure part.thing_ratio 1235 goal < 1000'],
     [figure(12.345), 'figure part.thing_ratio 12.3'],
-  ])('is printed as one line', (input, line) => {
+  ])('prints a figure as one line', (input, line) => {
     expect(figureLine(input)).toBe(line);
   });
 
-  it('that narrowly misses its goal is not rounded to look met', () => {
+  it('does not round a narrowly missed goal so that it looks met', () => {
     expect(figureLine(figure(0.49996, { comparison: '>=', value: 0.5 }))).not.toContain('0.500 goal');
   });
 });

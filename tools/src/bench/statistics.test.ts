@@ -8,7 +8,7 @@ describe('median', () => {
     [[4, 1, 3, 2], 2.5],
     [[10, 9, 100], 10],
     [[], Number.NaN],
-  ])('of %j is %d', (values, expected) => {
+  ])('the median of %j is %d', (values, expected) => {
     expect(median(values)).toBe(expected);
   });
 });
@@ -23,7 +23,7 @@ describe('percentile', () => {
     expect(percentile([4, 2, 3, 1], percent)).toBe(expected);
   });
 
-  it('is an element that at least that percentage of the values do not exceed', () => {
+  it('returns an element that at least that percentage of the values do not exceed', () => {
     const values = fc.array(fc.double({ noNaN: true }), { minLength: 1 });
     fc.assert(
       fc.property(values, fc.integer({ min: 1, max: 100 }), (all, percent) => {

@@ -45,46 +45,49 @@ const standIn = { kind: 'stand-in', cause: OFFLINE } as const;
 const standIns: Parts = { quorum: standIn, tessera: standIn, postgres: standIn };
 
 describe('official images', () => {
-  test('are the defaults of the chart', () => {
+  test("uses the chart's defaults as the official images", () => {
     const { images } = parse(readFileSync(join(CHART, 'values.yaml'), 'utf8'));
     expect(Object.values(OFFICIAL).map(fullName)).toEqual([images.quorum, images.tessera, images.postgres]);
   });
 
-  test('are used if the registry is reachable', async () => {
+  test('uses the official images if the registry is reachable', async () => {
     expect(await find(engine({ published }))).toEqual(official);
   });
 
-  test('are replaced by stand-ins when the pull fails, and its error is printed', async () => {
+  test('uses stand-ins when the pull fails, and prints its error', async () => {
     const parts = await find(engine({}));
     const replaced = { kind: 'stand-in', cause: expect.stringContaining(OFFLINE) };
     expect(parts).toEqual({ quorum: replaced, tessera: replaced, postgres: replaced });
     expect(partsNotice(parts).filter((line) => line.includes(OFFLINE))).toHaveLength(3);
   });
 
-  test.each([OFFLINE, RATE_LIMIT])('are taken from the engine when the pull fails with "%s"', async (refusal) => {
-    const parts = await find(engine({ local: { [OFFICIAL.quorum]: 'amd64' }, refusal }));
-    expect(parts.quorum).toEqual({ ...official.quorum, pullError: refusal });
-    expect(partsNotice(parts)[1]).toContain(refusal);
-  });
+  test.each([OFFLINE, RATE_LIMIT])(
+    'takes the images from the engine when the pull fails with "%s"',
+    async (refusal) => {
+      const parts = await find(engine({ local: { [OFFICIAL.quorum]: 'amd64' }, refusal }));
+      expect(parts.quorum).toEqual({ ...official.quorum, pullError: refusal });
+      expect(partsNotice(parts)[1]).toContain(refusal);
+    },
+  );
 
-  test('that exist only for amd64 run under emulation on arm64', async () => {
+  test('runs amd64-only images under emulation on arm64', async () => {
     const parts = await find(engine({ architecture: 'arm64', published, emulates: true }));
     expect(parts).toEqual({ ...official, tessera: { ...official.tessera, emulated: 'amd64' } });
     expect(partsNotice(parts).join()).toContain('amd64');
   });
 
-  test('that exist only for amd64 are replaced on arm64 without emulation, with the reason', async () => {
+  test('replaces amd64-only images on arm64 without emulation, and gives the reason', async () => {
     const { tessera } = await find(engine({ architecture: 'arm64', published }));
     expect(tessera).toEqual({ kind: 'stand-in', cause: expect.stringMatching(/amd64.*arm64.*exec format error/) });
   });
 
-  test('are pulled once on arm64 when the registry is unreachable', async () => {
+  test('pulls only once on arm64 when the registry is unreachable', async () => {
     const offline = engine({ architecture: 'arm64' });
     await find(offline);
     expect(offline.pulls).toEqual(Object.values(OFFICIAL));
   });
 
-  test('do not include GoQuorum when GOQUORUM_BIN is set', async () => {
+  test('does not pull GoQuorum when GOQUORUM_BIN is set', async () => {
     const online = engine({ published });
     const parts = await find(online, { GOQUORUM_BIN: 'bin/geth', INIT_CWD: '/opt' });
     expect(parts).toEqual({ ...official, quorum: { kind: 'binary', file: '/opt/bin/geth' } });

@@ -11,7 +11,7 @@ import { generatedFiles } from './main.ts';
 describe('generated files', () => {
   const files = [...generatedFiles()];
 
-  test('are found', () => {
+  test('finds the generated files', () => {
     expect(files).not.toEqual([]);
   });
 

@@ -13,17 +13,17 @@ const file = (name: string) => path.join(folder, name);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('native binaries', () => {
-  it("are accepted if they match the architecture and the images' glibc", async () => {
+  it("accepts binaries that match the architecture and the images' glibc", async () => {
     expect(await nativeIncompatibility(process.execPath)).toBeUndefined();
   });
 
-  it('are refused if they need a newer glibc than the images have', async () => {
+  it('refuses binaries that need a newer glibc than the images have', async () => {
     const elf = readFileSync(process.execPath).subarray(0, 64);
     writeFileSync(file('newer.node'), Buffer.concat([elf, Buffer.from('\0GLIBC_2.39\0GLIBC_2.2.5\0')]));
     expect(await nativeIncompatibility(file('newer.node'))).toContain('it needs GLIBC_2.39, but the images have 2.36');
   });
 
-  it('are refused if they are unreadable or not Linux executables', async () => {
+  it('refuses files that are unreadable or not Linux executables', async () => {
     writeFileSync(file('text.node'), 'x'.repeat(100));
     expect(await nativeIncompatibility(file('text.node'))).toContain('not a Linux executable');
     expect(await nativeIncompatibility(file('none'))).toBe('it cannot be read');

@@ -48,7 +48,7 @@ const vector: Record<string, readonly string[]> = {
 };
 
 describe.skipIf(findHelm() === undefined)('collector configuration in the chart, with helm', () => {
-  test('is off by default, and names a missing required value', async () => {
+  test('the collector is off by default, and a missing required value is named', async () => {
     expect((await render()).filter(({ metadata }) => metadata.name === 'quorum-collector')).toEqual([]);
     for (const [sink, setting] of [
       ['loki', 'endpoint'],

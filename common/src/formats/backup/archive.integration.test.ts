@@ -82,7 +82,7 @@ describe('an archive', () => {
     ['one byte more', (whole) => Buffer.concat([whole, Buffer.from('\n')]), 'bytes.*manifest'],
     ['a changed bit in the first chunk', flipped(1_000), 'changed'],
     ['a changed last bit', flipped(-1), 'changed'],
-  ])('with %s is reported as damaged', async (_, damage, why) => {
+  ])('reports an archive with %s as damaged', async (_, damage, why) => {
     await expect(read(damage(archive), [identity], checksum())).rejects.toMatchObject({
       name: 'DamagedArchiveError',
       message: expect.stringMatching(why),
@@ -97,7 +97,7 @@ describe('an archive', () => {
       );
   });
 
-  it('that decrypts to non-gzip data is reported as damaged', async () => {
+  it('reports an archive that decrypts to non-gzip data as damaged', async () => {
     const encrypter = new Encrypter();
     encrypter.addRecipient(recipient);
     await expect(read(await encrypter.encrypt('a letter'))).rejects.toMatchObject({
@@ -115,7 +115,7 @@ describe('an archive', () => {
     await expect(attempt).rejects.not.toThrow(new RegExp(`AGE-SECRET-KEY|${identity.slice(-20, -8)}`, 'i'));
   });
 
-  it("is not written if a file's length differs from its declared size", async () => {
+  it("writes no archive if a file's length differs from its declared size", async () => {
     const wrong = async function* () {
       yield { path: 'short', content: 'Test', size: 9, body: [Buffer.from('eight by')] };
     };

@@ -81,7 +81,7 @@ describe('chain data of a stopped node', () => {
     await expect(unpacked(short)).rejects.toMatchObject({ reason: 'RestoreFailed' });
   });
 
-  it('is not reported as damaged when the connection breaks', async () => {
+  it('does not report chain data as damaged when the connection breaks', async () => {
     const { copy } = await copyOf(dataFolder());
     const unreachable = new BackupError('DestinationUnreachable', 'the connection was closed');
     const broken = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(unreachable) }) };

@@ -69,7 +69,7 @@ describe('a volume', () => {
   it('stores, lists and removes backups without touching other files', () =>
     expectBackupLifecycle(new VolumeDestination(join(folder, 'volume'), 'claim backups')));
 
-  it('is named in the error when it is not writable', async () => {
+  it('names an unwritable volume in the error', async () => {
     const destination = new VolumeDestination(join(archiveFile, 'no-folder'), 'claim backups');
     expect(await reasonOf(destination.putText('b/x', ''))).toEqual([
       expect.stringMatching(/^Destination/),
@@ -176,7 +176,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     ['uploaded in one piece', {}, 2],
     ['uploaded in parts', IN_PARTS, 3],
   ])('an archive %s', (_, parts, uploads) => {
-    it('is locked in a bucket with Object Lock, and outlives its removal', async () => {
+    it('locks the archive in a bucket with Object Lock, so that it outlives its removal', async () => {
       const [Bucket, prefix] = ['locked', randomUUID()];
       const destination = bucket({ ...parts, bucket: Bucket, folder: prefix });
       await storeArchive(destination);
@@ -206,7 +206,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       expect(names.filter((name) => /checksum|trailer|encoding|^expect$|^x-id$/.test(name))).toEqual([]);
     });
 
-    it('is refused if it is corrupted in transit, and leaves no parts behind', async () => {
+    it('refuses an upload that is corrupted in transit, and leaves no parts behind', async () => {
       const { endpoint } = await proxy(({ method, body }, forward) => {
         if (method === 'PUT') body[0] = body[0]! ^ 1;
         return forward();
@@ -285,7 +285,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
       expect(await reasonOf(holdsArchive(destination))).toEqual(['DestinationUnreachable', message]);
     });
 
-    it('is not continued with the bytes of another object', async () => {
+    it('does not resume a download with the bytes of another object', async () => {
       const location = { folder: randomUUID() };
       await bucket(location).putText('b/x', 'the first text');
       const { endpoint } = await proxy(async ({ headers }, forward) => {

@@ -222,7 +222,7 @@ describe('a QuorumBackup', () => {
     expect(await sources()).not.toContain('confirm-deletion');
   });
 
-  it('is Ready and current after a successful restore test', async () => {
+  it('sets Ready and current after a successful restore test', async () => {
     const [job] = await jobsOf();
     await finishJob(job!, succeeded(job!.metadata.name), 'prove');
     await becomes('BackupCurrent');
@@ -252,7 +252,7 @@ describe('a QuorumBackup', () => {
     expect(await jobsOf()).toHaveLength(1);
   });
 
-  it('is not current while the destination lacks the backup, and recovers when a check finds it', async () => {
+  it('reports no current backup while the destination lacks it, and recovers when a check finds it', async () => {
     expect((await becomes('BackupLost', 'BackupsCurrent')).status).toBe('False');
     await becomes('BackupLost');
     const backup = (await get(QUORUMBACKUPS, 'nightly'))!;
@@ -289,7 +289,7 @@ describe('a QuorumBackup', () => {
     expect((await becomes('BackupCurrent', 'BackupsCurrent')).status).toBe('True');
   });
 
-  it('is Ready after a good backup whose retention failed, and reports that separately', async () => {
+  it('stays Ready after a good backup whose retention failed, and reports that separately', async () => {
     const before = (await state())?.lastFailure?.name;
     const annotations = { 'quorum-operator.io/backup-requested': 'retention' };
     await client.patch(QUORUMBACKUPS, { namespace, name: 'nightly' }, { metadata: { annotations } });

@@ -236,7 +236,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await eventually(async () => (await holder()) === '', 'the lock is released', 60_000);
   });
 
-  it('is aborted when the chain has halted and recovery needs the rollout lock', async () => {
+  it('aborts the copy when the chain has halted and recovery needs the rollout lock', async () => {
     await wanted('halted', MEMBER);
     await stopPod();
     const job = await jobOf('halted');

@@ -153,7 +153,7 @@ describe('the recorded result of a backup', () => {
     expect(recorded(backup({}, { lastFailure: later }), [job('failed')], now).lastFailure).toEqual(later);
   });
 
-  it('is updated when the Job started in the same second as the previous backup', () => {
+  it('updates the result when the Job started in the same second as the previous backup', () => {
     const { createdAt } = job('succeeded', ok);
     const before = { ...done('2026-03-09T03:00:00Z'), time: createdAt.replace('Z', '.700Z') };
     expect(recorded(backup({}, { lastBackup: before }), [job('succeeded', ok)], now)).toMatchObject({
@@ -173,7 +173,7 @@ describe('the QuorumBackup conditions', () => {
     return Object.fromEntries((next.conditions ?? []).map(({ type, status: is, reason }) => [type, `${is} ${reason}`]));
   };
 
-  it('are Ready and current with a verified backup', () => {
+  it('reports Ready and current with a verified backup', () => {
     const good = done('2026-03-10T03:00:05Z');
     expect(conditions(backup({ schedule: '0 3 * * *' }, { lastBackup: good, lastVerified: good }))).toMatchObject({
       Ready: `True ${reasons.BackupCurrent}`,
@@ -189,7 +189,7 @@ describe('the QuorumBackup conditions', () => {
     expect(next.conditions?.find(({ type }) => type === 'Ready')?.message).toContain('ImagePullBackOff');
   });
 
-  it('are not current when the backup is too old or unverified', () => {
+  it('reports a backup that is too old or unverified as not current', () => {
     const old = done('2026-03-08T03:00:05Z');
     expect(conditions(backup({ schedule: '0 3 * * *' }, { lastBackup: old, lastVerified: old }))).toMatchObject({
       Ready: `False ${reasons.BackupTooOld}`,
@@ -198,7 +198,7 @@ describe('the QuorumBackup conditions', () => {
     expect(conditions(backup({}, { lastBackup: done('2026-03-10T03:00:05Z', false) })).BackupsCurrent).toMatch('False');
   });
 
-  it('are not current when a later destination check does not find the backup, whatever else is stored', () => {
+  it('reports a backup as not current when a later destination check does not find it, whatever else is stored', () => {
     const good = done('2026-03-10T03:00:05Z');
     const state = { lastBackup: good, lastVerified: good };
     const both = (is: string) => ({ Ready: is, BackupsCurrent: is });
@@ -289,7 +289,7 @@ describe('the backup Job', () => {
     return { plan, job: backupJob(frameOf(observed.backup), plan) };
   };
 
-  it('is given the expected values of the keys and genesis that are in the backup', () => {
+  it('gives the Job the expected values of the keys and genesis in the backup', () => {
     const source = (kind: 'Secret' | 'ConfigMap', name: string) => ({
       content: 'any',
       kind,

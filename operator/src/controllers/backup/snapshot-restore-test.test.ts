@@ -46,7 +46,7 @@ describe('a snapshot that the storage driver cannot restore', () => {
     status: { conditions: [unbound] },
   };
 
-  it('is reported as not opened, with the reason, after ten minutes', async () => {
+  it('reports the snapshot as not opened, with the reason, after ten minutes', async () => {
     const deps = {
       informers: { of: ({ kind }: ResourceType) => ({ get: () => job, list: () => (kind === 'Pod' ? [pod] : [job]) }) },
     } as unknown as Parameters<typeof testSnapshot>[0];

@@ -148,7 +148,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
   });
 
-  it('is retaken from the adopted PVC when nodeRef changes to another node', async () => {
+  it('retakes the snapshot from the adopted PVC when nodeRef changes to another node', async () => {
     const before = await awaited();
     await client.patch(QUORUMBACKUPS, backup, { spec: { chainData: { nodeRef: { name: 'adopted' } } } });
     const snapshot = await awaited([before.metadata.name]);
@@ -160,7 +160,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     expect((await state()).snapshotAwaited).toBeUndefined();
   });
 
-  it('is not reused by a recreated QuorumBackup of the same name', async () => {
+  it('does not reuse a snapshot for a recreated QuorumBackup of the same name', async () => {
     const [before] = await snapshots();
     await client.delete(QUORUMBACKUPS, backup);
     // Names have a resolution of one second, so also occupy the names of the next seconds.
@@ -184,7 +184,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     expect(await names()).toEqual([before!.metadata.name, snapshot.metadata.name].sort());
   });
 
-  it('is deleted only when retention deletes its backup', async () => {
+  it('deletes a snapshot only when retention deletes its backup', async () => {
     const [oldest, second] = await names();
     await requestBackup('one');
     const snapshot = await awaited([oldest!, second!]);
@@ -194,7 +194,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     expect(await names()).toEqual([second!, snapshot.metadata.name].sort());
   });
 
-  it('is restore-tested on an ephemeral volume before its backup starts', async () => {
+  it('tests the snapshot on an ephemeral volume before its backup starts', async () => {
     const before = await names();
     await requestBackup('opened');
     const snapshot = await awaited(before);
@@ -219,7 +219,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     await succeed(job);
   });
 
-  it('is backed up with the reason recorded when its restore test cannot run', async () => {
+  it('backs up a snapshot whose restore test cannot run, and records the reason', async () => {
     const before = await names();
     await requestBackup('unopened');
     const snapshot = await awaited(before);
@@ -252,7 +252,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     expect(await names()).toEqual(before);
   });
 
-  it('is kept after a failed backup until a newer snapshot exists', async () => {
+  it('keeps the snapshot of a failed backup until a newer one exists', async () => {
     const before = await names();
     await requestBackup('two');
     const failed = await awaited(before);

@@ -58,7 +58,7 @@ describe('the sources of a backup', () => {
       { issuerRef: { name: 'ours' } },
       ['demo-genesis', 't-key'],
     ],
-  ])('are required only if they can exist in %s', (_, namespace, spec, missed) => {
+  ])('requires only the sources that can exist in %s', (_, namespace, spec, missed) => {
     const organizations = [{ name: 'alpha', hosted: true, transactionManagers: 'Namespace' }];
     const consortium = { metadata: { name: 'demo' }, spec: { organizations, ...spec } } as unknown as Consortium;
     const { backup, ...rest } = observation();

@@ -67,14 +67,14 @@ describe('a node that is far behind', () => {
     return observed;
   };
 
-  it('is not the source of the validator set', () => {
+  it('does not read the validator set from a lagging node', () => {
     const observed = behind();
     for (const index of [1, 2, 3])
       injectFault(observed, { path: `nodes.${index}.status.validators`, value: '["0x1","0x2","0x3"]' });
     expect(fails(observed, 'consortium.bft')[0]?.verdict.reason).toContain('faulty');
   });
 
-  it('is not the source of the sealing statistics', () => {
+  it('does not read the sealing statistics from a lagging node', () => {
     const observed = behind();
     for (const index of [1, 2, 3]) injectFault(observed, { path: `nodes.${index}.status.sealers`, value: '{}' });
     expect(fails(observed, 'consortium.sla')[0]?.verdict.reason).toContain('99 %');
@@ -115,7 +115,7 @@ describe('the ledger observer', () => {
     expect(fails(observed, 'logs.accounts')).toEqual([]);
   });
 
-  it("is found in the signer's pods with placement Deployment", () => {
+  it("finds the observer in the signer's pods with placement Deployment", () => {
     const observed = passingObservations();
     const [signer] = observed.signers;
     const pod = { name: 'alpha-signer-7d9f', metrics: structuredClone(observed.nodes[0]!.metrics!) };
@@ -348,7 +348,7 @@ describe('a peer that is not a node of this cluster', () => {
     expect(reasons()).toMatchObject(Array(2).fill({ reason: expect.stringMatching(/peer.*member/) }));
   });
 
-  it('is a member if it is a declared remote enode or a validator', () => {
+  it('counts a peer as a member if it is a declared remote enode or a validator', () => {
     const remote = { enodes: [`enode://${peer.publicKey}@198.51.100.1:30303`], tesseraUrls: [], cidrs: [] };
     expect(reasons(['consortium.declared.spec.organizations.3.remote', JSON.stringify(remote)])).toEqual([
       undefined,
@@ -357,11 +357,11 @@ describe('a peer that is not a node of this cluster', () => {
     expect(reasons(['nodes.1.status.validators', `+ "${peer.address}"`])).toEqual([undefined, undefined]);
   });
 
-  it('is pending while a starting node has not reported its key', () => {
+  it('leaves the verdict pending while a starting node has not reported its key', () => {
     expect(reasons(['nodes.3.status.enodeId', 'absent'])).toMatchObject(Array(2).fill({ pending: true }));
   });
 
-  it('is pending while the pod of a deleted node is still running', () => {
+  it('leaves the verdict pending while the pod of a deleted node is still running', () => {
     expect(reasons(['leaving', '["delta-validator-0"]'])).toMatchObject(Array(2).fill({ pending: true }));
   });
 });
@@ -449,7 +449,7 @@ describe('an in-cluster database with declared pod labels', () => {
     );
   const { database } = passingObservations().tesseras[0]!;
 
-  it('is observed directly and needs no attestation', () => {
+  it('observes the database directly and needs no attestation', () => {
     const observations = withPods(database);
     expect(reasons(observations)).toEqual([]);
     injectFault(observations, { path: 'tesseras.0.database.0.pod.kubeNode', value: '"machine-0"' });

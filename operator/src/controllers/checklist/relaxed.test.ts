@@ -99,13 +99,13 @@ describe('a real fault in Development', () => {
     ['signers.0.gateways.0.status.signer.databaseReady', 'false', /^hsm\.redundancy: .*reach.*database/],
     ['tesseras.0.leftKeys', '["Secret other"]', /^tessera\.keys: .*Secret.*unencrypted/],
     ['organizations.0.backups', '[{"name":"b"}]', /^user\.key-backup: .*QuorumBackup b .*yet/],
-  ])('is not relaxed: %s', (path, value, fault) => {
+  ])('does not relax the fault: %s', (path, value, fault) => {
     expect(faults(evaluate(minimalConsortium('Development', { path, value })))).toContainEqual(
       expect.stringMatching(fault),
     );
   });
 
-  it('is reported for one of two pods while the other has a relaxed failure', () => {
+  it('reports a fault of one pod while the other has a relaxed failure', () => {
     const observations = minimalConsortium('Development', {
       path: 'tesseras.0.pods.0.pod.containers.0.image',
       value: '"tessera:1"',

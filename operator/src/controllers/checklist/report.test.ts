@@ -33,7 +33,7 @@ describe('a report', () => {
     expect(overall([])).toBe('NotApplicable');
   });
 
-  it('is unchanged when only times and numbers change, and changed when a reason does', () => {
+  it('treats a report as unchanged when only times and numbers change, but not when a reason does', () => {
     const moved = report([{ path: 'nodes.0.metrics quorum_node_block', value: '101' }]);
     expect(hasSameVerdicts(report(), { ...moved, generatedAt: later(60).toISOString() })).toBe(true);
     expect(hasSameVerdicts(report(), report([{ path: 'nodes.0.pod.qosClass', value: '"Burstable"' }]))).toBe(false);
@@ -70,7 +70,7 @@ describe('a report', () => {
 describe('verdict changes', () => {
   const broken = [{ path: 'nodes.0.pod.qosClass', value: '"Burstable"' }];
 
-  it('are reported in both directions with their object', () => {
+  it('reports verdict changes in both directions with their object', () => {
     expect(verdictChanges(report(), report(broken))).toMatchObject([
       { id: 'host.dos', from: 'Pass', to: 'relaxed Fail', scope: { kind: 'QuorumNode', name: 'alpha-validator' } },
     ]);
@@ -81,7 +81,7 @@ describe('verdict changes', () => {
     expect(verdictChanges(report(), report())).toEqual([]);
   });
 
-  it('are reported between verdicts other than Fail', () => {
+  it('reports a change between verdicts other than Fail', () => {
     // No user is logged in to the token, and the database's replicas are not visible.
     const other = report([
       { path: 'signers.0.gateways.*.status.signer.keys', value: '[]' },
@@ -108,7 +108,7 @@ describe('verdict changes', () => {
   it.each([
     ['a fault that a new pod repairs', [{ path: 'nodes.0.ingressProbe.tries.0.outcome', value: '"open"' }], 20, []],
     ['a long gap in observations', [], 3_600, ['Pass Fail']],
-  ])('are reported for %s, across pending rounds', (_, change, seconds, lost) => {
+  ])('reports changes for %s, across pending rounds', (_, change, seconds, lost) => {
     const observations = structuredClone(passingObservations());
     injectFault(observations, { path: 'nodes.0.ingressProbe', value: 'absent' });
     const wait = (before: ReturnType<typeof report>) =>
@@ -189,7 +189,7 @@ describe('the checklist status', () => {
   const object = (status?: object) => ({ apiVersion: 'v1', kind: 'X', metadata: { name: 'x', generation: 3 }, status });
   const rows = evaluate(passingObservations());
 
-  it('is added to an existing status and never creates one', () => {
+  it('adds the checklist to an existing status and never creates one', () => {
     const next = withChecklist(object({ observedGeneration: 3, other: 1, conditions: [] }), statusOf(rows), NOW);
     expect(next).toMatchObject({
       other: 1,

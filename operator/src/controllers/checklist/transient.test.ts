@@ -140,7 +140,7 @@ describe('nodes that disagree', () => {
     expect(events(changed(OTHERS), 61)).toEqual(expect.arrayContaining(BFT));
   });
 
-  it('are not compared while one is still syncing', () => {
+  it('does not compare nodes while one is still syncing', () => {
     const observations = changed(OTHERS, ['nodes.1.status.blockNumber', '7']);
     expect(evaluate(observations).find(({ control }) => control.id === 'consortium.bft')!.verdict.verdict).toBe('Pass');
   });
@@ -151,7 +151,7 @@ describe('nodes that disagree', () => {
     expect(events(changed([`nodes.1.${SETTINGS}.isMPS`, 'false']))).toEqual([]);
   });
 
-  it("are compared by geth's running settings, and by configuration hash only with an older sidecar", () => {
+  it("compares geth's running settings, and the configuration hash only with an older sidecar", () => {
     const otherHash: Change = ['nodes.1.status.configHash', '"other"'];
     expect(events(changed(otherHash))).toEqual([]);
     expect(events(changed(otherHash, [`nodes.2.${SETTINGS}`, 'absent']))).toEqual(BFT);

@@ -74,7 +74,7 @@ describe('a cert-manager issuer', () => {
     expect(after.steps.filter(({ kind }) => kind === 'authority')).toHaveLength(4);
   });
 
-  it('is waited for until it provides a CA, even if a CA was known before', () => {
+  it('waits for the issuer to provide a CA, even if a CA was known before', () => {
     const status = { organizations: [{ name: 'bravo', caNotAfter: '2036-01-01T00:00:00Z' }] };
     const observation = managed({}, (name) => (name === 'bravo' ? { bundle: undefined, problem: 'no issuer' } : {}));
     const known = { ...observation, consortium: { ...observation.consortium, status } as Observation['consortium'] };
@@ -96,14 +96,14 @@ describe('a cert-manager issuer', () => {
       return { ...observation, consortium: { ...observation.consortium, spec } };
     };
 
-    it('is refused outside Development, and its CA is not published', () => {
+    it('refuses the shared issuer outside Development, and does not publish its CA', () => {
       expect(certificateFinding(production())).toMatchObject({ kind: 'stalled', reason: 'AuthorityShared' });
       expect(certificateFinding(production())?.message).toContain(expectedText);
       expect(certificateFinding(production())?.message).toContain('kind: Issuer');
       expect(configMaps(production())).toEqual([]);
     });
 
-    it('is accepted in Development and reported as AuthorityShared', () => {
+    it('accepts the shared issuer in Development and reports AuthorityShared', () => {
       expect(certificateFinding(make())).toBeUndefined();
       const condition = statusOf(make(), decide(make())).conditions?.find(({ type }) => type === 'CertificatesValid');
       expect(condition).toMatchObject({ status: 'True', reason: 'AuthorityShared' });

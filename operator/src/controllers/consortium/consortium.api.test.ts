@@ -241,7 +241,7 @@ describe('a Consortium', () => {
     expect((await writesOf(name)).slice(before.length)).toEqual([]);
   });
 
-  it('is not modified when a second operator starts', async () => {
+  it('a second operator does not modify the Consortium when it starts', async () => {
     const before = await waitForNoWrites(name);
     const second = await startOperator();
     await vi.waitFor(() => expect(second.deps.informers.isFollowing(`${name}-delta`)).toBe(true), {
@@ -407,7 +407,7 @@ describe('a Consortium', () => {
 });
 
 describe('namespaces', () => {
-  it('that already exist are adopted only after the user adds the labels named in Stalled', async () => {
+  it('adopts an existing namespace only after the user adds the labels named in Stalled', async () => {
     const name = `strange-${unique}`;
     await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: `${name}-bravo` } });
     await create(consortium(name));
@@ -460,7 +460,7 @@ describe('namespaces', () => {
 });
 
 describe('an imported genesis', () => {
-  it('is stored verbatim, requires the keys of its validators, and reports verdicts', async () => {
+  it('stores the genesis verbatim, requires the keys of its validators, and reports verdicts', async () => {
     const name = `import-${unique}`;
     const keys = organizations.map((organization) => [organization, generateNodeKey()] as const);
     const config = { chainId: 83210, berlinBlock: 0, qbft: { blockperiodseconds: 1 } };

@@ -98,7 +98,7 @@ describe('a new network', () => {
     expect(outcome(observation)).toEqual(['NamespaceTerminating', []]);
   });
 
-  it('is refused with Raft', () => {
+  it('refuses a new network with Raft', () => {
     const raft = consortium({
       consensus: { algorithm: 'Raft' },
       organizations: [{ name: 'alpha' }],
@@ -116,7 +116,7 @@ describe('a new network', () => {
 describe('a missing node key', () => {
   const gone = (observation: Observation) => withNode(observation, 'bravo-validator', { key: absent });
 
-  it('is KeyLost when the status records its address, and the message names Secret, address and runbook', () => {
+  it("reports KeyLost when the status records the key's address, and names Secret, address and runbook", () => {
     const observation = gone(
       storeGenesis(observe(consortium({}, { genesis: recordedGenesis, validators: recordedValidators })), genesis.text),
     );
@@ -127,15 +127,15 @@ describe('a missing node key', () => {
     expect(message).toContain('docs/runbooks/KeyLost.md');
   });
 
-  it('is KeyLost without a status when the stored genesis lists a validator that has no key', () => {
+  it('reports KeyLost without a status when the stored genesis lists a validator that has no key', () => {
     expect(outcome(gone(storeGenesis(observe())))).toEqual(['KeyLost', []]);
   });
 
-  it('is KeyLost when the node has a volume', () => {
+  it('reports KeyLost when the node has a volume', () => {
     expect(outcome(withNode(gone(observe()), 'bravo-validator', { volume: true }))).toEqual(['KeyLost', []]);
   });
 
-  it('is created for a validator that was declared later', () => {
+  it('creates the key of a validator that was declared later', () => {
     const later = consortium(
       {
         validators: [...organizations, 'alpha'].map((organization, index) => ({
@@ -174,12 +174,12 @@ describe('a missing node key', () => {
       validators: recordedValidators.filter(({ node }) => node !== 'bravo-validator'),
     };
 
-    it('is created for a new validator after a genesis validator was removed, with or without a status', () => {
+    it("creates a new validator's key after a genesis validator was removed, with or without a status", () => {
       expect(outcome(withGenesisValidators(replaced(here)))).toEqual([undefined, ['nodeKey']]);
       expect(outcome(withGenesisValidators(replaced()))).toEqual([undefined, ['nodeKey']]);
     });
 
-    it('is KeyLost for a genesis validator even without other evidence', () => {
+    it('reports KeyLost for a genesis validator even without other evidence', () => {
       const message = headline(decide(gone(withGenesisValidators(storeGenesis(observe())))).findings)?.message;
       expect(message).toMatch(new RegExp(`genesis.*${recordedValidators[1]!.address}`));
       // The validator was removed and declared again. The status no longer lists it, but the genesis does.
@@ -264,7 +264,7 @@ describe('a wrong or invalid Secret', () => {
 describe('the genesis of a running network', () => {
   const status = { genesis: recordedGenesis, validators: recordedValidators };
 
-  it('is copied to a namespace that lost it', () => {
+  it('copies the genesis to a namespace that lost it', () => {
     const observation = withOrganization(storeGenesis(observe(consortium({}, status))), 'delta', {
       genesis: undefined,
     });
@@ -273,18 +273,18 @@ describe('the genesis of a running network', () => {
     expect(resolved).toMatchObject({ text: genesis.text });
   });
 
-  it('is recomputed when all copies are lost and the checksum matches', () => {
+  it('recomputes the genesis when all copies are lost and the checksum matches', () => {
     expect(outcome(observe(consortium({}, status)))).toEqual([undefined, Array(4).fill('genesis')]);
   });
 
-  it('is KeyLost when the recomputed checksum differs', () => {
+  it('reports KeyLost when the recomputed checksum differs', () => {
     const changed = { ...status, genesis: { ...recordedGenesis, sha256: 'ab'.repeat(32) } };
     const observation = observe(consortium({}, changed));
     expect(outcome(observation)).toEqual(['KeyLost', []]);
     expect(headline(decide(observation).findings)!.message).toContain('ab'.repeat(32));
   });
 
-  it('is unchanged when the declared validators change', () => {
+  it('keeps the genesis when the declared validators change', () => {
     const fewer = consortium(
       { validators: recordedValidators.slice(1).map(({ organization, node }) => ({ organization, node })) },
       status,
@@ -294,7 +294,7 @@ describe('the genesis of a running network', () => {
     expect(knownGenesis(observation).sha256).toBe(genesis.sha256);
   });
 
-  it('is a GenesisConflict that names both checksums when one namespace has a different copy', () => {
+  it('reports GenesisConflict with both checksums when one namespace has a different copy', () => {
     const foreign = knownGenesis(observe(consortium({ chainId: 5 })));
     const observation = withOrganization(storeGenesis(observe(consortium({}, status))), 'charlie', {
       genesis: foreign.text,
@@ -305,19 +305,19 @@ describe('the genesis of a running network', () => {
     expect(message).toContain(genesis.sha256);
   });
 
-  it('is a GenesisConflict when one namespace has an empty copy', () => {
+  it('reports GenesisConflict when one namespace has an empty copy', () => {
     expect(
       outcome(withOrganization(storeGenesis(observe(consortium({}, status))), 'charlie', { genesis: '' }))[0],
     ).toBe('GenesisConflict');
   });
 
-  it('is adopted by a Consortium that was deleted and reapplied', () => {
+  it('a deleted and reapplied Consortium adopts the stored genesis', () => {
     const again = consortium();
     again.metadata.creationTimestamp = '2027-01-01T00:00:00Z';
     expect(knownGenesis(storeGenesis(observe(again), genesis.text)).sha256).toBe(genesis.sha256);
   });
 
-  it('is not adopted by a Consortium with a different chain ID or settings', () => {
+  it('a Consortium with a different chain ID or settings does not adopt the stored genesis', () => {
     expect(outcome(storeGenesis(observe(consortium({ chainId: 5 })), genesis.text))[0]).toBe('ChainIdMismatch');
     const longerTimeout = consortium({ consensus: { requestTimeoutSeconds: 5 } });
     expect(outcome(storeGenesis(observe(longerTimeout), genesis.text))[0]).toBe('GenesisConflict');
@@ -331,7 +331,7 @@ describe('an imported genesis', () => {
   const importing = (imported: Observation['imported'], change: object = {}) =>
     observe(consortium({ ...spec, ...change }), { imported });
 
-  it('is used verbatim and has verdicts', () => {
+  it('uses an imported genesis verbatim and gives verdicts', () => {
     const observation = importing({ kind: 'text', text });
     expect(outcome(observation)).toEqual([undefined, Array(4).fill('genesis')]);
     expect(knownGenesis(observation)).toMatchObject({ text, validators: [...addresses].sort() });

@@ -79,7 +79,7 @@ describe('a source that differs from the stored genesis', () => {
     ['a node has a StatefulSet', node({ statefulSet: true })],
     ['a node has requested the stored genesis', node(withStatus({ requestedGenesis: sha256Hex(first) }))],
     ['the stored genesis was restored from a backup', importing(second, { stored: first })],
-  ])('is only reported when %s', (_, observation) => {
+  ])('only reports the differing source when %s', (_, observation) => {
     const decision = decide(observation);
     expect([decision.steps, decision.findings]).toEqual([[], []]);
     expect(genesisRecord(observation, decision)).toMatchObject({ sha256: sha256Hex(first), inUse: true });
@@ -93,7 +93,7 @@ describe('a source that differs from the stored genesis', () => {
     expect(genesisRecord(observation, decide(observation))?.inUse).toBe(true);
   });
 
-  it('is not reported when only a byte order mark differs', () => {
+  it('does not report a source that differs only in a byte order mark', () => {
     const observation = importing(`\uFEFF${first}`, { stored: first, record: { inUse: true } });
     expect(genesisSourceMatches(observation, decide(observation))).toBeUndefined();
   });

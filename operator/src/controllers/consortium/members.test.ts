@@ -46,7 +46,7 @@ describe('a validator removed from the spec', () => {
     expect(entry(directory({ enodes: [enode] }, declared, without))).toEqual(entry(directory({ enodes: [enode] })));
   });
 
-  it('is a validator again when it is redeclared', () => {
+  it('restores a removed validator when it is redeclared', () => {
     expect(directory({ declared: true }, directory({}, declared))).toEqual(declared);
   });
 

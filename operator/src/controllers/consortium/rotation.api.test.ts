@@ -153,7 +153,7 @@ describe("an organization's CA", () => {
   let old: string;
   let next: string;
 
-  it('is not rotated while it is recent and no rotation is requested', async () => {
+  it('does not rotate a recent CA unless that is requested', async () => {
     expect(await reconcileOnce()).toMatch(/^CertificatesValid: /);
     old = secretText(await caSecret(), 'tls.crt')!;
     expect(Object.keys((await caSecret()).data!).sort()).toEqual(['tls.crt', 'tls.key']);
@@ -273,7 +273,7 @@ describe("the operator's CA", () => {
 });
 
 describe('certificate expiry', () => {
-  it("is in the status for the operator's certificates and each organization's CA", async () => {
+  it("lists the expiry of the operator's certificates and each organization's CA", async () => {
     await reconcileOnce();
     const { status } = (await get(CONSORTIUMS, { name })) as Consortium;
     expect(status?.certificates?.map((certificate) => certificate.name)).toEqual([

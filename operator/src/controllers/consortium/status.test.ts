@@ -61,7 +61,7 @@ describe('the hash of block 0', () => {
     return Object.entries(hashes).reduce((all, [name, hash]) => withNode(all, name, withHash(hash)), observation);
   };
 
-  it('is recorded once the reporting nodes agree, and kept while no node reports', () => {
+  it('records the hash once the reporting nodes agree, and keeps it while no node reports', () => {
     expect(status(reporting({})).genesis).not.toHaveProperty('hash');
     expect(status(reporting({ 'alpha-validator': own, 'bravo-validator': own })).genesis?.hash).toBe(own);
     expect(status(reporting({}, own)).genesis?.hash).toBe(own);
@@ -81,14 +81,14 @@ describe('the hash of block 0', () => {
     expect(condition(undecided, 'GenesisReady')?.message).toMatch(new RegExp(`alpha-validator.*${own}`));
   });
 
-  it('is recorded with the genesis only once every hosted validator has its key', () => {
+  it('records the hash with the genesis only once every hosted validator has its key', () => {
     const first = withNode(complete(), 'bravo-validator', { key: { kind: 'absent' } });
     expect(status(first).genesis).toBeUndefined();
   });
 });
 
 describe('status', () => {
-  it('is Ready with a summary for a healthy network', () => {
+  it('reports Ready with a summary for a healthy network', () => {
     const { conditions, ...rest } = status(complete());
     expect(conditions?.map(({ type, status: value, reason }) => [type, value, reason])).toEqual([
       ['NamespacesReady', 'True', 'NamespacesPrepared'],
@@ -115,7 +115,7 @@ describe('status', () => {
     });
   });
 
-  it('is unchanged when recomputed later', () => {
+  it('computes the same status at a later time', () => {
     const first = status(complete());
     const again = complete(consortium({}, first));
     expect(status({ ...again, now: new Date(now.getTime() + 3_600_000) })).toEqual(first);
@@ -234,7 +234,7 @@ describe('status', () => {
       };
     };
 
-    it('are sorted by severity', () => {
+    it('sorts verdicts by severity', () => {
       const verdicts = status(importing({ qbft: { blockperiodseconds: 1 } })).genesis?.verdicts ?? [];
       const kinds = verdicts.map(({ verdict }) => verdict);
       expect(kinds).toEqual([...kinds].sort((a, b) => 'FRS'.indexOf(a[0]!) - 'FRS'.indexOf(b[0]!)));
@@ -268,7 +268,7 @@ describe('status', () => {
       expect([verdictWith(false), verdictWith(true)]).toEqual(['Risky', 'Safe']);
     });
 
-    it('are absent for a created genesis', () => {
+    it('gives no verdicts for a created genesis', () => {
       expect(status(complete()).genesis).not.toHaveProperty('verdicts');
     });
   });

@@ -253,7 +253,7 @@ describe('the HsmSigner status', () => {
   };
   const withToken = { token: createdToken, pin: pins } as const;
 
-  it('is ready once the token exists and any provisioned database is ready', () => {
+  it('reports Ready once the token exists and any provisioned database is ready', () => {
     expect(verdictOf(withToken)).toMatchObject({ kind: 'progressing', reason: 'DatabaseStarting' });
     expect(verdictOf({ ...withToken, postgres: { pod: readyPod(false) } })).toMatchObject({
       reason: 'DatabaseStarting',

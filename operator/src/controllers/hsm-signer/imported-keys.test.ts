@@ -112,7 +112,7 @@ describe("the token Job's refusal of an imported key", () => {
       status: { containerStatuses: [{ state: { terminated: { finishedAt, message } } }] },
     });
 
-  it("is read from the Job's last terminated pod", () => {
+  it("reads the refusal from the Job's last terminated pod", () => {
     const [early, late] = ['2026-01-01T00:00:01Z', '2026-01-01T00:00:02Z'];
     expect(importRefusal(job(), [pod(late, refusal), pod(early)])).toBe(refusal);
     expect(importRefusal(job(), [pod(late, 'out of memory'), pod(early, refusal)])).toBeUndefined();
@@ -127,7 +127,7 @@ describe("the token Job's refusal of an imported key", () => {
     });
   });
 
-  it('is reported as DnsUnreachable when DNS failed, until the key is found', () => {
+  it('reports DnsUnreachable when DNS failed, until the key is found', () => {
     const failed = { job: job('Failed'), jobDnsFailure: dnsFailure('token-x', ['10.96.0.10']) };
     expect(reconciled(keys, { ...failed, token: createdToken })).toMatchObject({
       step: { kind: 'retry' },
@@ -136,7 +136,7 @@ describe("the token Job's refusal of an imported key", () => {
     expect(reconciled(keys, failed).ready?.status).toBe('True');
   });
 
-  it('is dropped once the key is found', () => {
+  it('drops the refusal once the key is found', () => {
     expect(reconciled(keys, { job: job(), importRefusal: refusal }).ready?.status).toBe('True');
   });
 });

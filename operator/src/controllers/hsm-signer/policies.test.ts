@@ -34,7 +34,7 @@ describe('condition PoliciesLoaded', () => {
   const of = (...gateways: Parameters<typeof policyStatus>[1]) =>
     policiesCondition(declared, policyStatus(declared, gateways));
 
-  test('is true when every gateway enforces the policies in the spec', () => {
+  test('reports True when every gateway enforces the policies in the spec', () => {
     const gateways = ['b', 'a'].map((node) => ({ node, policies: { hash, count: 1 } }));
     expect(policyStatus(declared, gateways)).toEqual({
       hash,
@@ -61,14 +61,14 @@ describe('condition PoliciesLoaded', () => {
     ],
     ['an unreachable gateway', { error: 'no answer' }, 'no answer'],
     ['a gateway that reports no policies', {}, 'loaded'],
-  ])('is false for %s, and names it', (_name, gateway, message) => {
+  ])('reports False for %s, and names it', (_name, gateway, message) => {
     const result = of({ node: 'good', policies: { hash, count: 1 } }, { node: 'late', ...gateway });
     expect(result).toMatchObject({ status: 'False', reason: 'PoliciesPending' });
     expect(result.message).toMatch(new RegExp(`spec\\.policies: late \\(.*${message}`));
     expect(result.message).not.toContain('good');
   });
 
-  test('is unknown without a signing gateway, and false for invalid policies', () => {
+  test('reports Unknown without a signing gateway, and False for invalid policies', () => {
     expect(of()).toMatchObject({ status: 'Unknown', reason: 'PoliciesPending' });
     const wrong = signer({ policies: [{ ...policies[0], timeZone: 'Mars/Base' }] });
     expect(policiesCondition(wrong, policyStatus(wrong, []))).toMatchObject({

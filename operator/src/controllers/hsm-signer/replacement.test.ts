@@ -125,7 +125,7 @@ describe('a token replacement', () => {
     expect(expectedSerials(result.observed)).toEqual({ account: 'B', service: 'B' });
   });
 
-  it('is verified again with signatures once the account PIN is available', () => {
+  it('verifies the replacement again with signatures once the account PIN is available', () => {
     const token = verified(['A', 'B'], 'FirstLogin');
     expect(reconciled(declared, token, { pin: noAccountPin }).step).toBe('none');
     expect(reconciled(declared, token).step).toBe('make');
@@ -134,7 +134,7 @@ describe('a token replacement', () => {
   it.each([
     ['a serial that the signer never used', changes('X', 'B'), on('A'), /replacements\[0\]\.from.*"X".*"A"/],
     ['a signer with no known addresses', changes('A', 'B'), undefined, /no addresses/],
-  ])('is refused without a Job for %s', (_, replacements, known, message) => {
+  ])('refuses a replacement without a Job for %s', (_, replacements, known, message) => {
     const { step, ready } = reconciled({ replacements }, known);
     expect([step, ready.reason, ready.message]).toEqual(['none', 'ReplacementRefused', expect.stringMatching(message)]);
   });
@@ -152,7 +152,7 @@ describe('a token replacement', () => {
     });
   });
 
-  it('is suggested in the KeyLost message when the serial differs', () => {
+  it('suggests a replacement in the KeyLost message when the serial differs', () => {
     const { ready } = reconciled({}, on('A'), { token: on('B') });
     expect(ready).toMatchObject({ reason: 'KeyLost', message: expect.stringContaining('{from: "A", to: "B"}') });
   });
@@ -179,7 +179,7 @@ describe('a service PIN that can sign for the accounts of a new signer', () => {
     expect(refused('1')).toMatchObject({ step: 'none', ready: { reason: 'LoginsNotSeparated' } });
   });
 
-  it('is tested again when the spec or the PINs change', () => {
+  it('tests the PIN again when the spec or the PINs change', () => {
     expect([refused('0').step, refused('1', { pin: { ...pins, version: '8' } }).step]).toEqual(['retry', 'retry']);
   });
 });
@@ -214,7 +214,7 @@ describe('condition KeysExportable', () => {
     expect([condition('KeysExportable')?.reason, ready.reason]).toEqual([reason, 'Usable']);
   });
 
-  it('is absent for other HSMs without spec.token.exportable', () => {
+  it('omits the condition for other HSMs without spec.token.exportable', () => {
     expect(reconciled({}, on('A')).condition('KeysExportable')).toBeUndefined();
   });
 });

@@ -47,7 +47,7 @@ describe('allowed hosts', () => {
     'https://other.example\\@login.example/',
   ])('exclude %s', (url) => expect(() => allowedUrl(url, hosts)).toThrow(HostNotAllowedError));
 
-  test('are none by default', () => expect(() => allowedUrl(issuer, [])).toThrow('issuerKeys.allowedHosts'));
+  test('allows no host by default', () => expect(() => allowedUrl(issuer, [])).toThrow('issuerKeys.allowedHosts'));
 
   test.each([
     ['http://login.example/', /https.* http$/],
@@ -57,7 +57,7 @@ describe('allowed hosts', () => {
 });
 
 describe('discovery', () => {
-  test.each([issuer, `${issuer}/`])('of %s uses the well-known path below the issuer', (name) => {
+  test.each([issuer, `${issuer}/`])('discovers %s at the well-known path below the issuer', (name) => {
     expect(discoveryUrl(name)).toBe(`${issuer}/.well-known/openid-configuration`);
   });
 
@@ -68,7 +68,7 @@ describe('discovery', () => {
 });
 
 describe('a fetched JWK Set', () => {
-  test('is reduced to its public signature keys, in a stable order', () => {
+  test('keeps only the public signature keys, in a stable order', () => {
     const unusable = [{ ...key('e'), use: 'enc' }, { ...key('p'), d: 'AA' }, { kty: 'oct', k: 'AA' }, { kty: 'AKP' }];
     const keys = [{ ...key('b'), x5c: ['MII'] }, null, { ...key('n'), kid: 5 }, ...unusable, key('a')];
     expect(signatureKeysOf({ keys })).toEqual(set('a', 'b'));
@@ -78,7 +78,7 @@ describe('a fetched JWK Set', () => {
     [[], 'no "keys" array'],
     [{ keys: [] }, 'RSA'],
     [set(...Array.from({ length: 1_000 }, (_, index) => `key-number-${index}`)), '56 KiB'],
-  ])('is refused when it is unusable (%#)', (document, message) => {
+  ])('refuses an unusable JWK Set (%#)', (document, message) => {
     expect(() => signatureKeysOf(document)).toThrow(message);
   });
 });
@@ -96,7 +96,7 @@ test.each([
 });
 
 describe('a key source', () => {
-  test('is read once per interval for any number of callers, and sooner after a failure', async () => {
+  test('reads the source once per interval for any number of callers, and sooner after a failure', async () => {
     let now = 0;
     const sources = new KeySources(() => now);
     const read = vi.fn(async () => set('a'));

@@ -297,7 +297,7 @@ describe('the checks of a node', () => {
 });
 
 describe('a JWK Set', () => {
-  it('is accepted when its keys are public and asymmetric', () => {
+  it('accepts a JWK Set whose keys are public and asymmetric', () => {
     expect(readJwks(JSON.stringify(jwks), 'x')).toEqual({ kind: 'ok', jwks });
   });
 
@@ -307,7 +307,7 @@ describe('a JWK Set', () => {
     ['no keys', '{"keys":[]}'],
     ['a symmetric key', '{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}'],
     ['a private key', '{"keys":[{"kty":"EC","x":"AA","y":"AA","d":"c2VjcmV0"}]}'],
-  ])('is refused with %s, without quoting its contents', (_, text) => {
+  ])('refuses a JWK Set with %s, without quoting its contents', (_, text) => {
     const reading = readJwks(text, 'x');
     expect(reading.kind).toBe('invalid');
     expect(JSON.stringify(reading)).not.toContain('c2VjcmV0');

@@ -77,7 +77,7 @@ describe('a deleted QuorumNode', () => {
     expect(member?.metadata.finalizers ?? []).toEqual([]);
   });
 
-  it('is removed immediately if it never ran, and its key remains', async () => {
+  it('removes a node that never ran immediately, and keeps its key', async () => {
     await client.create(QUORUMNODES, validator());
     await waitForFinalizer();
     const before = await nodeKey();

@@ -59,18 +59,18 @@ describe("a node's external endpoint", () => {
     ['a load balancer that has no address', exposed(balancer, externalService('LoadBalancer'))],
     ['a Service that still has the previous type', exposed(balancer, externalService('NodePort', { nodePort: 31303 }))],
     ['a Service that does not exist', exposed(nodePort)],
-  ])('is pending with %s', (_, observation) => {
+  ])('leaves the endpoint pending with %s', (_, observation) => {
     expect(externalEndpoint(observation).kind).toBe('pending');
     expect(status(observation, { kind: 'ready', message: '' }, NOW).externalEnode).toBeUndefined();
   });
 
-  it('is absent without exposure, and clears a previous external enode', () => {
+  it('has no endpoint without exposure, and clears a previous external enode', () => {
     const before = { ...quorumNode(), status: { externalEnode: 'enode://old' } };
     expect(externalEndpoint(observe()).kind).toBe('none');
     expect(status(observe({ node: before }), { kind: 'ready', message: '' }, NOW).externalEnode).toBeUndefined();
   });
 
-  it('is passed to geth only if it is an IP address', () => {
+  it('passes the endpoint to geth only if it is an IP address', () => {
     const natAddress = (address: string) => podPlanOf(exposed({ type: 'Address', address }), 'door').externalAddress;
     expect(natAddress('203.0.113.7:31303')).toBe('203.0.113.7');
     expect(natAddress('node.example.com')).toBeUndefined();

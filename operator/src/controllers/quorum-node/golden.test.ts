@@ -217,14 +217,14 @@ describe("the name of the gateway's configuration Secret", () => {
   const name = (observation: NodeObservation) =>
     gatewayConfigSecret(frameOf(observation), gatewayPlanOf(observation)).metadata.name;
 
-  it('is stable for the same configuration', () => expect(name(observe())).toBe(name(observe())));
+  it('gives the same name for the same configuration', () => expect(name(observe())).toBe(name(observe())));
 
   it('changes with the configuration', () => {
     const genesis = { ...observe().genesis!, configHash: 'other' };
     expect(name(observe({ genesis }))).not.toBe(name(observe()));
   });
 
-  it('is unaffected by issuers and their keys, so that changing them restarts no pod', () => {
+  it('ignores issuers and their keys, so that changing them restarts no pod', () => {
     const rotated = [{ ...issuers[0]!, keys: { kind: 'ok', jwks: { keys: [{ kty: 'RSA', kid: 'two' }] } } }];
     expect(name(observe({ issuers }))).toBe(name(observe()));
     expect(name(observe({ issuers: rotated as typeof issuers }))).toBe(name(observe()));

@@ -14,7 +14,7 @@ function imported(qbft: Record<string, number>): Consortium {
 }
 
 describe('the age limit of a fresh block', () => {
-  it('is three block periods plus two request timeouts', () => {
+  it('allows three block periods plus two request timeouts', () => {
     expect(freshBlockLimit(demoConsortium())).toBe(12);
   });
 

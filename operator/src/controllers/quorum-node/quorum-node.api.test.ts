@@ -238,7 +238,7 @@ describe('a member with a signer, Tessera and a token issuer', () => {
 });
 
 describe('pods', () => {
-  it('have the default settings, and a certificate for the cluster domain', async () => {
+  it('gives pods the default settings, and a certificate for the cluster domain', async () => {
     expect((await get(STATEFULSETS, 'alpha-validator'))!.spec.template.metadata?.labels?.team).toBe('ledger');
     const { dnsNames } = inspect(secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt')!);
     expect(dnsNames).toContain(`alpha-validator.${namespace}.svc.corp.example`);
@@ -260,7 +260,7 @@ describe('pods', () => {
 });
 
 describe('a manually edited or deleted child', () => {
-  it('is restored by the operator', async () => {
+  it('restores an edited or deleted child', async () => {
     // A forged generation annotation must not prevent the restore.
     const metadata = { annotations: { [GENERATION_ANNOTATION]: '99' } };
     await client.patch(STATEFULSETS, { namespace, name: 'alpha-validator' }, { metadata, spec: { replicas: 0 } });
@@ -276,7 +276,7 @@ describe('a manually edited or deleted child', () => {
     }, 'the policy exists again');
   });
 
-  it('is not regenerated if it is the node key', async () => {
+  it('does not regenerate a deleted node key', async () => {
     const key = (await get(SECRETS, 'alpha-member-nodekey'))!;
     await client.delete(SECRETS, { namespace, name: 'alpha-member-nodekey' });
     const condition = await waitForReason('alpha-member', 'KeyLost');
@@ -306,7 +306,7 @@ async function runPod(name: string, updateRevision: string): Promise<Pod> {
 describe('a validator with a running pod', () => {
   let pod: Pod;
 
-  it("is Ready based on its gateway's status, and is connected to missing peers", async () => {
+  it("reports Ready from the gateway's status, and connects missing peers", async () => {
     pod = await runPod('alpha-validator', 'one');
     expect((await waitForReason('alpha-validator', 'Serving')).status).toBe('True');
     const { status } = (await get(QUORUMNODES, 'alpha-validator'))!;
@@ -368,7 +368,7 @@ describe('a member that switches to another Tessera', () => {
 });
 
 describe('a signer with an embedded database', () => {
-  it('is refused on a second node, which would assign nonces independently', async () => {
+  it('refuses the signer on a second node, which would assign nonces independently', async () => {
     await client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', 'ink', { database: { embedded: {} } }));
     for (const name of ['ink-one', 'ink-two']) {
       await client.create(QUORUMNODES, node(name, { role: 'Member', signerRef: { name: 'ink' } }));

@@ -189,7 +189,7 @@ describe('status', () => {
 });
 
 describe('a suspended node', () => {
-  it('is not Ready with reason Suspended, and keeps its address and enode', () => {
+  it("reports reason Suspended, and keeps the node's address and enode", () => {
     const before = statusOf(observeServing());
     const node = { ...quorumNode({ suspend: true }, { generation: 2 }), status: before };
     const suspended = suspendedStatus(node, NOW);
@@ -232,18 +232,21 @@ describe('a crash loop', () => {
     return observeServing({ pod: live, gateway });
   }
 
-  it.each(['geth', 'door', 'genesis-init'])('of %s has the same message in every phase', (name) => {
-    const gateway = name === 'geth' ? gethSilent : { at: NOW, error: refused };
-    for (const state of phases) {
-      expect(verdictOf(crashing(name, state, {}, gateway))).toEqual({
-        kind: 'failing',
-        reason: 'ContainerFailing',
-        message: expect.stringMatching(
-          `alpha-validator-0.* ${name}: CrashLoopBackOff.*code 1: ${fatal.message.trim()}$`,
-        ),
-      });
-    }
-  });
+  it.each(['geth', 'door', 'genesis-init'])(
+    'reports a crash loop of %s with the same message in every phase',
+    (name) => {
+      const gateway = name === 'geth' ? gethSilent : { at: NOW, error: refused };
+      for (const state of phases) {
+        expect(verdictOf(crashing(name, state, {}, gateway))).toEqual({
+          kind: 'failing',
+          reason: 'ContainerFailing',
+          message: expect.stringMatching(
+            `alpha-validator-0.* ${name}: CrashLoopBackOff.*code 1: ${fatal.message.trim()}$`,
+          ),
+        });
+      }
+    },
+  );
 
   it.each([
     [{ exitCode: 137, reason: 'OOMKilled', message: 'an older line' }, /OOMKilled.*memory/],
@@ -254,14 +257,14 @@ describe('a crash loop', () => {
     expect(verdictOf(crashing('geth', running, { lastState: { terminated } })).message).toMatch(expected);
   });
 
-  it('is not reported after a single exit, though the error is', () => {
+  it('reports the error of a single exit, but no crash loop', () => {
     expect(verdictOf(crashing('geth', running, { restartCount: 1 }))).toMatchObject({
       reason: 'PodStarting',
       message: expect.stringMatching(/restarting.*code 1: Fatal/),
     });
   });
 
-  it('is not reported once the container responds or the pod has been ready since', () => {
+  it('reports no crash loop once the container responds or the pod has been ready since', () => {
     expect(verdictOf(crashing('door', running)).reason).toBe('NodeUnreachable');
     const later = crashing('geth', running);
     later.pod!.status!.conditions![0]!.lastTransitionTime = '2026-03-01T13:00:00Z';

@@ -57,7 +57,7 @@ describe('the verdict during a vote', () => {
     progress: { needed: 2, given, missing: ['0xb'] },
   });
 
-  it('is absent once the vote is done', () => {
+  it('gives no verdict once the vote is done', () => {
     expect(membershipVerdict({ kind: 'done', set: [] }, 'in', organizations, node)).toBeUndefined();
   });
 
@@ -70,7 +70,7 @@ describe('the verdict during a vote', () => {
     expect(membershipVerdict(vote(['0xa', '0xb']), 'in', organizations, node)).toMatchObject({ reason: 'VotingIn' });
   });
 
-  it('is polled less often while confirmation is needed than during voting', () => {
+  it('polls less often while confirmation is needed than during voting', () => {
     const blocked: Decision = { kind: 'blocked', why: 'below-four', set: ['0xa', '0xb'], discard: [] };
     const next = (decision: Decision) => voteRequeueSeconds(membershipVerdict(decision, 'in', organizations, node)!);
     expect(next(blocked)).toBeGreaterThan(next(vote(['0xa', '0xb'])));

@@ -59,7 +59,7 @@ describe('the outcome of a signer check', () => {
       'untried',
       /spec.module.daemon/,
     ],
-  ])('is a failure when %s', (_, job, pod, service, text) => {
+  ])('fails the check when %s', (_, job, pod, service, text) => {
     const outcome = checkOutcome(job, pod, NOW);
     expect(outcome?.pins.service).toBe(service);
     expect(JSON.stringify(outcome)).toMatch(text);
@@ -71,7 +71,7 @@ describe('the outcome of a signer check', () => {
     ['a first failed pull', jobWith({}, 20), waiting('hsm-module', 'ErrImagePull')],
     ['a slow image pull', jobWith({}, 200), waiting('hsm-module', 'PodInitializing')],
     ['a running check', jobWith({}, 400), podWith({ containerStatuses: [{ state: { running: {} } }] })],
-  ])('is still open with %s', (_, job, pod) => expect(checkOutcome(job, pod, NOW)).toBeUndefined());
+  ])('keeps the check open with %s', (_, job, pod) => expect(checkOutcome(job, pod, NOW)).toBeUndefined());
 });
 
 describe('the PINs that a check may try', () => {

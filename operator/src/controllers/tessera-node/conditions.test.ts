@@ -304,7 +304,7 @@ describe('the conditions when Tessera exits at startup', () => {
       'I/O error on POST request for "https://vault.database.svc:8200/v1/auth/x/login"',
     ],
     ['path', { secretName: 'sql/tessera' }, 'Status 403 Forbidden [kv/data/sql/tessera]: permission denied'],
-  ])("do not blame the database when the vault's %s resembles a database name", (_, change, text) => {
+  ])("does not blame the database when the vault's %s resembles a database name", (_, change, text) => {
     const vault = { publicKey: PUBLIC_KEY, hashicorp: { ...hashicorp, ...change } };
     const tessera = tesseraNode({ keys: [{ name: 'vaulted', vault }] });
     const all = statusAfterExit(`ERROR: Cause is ${text}`, { tessera, keys: [vaulted], database: postgresReading() });

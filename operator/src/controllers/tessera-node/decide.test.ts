@@ -543,14 +543,14 @@ describe('a Tessera key', () => {
     expect(publicKeyOf(privateKey.toString('base64'))).toBe(publicKey.toString('base64'));
   });
 
-  it('is generated as a fresh, matching 32-byte pair', () => {
+  it('generates a fresh, matching 32-byte key pair', () => {
     const [first, second] = [generateTesseraKey(), generateTesseraKey()];
     expect(first.privateKey.equals(second.privateKey)).toBe(false);
     expect(publicKeyOf(first.privateKey.toString('base64'))).toBe(first.publicKey);
     expect(first.privateKey).toHaveLength(32);
   });
 
-  it('of the wrong length is refused without being quoted in the error', () => {
+  it('refuses a key of the wrong length without quoting it', () => {
     expect(() => publicKeyOf('c2VjcmV0')).toThrow(/32 bytes/);
     expect(() => publicKeyOf('c2VjcmV0')).not.toThrow(/c2VjcmV0/);
   });

@@ -48,7 +48,7 @@ describe('the URL of a Tessera', () => {
     expect(statusOf(of).url).toBe(url);
   });
 
-  it('is pending without an address, and a running Tessera keeps its previous URL', () => {
+  it('leaves the URL pending without an address, and a running Tessera keeps its previous URL', () => {
     const pending = exposed({ type: 'LoadBalancer' }, externalService('LoadBalancer'));
     expect(decide(pending)).toMatchObject([{ kind: 'waiting', reason: 'ExposurePending', blocks: 'template' }]);
     expect(statusOf(pending).url).toBeUndefined();
@@ -56,7 +56,7 @@ describe('the URL of a Tessera', () => {
     expect(statusOf(running).url).toBe(inCluster);
   });
 
-  it('is refused for an invalid address', () => {
+  it('refuses an invalid address', () => {
     const finding = decide(exposed({ type: 'Address', address: '203.0.113.300' }))[0];
     expect(finding).toMatchObject({ kind: 'stalled', reason: 'ExposureInvalid' });
   });
@@ -102,7 +102,7 @@ describe('the external host name of an in-cluster Tessera', () => {
       : undefined;
   const aliases = (...urls: string[]) => inClusterAliases(directory(...urls), own, 'cluster.local', service);
 
-  it('is aliased to its cluster IP', () => {
+  it("aliases the host name to the Tessera's cluster IP", () => {
     const within = 'https://tessera.demo-2.svc.cluster.local:9000/';
     expect(aliases('https://a.example:9000/', 'https://b.example:9000/', within, 'https://e.example:9000/')).toEqual([
       { ip: '10.96.0.1', hostnames: ['b.example'] },

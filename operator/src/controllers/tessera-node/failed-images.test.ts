@@ -83,7 +83,7 @@ describe('a new sidecar image', () => {
     ['cannot mount a volume', [[unmounted]]],
     ['cannot be scheduled', [[unschedulable(10)]]],
     ['fails while another serves with it', [[crashing], [pod(NEW)]]],
-  ])('is not blamed when a Tessera %s', (_, cases) => expect(failed(cases)).toEqual([]));
+  ])('does not blame the image when a Tessera %s', (_, cases) => expect(failed(cases)).toEqual([]));
 
   it.each<[string, Case[]]>([
     ['a healthy Tessera crashes with it', [[crashing]]],
@@ -101,18 +101,18 @@ describe('a new sidecar image', () => {
       ],
     ],
     ['two healthy Tesseras fail for different reasons', [[unmounted], [crashing, { keysLost: true }]]],
-  ])('is marked as failed when %s', (_, cases) => expect(failed(cases)).toEqual([NEW]));
+  ])('marks the image as failed when %s', (_, cases) => expect(failed(cases)).toEqual([NEW]));
 
   it('counts as pullable once it runs on two Kubernetes nodes', () => {
     expect(failed([[notPulled], [pod(NEW)]], 1)).toEqual([NEW]);
     expect(failed([[notPulled], [pod(NEW)]], 2)).toEqual([]);
   });
 
-  it('is not blamed for a new Tessera image that crashes beside it', () => {
+  it('does not blame the sidecar image for a new Tessera image that crashes beside it', () => {
     expect(failed([[pod(NEW, crash, 10, 'tessera:2')]])).toEqual(['tessera:2']);
   });
 
-  it('is cleared by a replica of the waiting Tessera itself', () => {
+  it("a replica of the waiting Tessera clears the image's failure", () => {
     const others = [{ tessera: tesseraNode(), pods: [crashing], cordoned: false }];
     expect(observeOtherTesseras(others, [pod(OLD)], NOW).failedImages?.has(NEW)).toBe(true);
     expect(observeOtherTesseras(others, [pod(OLD), pod(NEW)], NOW).failedImages?.has(NEW)).toBe(false);

@@ -366,7 +366,7 @@ describe('the Tessera configuration', () => {
     );
   });
 
-  it('is read from the memory volume only when it contains a database password', () => {
+  it('reads the configuration from the memory volume only when it contains a database password', () => {
     const { containers } = podOf(fixture('vaults-and-cloudnativepg'));
     expect(containers[0]!.args).toEqual(['-configfile', '/run/tessera-keys/config.json']);
     expect(containers[0]!.env).toContainEqual({

@@ -114,7 +114,7 @@ describe('the keys in use', () => {
     return [current, decrypting, keysAtStart(observation)].map((keys) => keys.map(({ name }) => name).join(' '));
   }
 
-  it('are the newest of each entry at the first start, and older keys only decrypt', () => {
+  it('uses the newest key of each entry at the first start, and older keys only to decrypt', () => {
     expect(use([])).toEqual(['default-g2 second', 'default', 'default-g2 second default']);
   });
 
@@ -128,7 +128,7 @@ describe('the keys in use', () => {
     expect(use([podWith('default-g2', 'second', 'default'), between])).toEqual(sends);
   });
 
-  it('are the newest that all pods have when a second rotation overlaps', () => {
+  it('uses the newest key that all pods have when a second rotation overlaps', () => {
     const keys = [...rotated.slice(0, 2), key('default-g3', 'default'), key('second')];
     const pods = [podWith('default', 'default-g2', 'second')];
     expect(use(pods, { keys })[0]).toBe('default-g2 second');
@@ -199,7 +199,7 @@ describe('the Secret of a generated key', () => {
     expect(openKey(found, aes)).toEqual(key.privateKey);
   });
 
-  it('is immutable and records its entry and rotation request when unsealed', () => {
+  it("builds an immutable Secret that records an unsealed key's entry and rotation request", () => {
     expect(keySecret(frame, options, generateTesseraKey())).toMatchObject({
       immutable: true,
       metadata: {

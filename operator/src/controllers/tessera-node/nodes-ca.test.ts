@@ -198,7 +198,7 @@ describe("the nodes' CA of a Tessera", () => {
         all.store({ ...secret, metadata: { ...secret.metadata, annotations: { [ROTATE_ANNOTATION]: 'one' } } });
       },
     ],
-  ])('is rotated %s without ever rejecting a node', async (_, begin) => {
+  ])('rotates the CA %s without ever rejecting a node', async (_, begin) => {
     const all = await network();
     begin(all);
     // Renew the node's one-year certificate first, which is unrelated to the rotation.
@@ -230,7 +230,7 @@ describe("the nodes' CA of a Tessera", () => {
     expect(messages).toMatch(/old CA.* Pod demo-alpha\/box-0\./);
   });
 
-  it('is reported after being deleted and recreated, until Tessera restarts', async () => {
+  it('reports a deleted and recreated CA until Tessera restarts', async () => {
     const all = await network();
     const days = TEN_YEARS;
     const another = await createCa({ commonName: 'demo/alpha/alpha-tessera nodes', now: all.time, days });
@@ -243,7 +243,7 @@ describe("the nodes' CA of a Tessera", () => {
     expect(await all.reconcileTessera()).toMatch(/^CertificatesValid: /);
   });
 
-  it('is reported when damaged, and blocks changes to the pod template', async () => {
+  it('reports a damaged CA, and blocks changes to the pod template', async () => {
     const all = await network();
     const secret = all.secret('alpha-tessera-nodes-ca')!;
     all.store({ ...secret, data: { ...secret.data, 'tls.key': encode('nothing') } });

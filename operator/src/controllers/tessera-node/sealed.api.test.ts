@@ -93,7 +93,7 @@ describe('a sealed key', () => {
     expect(await get(SECRETS, 'vault-default-sealed')).toBeUndefined();
   });
 
-  it('is generated once the signer can seal, and exists only as ciphertext in an immutable, unowned Secret', async () => {
+  it('generates the key once the signer can seal, and stores only ciphertext in an immutable, unowned Secret', async () => {
     const service = {
       label: 'service',
       serial: '1',
@@ -129,7 +129,7 @@ describe('a sealed key', () => {
     }
   });
 
-  it('is loaded by the keys container, in a pod that Pod Security restricted admits', async () => {
+  it('loads the key in the keys container, in a pod that Pod Security restricted admits', async () => {
     const statefulSet = await exists(STATEFULSETS, 'vault');
     const { initContainers } = statefulSet.spec.template.spec;
     expect(initContainers!.map(({ name }) => name)).toEqual(['keys', 'companion']);

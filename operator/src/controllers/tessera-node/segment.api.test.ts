@@ -79,7 +79,7 @@ afterAll(async () => {
 });
 
 describe('a dedicated Tessera namespace', () => {
-  it("is created with labels, RBAC, policies and quotas, but without the CA's key", async () => {
+  it("creates the namespace with labels, RBAC, policies and quotas, but without the CA's key", async () => {
     await exists(CONFIGMAPS, `${consortium}-members`);
     expect((await client.get(NAMESPACES, { name: segment }))?.metadata.labels).toMatchObject({
       [labels.consortium]: consortium,
@@ -129,7 +129,7 @@ describe('a TesseraNode in a dedicated namespace', () => {
     expect(await get(STATEFULSETS, 'box', organizationNamespace)).toBeUndefined();
   });
 
-  it('is listed with its URL in the member directory of every namespace', async () => {
+  it('lists the Tessera with its URL in the member directory of every namespace', async () => {
     const url = `https://box.${segment}.svc.cluster.local:9000/`;
     for (const namespace of [organizationNamespace, segment, `${consortium}-bravo`])
       await eventually(async () => {

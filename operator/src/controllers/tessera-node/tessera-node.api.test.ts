@@ -122,7 +122,7 @@ describe('a TesseraNode', () => {
     await client.apply(PODS, pod, { fieldManager: 'test', dryRun: true });
   });
 
-  it('is Ready when its pod is, and replaces a pod with an outdated template', async () => {
+  it('reports Ready when the pod is, and replaces a pod with an outdated template', async () => {
     const statefulSet = (await get(STATEFULSETS, 'box'))!;
     const pod = podOf(statefulSet);
     pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': 'one' };

@@ -184,7 +184,7 @@ describe('a new sidecar image', () => {
   let first: string;
   const other = (): string => (first === 'one' ? 'two' : 'one');
 
-  it('is rolled out although an already failing Tessera fails with it', async () => {
+  it('rolls out the image although an already failing Tessera fails with it', async () => {
     await setStatus(PODS, 'three-0', crashing());
     await reports('three', /^ContainerFailing/);
     await release('test.local/sidecar:2');
@@ -195,7 +195,7 @@ describe('a new sidecar image', () => {
     first = await stopped(['one', 'two']);
   });
 
-  it('is held back when a healthy Tessera fails with it, and the waiting Tessera reports the remedy', async () => {
+  it('holds back an image that a healthy Tessera fails with, and reports the remedy on the waiting Tessera', async () => {
     await replacePod(first, crashing());
     await reports(
       other(),

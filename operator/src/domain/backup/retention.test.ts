@@ -90,7 +90,7 @@ describe('a good backup whose retention failed', () => {
     expect(next.status).not.toHaveProperty('keptCount');
   });
 
-  it('is passed by name to later Jobs, whose credentials may not list the bucket', () => {
+  it("passes the backup's name to later Jobs, whose credentials may not list the bucket", () => {
     expect(planOf(observed(failed()), 'b2', now.toISOString()).config.known).toEqual(['b1']);
     const { env } = destinationCheckJob(failed(), 'look', 'image', '').spec.template.spec.containers[0]!;
     expect(env).toContainEqual({ name: 'BACKUP_KNOWN', value: 'b1' });
@@ -103,14 +103,14 @@ describe('future timestamps that a fast clock left in the status', () => {
   it.each([
     ['a backup', { lastBackup: storedBackup('future', time) }],
     ['a failure', { lastFailure: { name: 'future', time, reason: 'BackupFailed', message: 'failed' } }],
-  ])('on %s delay neither the next backup nor its result', (_, state) => {
+  ])('future timestamps on %s delay neither the next backup nor its result', (_, state) => {
     expect(decide({ backup: backup(state), jobs: [] }, now).kind).toBe('start');
     const next = after(backup(state), 'b1');
     expect(next.status?.lastBackup?.name).toBe('b1');
     expect(decide({ backup: next, jobs: [] }, now).kind).toBe('wait');
   });
 
-  it('do not delay the retry of a backup without a schedule', () => {
+  it('future timestamps do not delay the retry of a backup without a schedule', () => {
     const once = backup({ lastFailure: { name: 'future', time, reason: 'BackupFailed', message: 'failed' } });
     delete once.spec.schedule;
     expect(decide({ backup: once, jobs: [] }, now)).toEqual({ kind: 'start', why: 'retry' });

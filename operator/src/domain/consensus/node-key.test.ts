@@ -24,19 +24,19 @@ describe('node keys', () => {
     }
   });
 
-  it('have addresses that sort the same by bytes and by checksummed text, the two orders that GoQuorum uses', () => {
+  it('generates addresses that sort the same by bytes and by checksummed text, the two orders that GoQuorum uses', () => {
     const addresses = Array.from({ length: 60 }, () => generateNodeKey().address);
     const byText = addresses.map((address) => getAddress(address)).sort();
     expect(byText.map((address) => address.toLowerCase())).toEqual([...addresses].sort());
   });
 
-  it('are read with uppercase digits and a trailing newline, as in geth', () => {
+  it('reads a key with uppercase digits and a trailing newline, as geth does', () => {
     const key = generateNodeKey();
     expect(nodeIdentity(`${key.nodekey.toUpperCase()}\n`)).toEqual(identityOfPublicKey(key.publicKey));
   });
 
   it.each(['', 'abcd', `0x${'11'.repeat(32)}`, '00'.repeat(32), 'ff'.repeat(32)])(
-    'are refused without being printed when the text is %j',
+    'refuses the key text %j without printing it',
     (text) => {
       expect(() => nodeIdentity(text)).toThrow(/node key|private key/);
       if (text !== '') expect(() => nodeIdentity(text)).not.toThrow(text);
@@ -50,7 +50,7 @@ describe('enode URLs', () => {
     ['10.96.0.10', `enode://${publicKey}@10.96.0.10:30303?discport=0`],
     ['fd00::1', `enode://${publicKey}@[fd00::1]:30303?discport=0`],
     ['node.example.org', `enode://${publicKey}@node.example.org:30303?discport=0`],
-  ])('are built and parsed with host %s', (host, url) => {
+  ])('builds and parses an enode URL with host %s', (host, url) => {
     expect(enodeUrl(publicKey, host)).toBe(url);
     expect(parseEnode(url)).toEqual({ publicKey, host, port: 30303 });
   });
@@ -61,7 +61,7 @@ describe('enode URLs', () => {
     `enode://${publicKey}@1.2.3.4`,
     `enode://${publicKey}@1.2.3.4:70000`,
     `http://${publicKey}@a:1`,
-  ])('are not parsed from %j', (url) => expect(parseEnode(url)).toBeUndefined());
+  ])('does not parse %j as an enode URL', (url) => expect(parseEnode(url)).toBeUndefined());
 });
 
 describe('peer lists', () => {
@@ -103,7 +103,7 @@ describe('peer lists', () => {
     expect(entries.every((entry) => parseEnode(entry))).toBe(true);
   });
 
-  it('are valid JSON when there are no nodes', () => {
+  it('writes valid JSON when there are no nodes', () => {
     expect(JSON.parse(staticNodes({ ...directory, organizations: [] }, { publicKey: '' }))).toEqual([]);
   });
 });
@@ -142,5 +142,5 @@ describe('the text of a node key file', () => {
     ['is JSON', '{"crypto":{}}'],
     ['has 63 digits', nodekey.slice(1)],
     ['contains other characters', `"${nodekey}"`],
-  ])('is refused when it %s', (cause, text) => expect(() => nodeIdentity(text)).toThrow(cause));
+  ])('refuses a key file that %s', (cause, text) => expect(() => nodeIdentity(text)).toThrow(cause));
 });

@@ -25,7 +25,7 @@ function named(name: string, creationTimestamp: string, spec: object = {}) {
 }
 
 describe('a namespace', () => {
-  it('is created under its default or declared name if it does not exist', () => {
+  it('creates a missing namespace under its default or declared name', () => {
     const of = consortium({
       organizations: [
         { name: 'alpha', namespace: 'bank-a' },
@@ -42,7 +42,7 @@ describe('a namespace', () => {
     ]);
   });
 
-  it('is not claimed for a remote organization', () => {
+  it('claims no namespace for a remote organization', () => {
     const of = consortium({
       organizations: [
         { name: 'alpha' },
@@ -86,7 +86,7 @@ describe('a namespace', () => {
     expect(claim?.finding?.reason).toBe(message && 'NamespaceNotOurs');
   });
 
-  it('is waited for while it terminates', () => {
+  it('waits for a terminating namespace', () => {
     const [claim] = decideClaims(
       consortium(),
       [],
@@ -158,7 +158,7 @@ describe('a separate Tessera namespace', () => {
   const claims = (of: ReturnType<typeof consortium>, all: ReturnType<typeof consortium>[] = [], found = new Map()) =>
     decideClaims(of, all, found).filter(({ isTesseraNamespace }) => isTesseraNamespace);
 
-  it("is claimed on request, after the organizations' namespaces", () => {
+  it("claims the Tessera namespace on request, after the organizations' namespaces", () => {
     const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
     expect(
       decideClaims(of, [of], new Map()).map(({ namespace: name, isTesseraNamespace }) => [name, isTesseraNamespace]),
@@ -171,7 +171,7 @@ describe('a separate Tessera namespace', () => {
     ]);
   });
 
-  it("is adopted only with the organization's labels", () => {
+  it("adopts the Tessera namespace only with the organization's labels", () => {
     const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
     const labeled = (labels: Record<string, string>) => new Map([namespace('demo-alpha-tessera', labels)]);
     expect(claims(of, [], labeled(ownerLabels('alpha')))[0]).toMatchObject({ state: 'ours' });
@@ -188,7 +188,7 @@ describe('a separate Tessera namespace', () => {
     expect(all.at(-1)?.finding?.message).toMatch(/demo-alpha-tessera.*organization bravo/);
   });
 
-  it('of an older Consortium cannot be claimed by an organization', () => {
+  it('an organization cannot claim the Tessera namespace of an older Consortium', () => {
     const older = named('z', '2026-01-01T00:00:00Z', {
       organizations: [{ ...segmented, namespace: 'bank' }, { name: 'bravo' }, ...others],
     });
@@ -199,7 +199,7 @@ describe('a separate Tessera namespace', () => {
     expect(claim?.finding?.message).toMatch(/organization alpha.*Consortium z\b/);
   });
 
-  it("is not created while the organization's own namespace is blocked", () => {
+  it("creates no Tessera namespace while the organization's own is blocked", () => {
     const of = consortium({ organizations: [segmented, { name: 'bravo' }, ...others] });
     expect(claims(of, [], new Map([namespace('demo-alpha', ownerLabels('bravo'))]))[0]?.state).toBe('blocked');
   });

@@ -137,7 +137,7 @@ describe('the ops port client', () => {
 describe("the operator's certificate", () => {
   const encoded = (text: string) => Buffer.from(text).toString('base64');
 
-  it('is read on every call until it exists, then cached for a minute', async () => {
+  it('reads the certificate on every call until it exists, then caches it for a minute', async () => {
     let secret: object | undefined;
     let reads = 0;
     let time = 0;

@@ -22,7 +22,7 @@ describe('an HSM daemon', () => {
   const plan = planOf();
   const [, daemon] = moduleContainers('Production', plan);
 
-  it('is a hardened native sidecar with its own UID, and its arguments bypass the shell', () => {
+  it('runs the daemon as a hardened native sidecar with its own UID, and its arguments bypass the shell', () => {
     expect(daemon).toMatchObject({
       image: 'vendor:1',
       restartPolicy: 'Always',
@@ -49,7 +49,7 @@ describe('an HSM daemon', () => {
     ]);
   });
 
-  it('is awaited by Jobs', () => {
+  it('Jobs wait for the daemon', () => {
     const names = (of: typeof plan) => jobInitContainers('Production', of, 'sidecar:1').map(({ name }) => name);
     expect(names(plan)).toEqual(['hsm-module', 'hsm-daemon', 'hsm-wait']);
     expect(names(planOf({ daemon: undefined }))).toEqual(['hsm-module']);

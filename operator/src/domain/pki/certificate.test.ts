@@ -330,7 +330,7 @@ describe('ensureCertificate', () => {
 });
 
 describe("the operator's CA", () => {
-  it("is created once with a client certificate in the operator's namespace", async () => {
+  it("creates the CA once, with a client certificate, in the operator's namespace", async () => {
     const first = await ensureOperatorCa(secrets);
     expect(secrets.writes).toBe(2);
     const client = tlsPair(secrets.objects.get('operator/quorum-operator-client-tls'))!;
@@ -342,7 +342,7 @@ describe("the operator's CA", () => {
     expect(first.renewAt).toEqual(first.client.renewAt);
   });
 
-  it('is reported and not replaced when it is damaged', async () => {
+  it('reports a damaged CA and does not replace it', async () => {
     await ensureOperatorCa(secrets);
     delete secrets.objects.get('operator/quorum-operator-ca')!.data!['tls.key'];
     await expect(ensureOperatorCa(secrets)).rejects.toThrow('operator/quorum-operator-ca');

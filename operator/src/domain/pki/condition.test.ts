@@ -140,7 +140,7 @@ describe('a user-provided certificate', () => {
     ca = await createCa({ commonName: 'own', now, days: 365 });
   });
 
-  it('is read with its expiry time', async () => {
+  it("reads the certificate's expiry time", async () => {
     const { certificatePem, keyPem } = await issue();
     expect(userCertificate('own-tls', secret({ 'tls.crt': certificatePem, 'tls.key': keyPem }))).toEqual({
       kind: 'usable',
@@ -149,7 +149,7 @@ describe('a user-provided certificate', () => {
     });
   });
 
-  it("is recognized as renewed by CloudNativePG from its Secret's owner", async () => {
+  it("recognizes from the Secret's owner that CloudNativePG renews the certificate", async () => {
     const { certificatePem, keyPem } = await issue();
     const own = secret({ 'tls.crt': certificatePem, 'tls.key': keyPem });
     const owner = { apiVersion: 'postgresql.cnpg.io/v1', kind: 'DatabaseRole', name: 'payloads-app', uid: '1' };
@@ -167,7 +167,7 @@ describe('a user-provided certificate', () => {
       'tls.key.*match.*tls.crt',
     ],
     ['has an invalid key', (one) => secret({ 'tls.crt': one, 'tls.key': 'hunter2' }), 'tls.key.*PEM key'],
-  ])('that %s is reported without quoting its content', async (_, of, message) => {
+  ])('reports a certificate that %s without quoting its content', async (_, of, message) => {
     const [{ certificatePem }, { keyPem }] = [await issue(), await issue()];
     const read = userCertificate('own-tls', of(certificatePem, keyPem));
     expect(read).toMatchObject({ kind: 'unusable', message: expect.stringMatching(message) });

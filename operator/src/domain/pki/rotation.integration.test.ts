@@ -108,7 +108,7 @@ describe('the next step of a CA rotation', () => {
       { kind: 'wait' },
     ],
   ];
-  it.each(cases)('is %s', (_, of, expected) => expect(decideRotation(of())).toMatchObject(expected));
+  it.each(cases)('the next step is %s', (_, of, expected) => expect(decideRotation(of())).toMatchObject(expected));
 });
 
 /** Applies a JSON merge patch to a Secret, as the API server does. */

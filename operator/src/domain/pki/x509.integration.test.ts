@@ -110,32 +110,32 @@ describe('certificates in a real TLS 1.3 handshake', () => {
     expect(await handshake(client, alpha.certificatePem, alpha.certificatePem)).toEqual({ uri: `URI:${uri}` });
   });
 
-  it('are refused by the server when another CA issued them', async () => {
+  it('the server refuses a certificate from another CA', async () => {
     const client = await issueCertificate({ commonName: 'c', usages: ['client'], ca: bravo, now, days: 1 });
     const result = await handshake(client, alpha.certificatePem, alpha.certificatePem);
     expect(result.uri).toBeUndefined();
     expect(result.client).toBeDefined();
   });
 
-  it('are refused by a client that trusts another CA', async () => {
+  it('a client that trusts another CA refuses the server', async () => {
     const client = await issueCertificate({ commonName: 'c', usages: ['client'], ca: alpha, now, days: 1 });
     expect((await handshake(client, bravo.certificatePem, alpha.certificatePem)).client).toMatch(
       /unable to verify|unable to get|self-signed/i,
     );
   });
 
-  it('are required: a client without one is refused', async () => {
+  it('the server refuses a client without a certificate', async () => {
     const result = await handshake({}, alpha.certificatePem, alpha.certificatePem);
     expect(result.uri).toBeUndefined();
   });
 
-  it('are refused without the usage "client"', async () => {
+  it('the server refuses a certificate without the usage "client"', async () => {
     const client = await issueCertificate({ commonName: 'c', usages: ['server'], ca: alpha, now, days: 1 });
     const result = await handshake(client, alpha.certificatePem, alpha.certificatePem);
     expect(result.uri).toBeUndefined();
   });
 
-  it('are trusted through a bundle of several CAs', async () => {
+  it('a bundle of several CAs makes their certificates trusted', async () => {
     const client = await issueCertificate({
       commonName: 'c',
       uris: [uri],
@@ -199,20 +199,20 @@ describe('an issued certificate', () => {
     ).rejects.toThrow('expired');
   });
 
-  it('is due for renewal between half and two thirds of its lifetime', () => {
+  it('schedules renewal between half and two thirds of the lifetime', () => {
     const facts = { notBefore: new Date(0), notAfter: new Date(90 * 86_400_000) };
     expect(needsRenewal(facts, new Date(45 * 86_400_000))).toBe(false);
     expect(needsRenewal(facts, new Date(59 * 86_400_000))).toBe(true);
     expect(renewalTime(facts).getTime()).toBeLessThan(60 * 86_400_000);
   });
 
-  it('is rechecked after at least one second and at most one day', () => {
+  it('rechecks a certificate after at least one second and at most one day', () => {
     expect(secondsUntil(new Date(0), new Date(5000))).toBe(1);
     expect(secondsUntil(new Date(7500), new Date(5000))).toBe(3);
     expect(secondsUntil(new Date(1e12), new Date(0))).toBe(86_400);
   });
 
-  it('is refused when the common name exceeds 64 characters', async () => {
+  it('refuses a common name of more than 64 characters', async () => {
     await expect(issueCertificate({ ...subject, commonName: 'x'.repeat(65), ca: alpha, now, days: 1 })).rejects.toThrow(
       '1 to 64',
     );
@@ -304,7 +304,7 @@ describe('compatibility with OpenSSL', () => {
 });
 
 describe('names with special characters', () => {
-  it('are read back unchanged', async () => {
+  it('reads names with special characters back unchanged', async () => {
     const uris = ['quorum-operator://demo/a,DNS:evil/node/x', 'urn:a"b'];
     const issued = await issueCertificate({
       commonName: 'Zoë, "the" node + more\\',

@@ -103,7 +103,7 @@ describe("a validator's restart turn", () => {
     expect(await turnAt('0x1', blocks, begin)).toMatchObject({ kind: 'later' });
   });
 
-  it('is announced with its times and opens once all validators have proposed in it', async () => {
+  it('announces the turn with its times, and opens it once all validators have proposed in it', async () => {
     const window = (sealWindow(4) - 1) * PERIOD;
     const at = (seconds: number) => turnAt('0x1', sealed(four, begin + seconds), begin + seconds);
     const time = (seconds: number) => new Date(seconds * 1000).toISOString().slice(11, 19);
@@ -128,7 +128,7 @@ describe("a validator's restart turn", () => {
     expect(haltedTurnsSeconds(4)).toBe(240);
   });
 
-  it('is over when block timestamps say so, even if the local clock is slow', async () => {
+  it('ends the turn by block timestamps, even if the local clock is slow', async () => {
     const blocks = sealed(four, begin + length);
     expect(await turnAt('0x1', blocks, begin + length - CLOSING_SECONDS)).toMatchObject({ kind: 'later' });
   });

@@ -187,7 +187,7 @@ describe('voting a validator in', () => {
 });
 
 describe('the agreed validator set', () => {
-  it('is the one that most nodes report, or the newest in a tie', () => {
+  it('chooses the set that most nodes report, or the newest in a tie', () => {
     const gateways = [voter(A, FIVE), voter(B, FIVE), voter(C, FOUR, { block: 999 })];
     expect(agreedSet(gateways)).toEqual(FIVE);
     expect(agreedSet([voter(A, FIVE), voter(B, FOUR, { block: 101 })])).toEqual(FOUR);

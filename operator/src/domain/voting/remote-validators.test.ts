@@ -65,7 +65,7 @@ beforeEach(() => {
 });
 
 describe('a validator that joins in another cluster', () => {
-  it('is proposed once it is connected, by the hosted validators that do not withhold votes', async () => {
+  it('hosted validators that do not withhold votes propose the remote validator once it is connected', async () => {
     const here = cluster([alpha, bravo, charlie], six);
     here.nodes.bravo = { annotations: { 'quorum-operator.io/withhold-votes': 'true' } };
     connected = five;
@@ -209,7 +209,7 @@ describe('a remote validator removed from the spec', () => {
 });
 
 describe('a validator that was never declared in this Consortium', () => {
-  it('is reported, and is voted out only while a confirmation names it', async () => {
+  it('reports an undeclared validator, and votes it out only while a confirmation names it', async () => {
     set = addressesOf(six);
     const here = cluster([alpha, bravo], five);
     await here.reconcile();
@@ -228,7 +228,7 @@ describe('a validator that was never declared in this Consortium', () => {
 });
 
 describe('a validator with a QuorumNode in this cluster', () => {
-  it('is not voted out merely because it was removed from the spec', async () => {
+  it('does not vote out a local validator merely because it was removed from the spec', async () => {
     const here = cluster([alpha, bravo], five);
     here.declare([alpha, charlie, delta, echo]);
     await here.reconcile();
@@ -247,7 +247,7 @@ describe('a validator with a QuorumNode in this cluster', () => {
     expect(proposalsAbout(bravo)).toEqual(['alpha out']);
   });
 
-  it('is voted out once its QuorumNode is gone and it is removed from the spec', async () => {
+  it('votes out a validator once its QuorumNode is gone and it is removed from the spec', async () => {
     const here = cluster([alpha, bravo, charlie], five);
     here.nodes.charlie = 'gone';
     await here.reconcile();
@@ -274,7 +274,7 @@ describe('the selection of validators to remove', () => {
     parties.map(({ organization: name }) => ({ name, ...(name === 'charlie' ? { hosted: false, remote: {} } : {}) }));
   const here = [alpha, bravo].map(({ organization }) => ({ organization, node: 'validator' }));
 
-  it("is empty while a hosted validator's key is unknown, since a remote validator may have moved here", () => {
+  it("removes no validator while a hosted validator's key is unknown, since a remote one may have moved here", () => {
     expect(removals([...here, { organization: 'echo', node: 'moved' }])).toEqual([]);
     expect(removals(here).map(({ subject }) => subject)).toEqual(addressesOf([charlie, delta, echo]));
   });

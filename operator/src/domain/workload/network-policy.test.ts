@@ -9,15 +9,15 @@ describe('the NetworkPolicy peers of a host', () => {
     ['db.data.svc', [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'data' } } }]],
     ['db.data.svc.cluster.local', [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'data' } } }]],
     ['db.example.com', [{ ipBlock: { cidr: '0.0.0.0/0' } }, { ipBlock: { cidr: '::/0' } }]],
-  ])('are derived from %s', (host, peers) => expect(peersOfHost(host)).toEqual(peers));
+  ])('derives the peers from %s', (host, peers) => expect(peersOfHost(host)).toEqual(peers));
 
-  it('are only the declared ranges for a name outside the cluster', () => {
+  it('allows only the declared ranges for a name outside the cluster', () => {
     const declared = [{ ipBlock: { cidr: '192.0.2.0/28' } }];
     expect(peersOfHost('db.example.com', ['192.0.2.0/28'])).toEqual(declared);
     expect(peersOfHost('db.data.svc', ['192.0.2.0/28'])).toEqual([...peersOfHost('db.data.svc'), ...declared]);
   });
 
-  it('are only the labelled pods when pod labels are given', () => {
+  it('allows only the labelled pods when pod labels are given', () => {
     const [namespace] = peersOfHost('db.data.svc');
     const pods = { ...namespace, podSelector: { matchLabels: { app: 'postgres' } } };
     expect(peersOfHost('db.data.svc', [], { app: 'postgres' })).toEqual([pods]);

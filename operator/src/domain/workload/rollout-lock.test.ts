@@ -14,7 +14,7 @@ describe('the rollout lock', () => {
     expect(locks.heldByOther('demo', 'a/one')).toBeUndefined();
   });
 
-  it('is held while the cache shows the deleted pod as Ready, and released for its successor', () => {
+  it('holds the lock while the cache shows the deleted pod as Ready, and releases it for its successor', () => {
     const locks = lock();
     locks.take('demo', 'a/one', 'pod-1');
     locks.release('demo', 'a/one', 'pod-1');
@@ -33,7 +33,7 @@ describe('the rollout lock', () => {
     expect(locks.heldByOther('demo', 'b/two')).toBeUndefined();
   });
 
-  it('is freed when its holder is deleted or has not returned for 15 minutes', () => {
+  it('frees the lock when its holder is deleted or has not returned for 15 minutes', () => {
     const locks = lock();
     locks.take('demo', 'a/one', 'pod-1');
     locks.forget('a/one');

@@ -14,12 +14,12 @@ function statusWith(responses: Readonly<Record<string, UpstreamResponse>>) {
 const error = (code: number, message: string) => ({ eth_getProof: { error: { code, message } } });
 
 describe('headState', () => {
-  it('is true when geth returns a proof, and false when a trie node is missing', async () => {
+  it('returns true when geth returns a proof, and false when a trie node is missing', async () => {
     expect(await statusWith({ eth_getProof: { result: { accountProof: [] } } })).toMatchObject({ headState: true });
     expect(await statusWith(error(-32000, 'missing trie node 56e8…'))).toMatchObject({ headState: false });
   });
 
-  it('is absent when the node lacks eth_getProof', async () => {
+  it('returns undefined when the node lacks eth_getProof', async () => {
     expect(await statusWith(error(-32601, 'the method eth_getProof does not exist'))).not.toHaveProperty('headState');
   });
 });

@@ -152,7 +152,7 @@ describe('error reporting', () => {
 });
 
 describe('an HSM process that dies or hangs', () => {
-  it('is replaced when killed under load, and each request succeeds or fails as retryable', async () => {
+  it('replaces a process that is killed under load, and each request succeeds or fails as retryable', async () => {
     const hsm = await startReady();
     const key = hsm.keys()[0]!;
     const failed: unknown[] = [];
@@ -180,7 +180,7 @@ describe('an HSM process that dies or hangs', () => {
     await expectValidSignature(hsm, randomBytes(32), key);
   });
 
-  it('is killed and replaced when it hangs, and the request times out', async () => {
+  it('kills and replaces a hung process, and the request times out', async () => {
     // The ping timeout exceeds the test's, so only the request's deadline can detect the hang.
     const hsm = await startReady({ signTimeoutMs: 2_000 }, { ...quick, pingTimeoutMs: 3_600_000 });
     const key = hsm.keys()[0]!;
@@ -192,7 +192,7 @@ describe('an HSM process that dies or hangs', () => {
     await expectValidSignature(hsm, randomBytes(32), key);
   });
 
-  it('is replaced after a missed ping while idle', async () => {
+  it('replaces an idle process after a missed ping', async () => {
     const hsm = await startReady({}, { ...quick, pingTimeoutMs: 1_500 });
     const [pid] = children();
     process.kill(pid!, 'SIGSTOP');

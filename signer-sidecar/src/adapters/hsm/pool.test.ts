@@ -177,7 +177,7 @@ function sign(
 }
 
 describe('a signature', () => {
-  it('is normalized to low-s', async () => {
+  it('normalizes a signature to low-s', async () => {
     library.faults = ['high-s'];
     const digest = randomBytes(32);
     const signature = await sign(digest);
@@ -193,7 +193,7 @@ describe('a signature', () => {
     await expect(sign(digest)).rejects.toMatchObject({ code: 'SIGNATURE_WRONG' });
   });
 
-  it.each([0, 31, 33, 64])('is refused for a digest of %i bytes', async (length) => {
+  it.each([0, 31, 33, 64])('refuses to sign a digest of %i bytes', async (length) => {
     await expect(sign(randomBytes(length))).rejects.toMatchObject({ code: 'BAD_REQUEST' });
   });
 
@@ -232,7 +232,7 @@ describe('a signature', () => {
 });
 
 describe('sessions', () => {
-  it.each(['error', 'init-error'] as const)('with an %s are closed and replaced', async (fault) => {
+  it.each(['error', 'init-error'] as const)('closes and replaces a session with an %s', async (fault) => {
     library.faults = [fault];
     await sign();
     expect(library.log).toHaveLength(1);
@@ -240,7 +240,7 @@ describe('sessions', () => {
     await Promise.all(Array.from({ length: 20 }, () => sign()));
   });
 
-  it('that hang block no other signature and are not closed mid-signature', async () => {
+  it('a hung session blocks no other signature and is not closed mid-signature', async () => {
     library.faults = ['hold'];
     const hung = sign();
     await Promise.all(Array.from({ length: 50 }, () => sign()));
@@ -250,7 +250,7 @@ describe('sessions', () => {
     await hung;
   });
 
-  it('that hang are replaced, and the surplus is closed when they return', async () => {
+  it('replaces hung sessions, and closes the surplus when they return', async () => {
     library.faults = ['hold', 'hold'];
     const hung = [sign(), sign()];
     await Promise.all(Array.from({ length: 20 }, () => sign()));
@@ -261,7 +261,7 @@ describe('sessions', () => {
     await Promise.all(Array.from({ length: 20 }, () => sign()));
   });
 
-  it('that hang are replaced only up to a limit, and only while the HSM has sessions', async () => {
+  it('replaces hung sessions only up to a limit, and only while the HSM has sessions', async () => {
     library.faults = Array.from({ length: 20 }, () => 'hold' as const);
     const jobs = Array.from({ length: 20 }, () => sign());
     const bounded = () => expect(library.open.size).toBe(2 + spareSessions(2));
@@ -285,7 +285,7 @@ describe('sessions', () => {
     expect(broken).toEqual([]);
   });
 
-  it('do not start a job that is past its deadline', async () => {
+  it('does not start a job that is past its deadline', async () => {
     library.faults = ['hold', 'hold'];
     const hung = [sign(), sign()];
     const late = sign(randomBytes(32), performance.now() + 10);
@@ -295,13 +295,13 @@ describe('sessions', () => {
     await Promise.all(hung);
   });
 
-  it('that fail repeatedly mark the process as broken', async () => {
+  it('marks the process as broken when sessions fail repeatedly', async () => {
     library.faults = Array.from({ length: 8 }, () => 'error' as const);
     await Promise.allSettled([sign(), sign()]);
     expect(broken.length).toBeGreaterThan(0);
   });
 
-  it('that hang and then fail together do not mark the process as broken if others signed', async () => {
+  it('does not mark the process as broken when hung sessions fail together but others signed', async () => {
     library.faults = Array.from({ length: 8 }, () => 'hold-error' as const);
     const hung = Array.from({ length: 8 }, () => sign());
     await vi.waitFor(() => expect(library.hung).toHaveLength(8), 30_000);
@@ -312,7 +312,7 @@ describe('sessions', () => {
     expect(broken).toEqual([]);
   });
 
-  it('are closed when their key search fails', async () => {
+  it('closes a session whose key search fails', async () => {
     library.faults = ['error'];
     const failing = sign();
     library.refuseFind = true;
@@ -320,7 +320,7 @@ describe('sessions', () => {
     expect(library.open.size).toBe(1);
   });
 
-  it('that are all lost and cannot be reopened mark the process as broken', async () => {
+  it('marks the process as broken when all sessions are lost and cannot be reopened', async () => {
     library.faults = ['error'];
     const failing = sign();
     library.refuseSessions = true;
@@ -330,7 +330,7 @@ describe('sessions', () => {
     expect(broken[0]).toMatchObject({ code: 'SESSION_LOST' });
   });
 
-  it('are drained before anything is closed', async () => {
+  it('drains the sessions before closing anything', async () => {
     library.faults = ['hold', 'hold'];
     const jobs = [sign(), sign()];
     const waiting = sign();
@@ -369,7 +369,7 @@ describe('a busy HSM', () => {
     expect(broken).toEqual([]);
   });
 
-  it('that stays busy is called at growing intervals, and fails only the waiting signatures', async () => {
+  it('retries a busy HSM at growing intervals, and fails only the waiting signatures', async () => {
     newPool(2);
     library.faults = Array(1_000).fill('busy');
     expect(await outcomes(2)).toEqual(['HSM_OVERLOADED', 'HSM_OVERLOADED']);
@@ -382,7 +382,7 @@ describe('a busy HSM', () => {
     expect(broken).toEqual([]);
   });
 
-  it.each(['signatures', 'searches'])('that rejects all %s for 20 s counts as gone', async (calls) => {
+  it.each(['signatures', 'searches'])('counts an HSM that rejects all %s for 20 s as gone', async (calls) => {
     newPool(2);
     if (calls === 'signatures') library.faults = Array(1_000).fill('busy');
     else library.busySearches = 1_000;

@@ -67,7 +67,7 @@ describe('a password', () => {
     ['missing', () => rmSync(login.config.passwordFile), /ENOENT.*passwordSecretRef/],
     ['empty', () => inSecret('\n'), /empty.*passwordSecretRef/],
     ['wrong', () => inSecret('rotated-wrong'), /28P01/],
-  ])('that is %s is reported, and the store connects once it is corrected', async (_, spoil, message) => {
+  ])('reports a password that is %s, and connects once it is corrected', async (_, spoil, message) => {
     spoil();
     const store = open(login.config);
     await until(() => store.lastError() !== undefined);
@@ -76,7 +76,7 @@ describe('a password', () => {
     await store.whenReady();
   });
 
-  test('that changes in the Secret first is used once the server accepts it, with the previous one as fallback', async () => {
+  test('uses a password that changes in the Secret first once the server accepts it, and the previous one until then', async () => {
     const store = await ready(login.config);
     inSecret('rotated-1');
     await reconnect(store);
@@ -85,7 +85,7 @@ describe('a password', () => {
     expect(store.lastError()).toBeUndefined();
   });
 
-  test('that changes on the server first fails no query while connections are open', async () => {
+  test('fails no query on open connections when the password changes on the server first', async () => {
     const store = await ready(login.config);
     await onServer('rotated-2');
     await burst(store);

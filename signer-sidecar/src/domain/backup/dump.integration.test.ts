@@ -76,7 +76,7 @@ describe('a dump of the signer database', () => {
     expect(Object.keys(rows).filter((table) => table.startsWith('ledger'))).toEqual([]);
   });
 
-  it('from an earlier version loads into the current schema', async () => {
+  it('loads a dump from an earlier version into the current schema', async () => {
     const former = await inEmbedded(async (queries, exec) => {
       await migrate(queries, exec);
       await exec(`${SIGNER_ROWS}
@@ -91,7 +91,7 @@ describe('a dump of the signer database', () => {
     expect(again.join()).toContain('"followed":false');
   });
 
-  it('is refused if it is truncated, lacks a row or comes from a newer version', async () => {
+  it('refuses a dump that is truncated, lacks a row or comes from a newer version', async () => {
     const lines = await signerLines();
     await expect(load(lines.slice(0, -1))).rejects.toThrow('truncated');
     await expect(load(lines.filter((line) => !line.includes('"t":"audit_heads"')))).rejects.toThrow(
@@ -101,7 +101,7 @@ describe('a dump of the signer database', () => {
     await expect(load([newer, ...lines.slice(1)])).rejects.toThrow('newer version');
   });
 
-  it('is refused by a database that is not empty', async () => {
+  it('refuses to load into a database that is not empty', async () => {
     const lines = await signerLines();
     const over = inEmbedded(async (queries, exec) => {
       await migrate(queries, exec);

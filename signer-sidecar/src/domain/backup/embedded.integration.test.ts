@@ -95,7 +95,7 @@ async function backUpDatabase() {
 }
 
 describe('an embedded database', () => {
-  it('is awaited while Tessera starts, and copied whole once writes stop', async () => {
+  it('waits for the database while Tessera starts, and copies it whole once writes stop', async () => {
     const block = Buffer.alloc(MEBIBYTE, 7);
     const writes = (async () => {
       for (let count = 0; count < 20; count++) {
@@ -110,7 +110,7 @@ describe('an embedded database', () => {
   }, 60_000);
 
   it.skipIf(h2Jar === undefined)(
-    'of real H2 (H2_JAR) is a consistent snapshot when copied during inserts',
+    'copies a consistent snapshot of real H2 (H2_JAR) during inserts',
     async () => {
       rmSync(h2, { force: true });
       const shell = (folderOf: string) => {
@@ -172,7 +172,7 @@ describe('an embedded database', () => {
     expect(got.length).toBe(1);
   });
 
-  it('is served only to the backup role, which gets no other endpoint', async () => {
+  it('serves the database only to the backup role, which gets no other endpoint', async () => {
     const statusFor = async (role: string, path: string) => {
       const agent = new Agent({ connect: { ...pem(role), servername: 'localhost' } });
       const { statusCode, body } = await request(`${tessera().url}${path}`, { dispatcher: agent });

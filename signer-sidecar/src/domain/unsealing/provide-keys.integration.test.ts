@@ -228,7 +228,7 @@ test.each(Object.entries(savedAs))("Tessera's key file saved as %s reaches Tesse
 });
 
 describe('the database password', () => {
-  test("is encrypted into Tessera's configuration with a new master secret at each start", async () => {
+  test("encrypts the password into Tessera's configuration with a new master secret at each start", async () => {
     const template = { jdbc: { url: 'jdbc:postgresql://db/tessera', username: 'tessera' }, peer: [] };
     writeFileSync(join(folder, 'template.json'), JSON.stringify(template));
     writeFileSync(join(folder, 'password'), 'p@ss wörd\n');

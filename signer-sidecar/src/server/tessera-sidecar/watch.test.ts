@@ -33,7 +33,7 @@ it('reports a read-only database, keeps the pod ready and retries the write soon
   expect(testWrite).toHaveBeenCalledTimes(3);
 });
 
-it('is not ready until the peers are registered', async () => {
+it('the sidecar is not ready until the peers are registered', async () => {
   let introduced = false;
   const watch = new TesseraWatch({
     tessera: {

@@ -67,7 +67,7 @@ function cluster(destination: object = VOLUME) {
 }
 
 describe('the destination of a QuorumBackup', () => {
-  it('is checked after the first backup and every ten minutes, keeping the last result meanwhile', async () => {
+  it('checks the destination after the first backup and every ten minutes, keeping the last result meanwhile', async () => {
     const { backup, observe, end, jobs } = cluster();
     delete backup.status.lastBackup;
     expect(await observe()).toMatchObject({ error: expect.stringContaining('no backup') });
@@ -88,7 +88,7 @@ describe('the destination of a QuorumBackup', () => {
     expect(jobs()).toHaveLength(1);
   });
 
-  it('is checked again on request, after a new backup, and when the destination changes', async () => {
+  it('checks again on request, after a new backup, and when the destination changes', async () => {
     const { backup, observe, end, jobs } = cluster();
     const changes = [
       () => (backup.metadata.annotations[CHECK_DESTINATION_ANNOTATION] = 'now'),
@@ -121,7 +121,7 @@ describe('the destination of a QuorumBackup', () => {
     expect(await observe(120)).toMatchObject({ error: 'bucket b cannot be reached' });
   });
 
-  it('is checked again when the pod with the result was deleted', async () => {
+  it('checks again when the pod with the result was deleted', async () => {
     const { observe, end, losePods, jobs } = cluster();
     await observe();
     end(found('first'));
@@ -132,7 +132,7 @@ describe('the destination of a QuorumBackup', () => {
     expect(jobs()).not.toEqual(before);
   });
 
-  it('is the only egress of the check pod when it is a bucket', async () => {
+  it('allows the check pod egress only to the bucket', async () => {
     const { observe, policies } = cluster(S3);
     await observe();
     const storage = { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'storage' } } };

@@ -57,7 +57,7 @@ describe('the payload database', () => {
   const server = (host: string, podLabels?: object) =>
     read({ postgres: { host, name: 'd', user: 'u', certificate: {}, podLabels } });
 
-  it('is observed through the running pods and volumes of its CloudNativePG Cluster', async () => {
+  it('observes the database through the running pods and volumes of its CloudNativePG Cluster', async () => {
     const observed = await read({ clusterRef: { name: 'payloads' } });
     expect(requests).toEqual([[PODS, { namespace: 'demo-alpha-tessera', labelSelector: 'cnpg.io/cluster=payloads' }]]);
     expect(observed.database).toMatchObject({
@@ -65,13 +65,13 @@ describe('the payload database', () => {
     });
   });
 
-  it('is observed through its declared labels in a namespace of the organization', async () => {
+  it('observes the database through its declared labels in a namespace of the organization', async () => {
     const observed = await server('db.demo-alpha.svc', { app: 'postgres', tier: 'data' });
     expect(requests).toEqual([[PODS, { namespace: 'demo-alpha', labelSelector: 'app=postgres,tier=data' }]]);
     expect(observed.database).toMatchObject({ value: [{ pod: { kubeNode: 'machine-of-payloads-1' } }] });
   });
 
-  it('is not observed in a foreign namespace or without labels', async () => {
+  it('does not observe a database in a foreign namespace or without labels', async () => {
     expect(await server('db.data.svc', { app: 'postgres' })).toEqual({});
     expect(await server('db.demo-bravo.svc', { app: 'postgres' })).toEqual({});
     expect(await server('db.demo-alpha.svc')).toEqual({});
@@ -93,7 +93,7 @@ describe('vault credentials', () => {
     return observed && 'value' in observed ? observed.value.map(({ fingerprint }) => fingerprint) : [];
   };
 
-  it('are fingerprinted per field and never exposed', async () => {
+  it('fingerprints each credential field and never exposes it', async () => {
     const [role, secret] = await fingerprints({ roleId: 'a-role', secretId: 'a-secret' });
     expect(await fingerprints({ roleId: 'a-role\n', secretId: 'another' })).toEqual([
       role,

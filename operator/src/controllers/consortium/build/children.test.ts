@@ -84,12 +84,12 @@ describe('children', () => {
     expect(own(observe(segmented))).toBe(own(observe()));
   });
 
-  it('have no owner, so deleting a Consortium does not garbage-collect them', () => {
+  it('sets no owner, so deleting a Consortium does not garbage-collect its children', () => {
     for (const { manifest } of childrenFor(observe()))
       expect(manifest.metadata.ownerReferences, manifest.metadata.name).toBeUndefined();
   });
 
-  it('are identical for the same observation', () => {
+  it('builds identical children for the same observation', () => {
     expect(yaml(childrenFor(observe()))).toBe(yaml(childrenFor(observe())));
   });
 

@@ -23,15 +23,18 @@ const decide = (change: Partial<ForkInput>) =>
   });
 
 describe('a new transition', () => {
-  it('is accepted when every node can restart before its block', () => {
+  it('accepts a transition when every node can restart before its block', () => {
     expect(decide({ declared: [fork(1131)] })).toEqual({ accepted: [fork(1131)], margin: 130 });
   });
 
-  it.each([1, 999, 1000, 1001, 1130])('is refused at block %i, naming the earliest possible block', (block) => {
-    const { accepted, refusal } = decide({ declared: [fork(block)] });
-    expect(accepted).toEqual([]);
-    expect(refusal).toMatch(/earliest.* 1131\b/);
-  });
+  it.each([1, 999, 1000, 1001, 1130])(
+    'refuses a transition at block %i, naming the earliest possible block',
+    (block) => {
+      const { accepted, refusal } = decide({ declared: [fork(block)] });
+      expect(accepted).toEqual([]);
+      expect(refusal).toMatch(/earliest.* 1131\b/);
+    },
+  );
 
   it('needs a known chain height on an existing chain, but not on a new one', () => {
     const unknown = { declared: [fork(5)], head: undefined };
@@ -73,7 +76,7 @@ describe('an accepted transition', () => {
     expect(refusal).toMatch(/only remaining/);
   });
 
-  it('is recovered from stored configurations when the status is lost, if it is unchanged', () => {
+  it('recovers an unchanged transition from stored configurations when the status is lost', () => {
     const stored = new Set([forkKey(fork(500))]);
     const lost = { stored, old: true };
     expect(decide({ ...lost, declared: [fork(500)] })).toEqual({ accepted: [fork(500)], margin: 130 });
@@ -97,7 +100,7 @@ describe('the genesis with transitions', () => {
     expect(configHash).not.toBe(withForks(genesis, []).configHash);
   });
 
-  it('is the unchanged genesis when there are none', () => {
+  it('returns the unchanged genesis without transitions', () => {
     expect(withForks(genesis, []).text).toBe(genesis);
   });
 });

@@ -69,16 +69,16 @@ describe('TransitionReady', () => {
     expect(status.transitions).toEqual([{ ...transition, passed: false }]);
   });
 
-  it('is True when every node reports the new configuration', () => {
+  it('reports True when every node has the new configuration', () => {
     expect(transitionState(network(10, () => target))).toMatchObject({ value: 'True', reason: 'TransitionConfirmed' });
   });
 
-  it('is TransitionImminent when less time is left than a rollout takes', () => {
+  it('reports TransitionImminent when less time is left than a rollout takes', () => {
     const near = network(1990, (index) => (index ? target : 'old'), { status: acceptedStatus });
     expect(transitionState(near)).toMatchObject({ value: 'False', reason: 'TransitionImminent' });
   });
 
-  it('is TransitionMissed when the block passes while a node lacks the transition', () => {
+  it('reports TransitionMissed when the block passes while a node lacks the transition', () => {
     const past = network(2001, (index) => (index ? target : 'old'), { status: acceptedStatus });
     const { reason, message, status } = transitionState(past);
     expect(reason).toBe('TransitionMissed');
@@ -136,7 +136,7 @@ describe('TransitionReady', () => {
     expect(transitionState(network(1840, () => 'old', { spec: remote })).reason).toBe('TransitionRefused');
   });
 
-  it('is absent without transitions', () => {
+  it('omits the condition without transitions', () => {
     expect(transitionState(network(10, () => 'old', { spec: { transitions: undefined } })).value).toBeUndefined();
   });
 });

@@ -111,7 +111,7 @@ describe('a signer with placement Deployment', () => {
     expect(config.tessera).toBeUndefined();
   });
 
-  it('is selected by its Service, and has egress only to gateways and the database', () => {
+  it("the signer's pods are selected by its Service, and have egress only to gateways and the database", () => {
     const [service, policy, , , , pods] = manifests(placed());
     expect(pods.spec.template.metadata!.labels).toMatchObject(service.spec.selector!);
     const to = policy.spec.egress!.map((rule) => rule.ports![0]?.port);
@@ -179,14 +179,14 @@ describe('a signer with placement Deployment', () => {
     });
   });
 
-  it('is not Ready on a Deployment status that predates a change', () => {
+  it('does not report Ready from a Deployment status that predates a change', () => {
     const both = deployment({ observedGeneration: 2, readyReplicas: 2, updatedReplicas: 2 });
     expect(podsVerdict(placed({ pods: { ...reading, deployment: both, changing: true } }))?.reason).toBe(
       'SignersStarting',
     );
   });
 
-  it('is the only kind of signer with a SignersReady condition', () => {
+  it('sets SignersReady only with placement Deployment', () => {
     expect(podsCondition(observation())).toEqual([]);
     expect(podsVerdict(observation())).toBeUndefined();
   });

@@ -100,7 +100,7 @@ describe('a node that adopts chain data', () => {
     expect(await statefulSet('taken')).toBeUndefined();
   });
 
-  it('is validated again after the Job is deleted, and starts on the existing volume if the data matches', async () => {
+  it('validates the data again after the Job is deleted, and starts on the existing volume if it matches', async () => {
     const [job] = await jobs('taken');
     await client.delete(PODS, { namespace, name: `${job!.metadata.name}-1` }, { gracePeriodSeconds: 0 });
     await client.delete(JOBS, { namespace, name: job!.metadata.name }, { propagationPolicy: 'Background' });

@@ -26,7 +26,7 @@ const read = (settings: object, fields: Record<string, string> = {}) =>
   });
 
 describe('a chain data report', () => {
-  it('is accepted with the same block 0 and settings, despite the zero values that geth adds', () => {
+  it('accepts data with the same block 0 and settings, despite the zero values that geth adds', () => {
     const zero = `0x${'00'.repeat(20)}`;
     const written = {
       ...config,
@@ -87,7 +87,7 @@ describe('a chain data report', () => {
       { transitions: [{ block: 0, privacyEnhancementsEnabled: true }] },
       { transitions: undefined, privacyEnhancementsBlock: 0 },
     ],
-  ])('is accepted when the data has %s', (_, declared, stored) => {
+  ])('accepts data that has %s', (_, declared, stored) => {
     const text = JSON.stringify({ config: { ...config, ...declared } });
     expect(evaluateAdoption(read({ ...config, ...stored }), text).kind).toBe('fits');
   });
@@ -97,7 +97,7 @@ describe('a chain data report', () => {
     ['a byte order mark', `\uFEFF${genesis}`, 'fits'],
     ['no config', '{}', 'refused'],
     ['invalid JSON', '{', 'refused'],
-  ])('is evaluated against a genesis with %s', (_, text, kind) => {
+  ])('evaluates the data against a genesis with %s', (_, text, kind) => {
     expect(evaluateAdoption(read(config), text).kind).toBe(kind);
   });
 
@@ -142,13 +142,13 @@ describe('a chain data report', () => {
     ['other', {}, 'refused', 'spec.genesis.import'],
     ['raft', {}, 'refused', 'raft-wal'],
     ['used', {}, 'used', 'geth process'],
-  ])('with state %s gets the matching verdict and message', (state, fields, kind, expectedText) => {
+  ])('gives the matching verdict and message for state %s', (state, fields, kind, expectedText) => {
     const verdict = evaluateAdoption(report({ state, ...fields } as Record<string, string>), genesis);
     expect(verdict.kind).toBe(kind);
     expect(verdict.message).toContain(expectedText);
   });
 
-  it('is refused when truncated, and is not parsed without a valid state', () => {
+  it('refuses a truncated report, and parses none without a valid state', () => {
     expect(
       evaluateAdoption(report({ state: 'read', declared: declaredHash, config: '{"chainId":7,' }), genesis).kind,
     ).toBe('refused');

@@ -304,7 +304,7 @@ describe('a validator stuck in a late round', () => {
     comesBack = true;
   });
 
-  it('is not restarted if that would change its template, even when the cache lags', async () => {
+  it('does not restart the validator if that would change its template, even when the cache lags', async () => {
     revisions = { alpha: 'two' };
     newest = { bravo: 'two' };
     const recovery = new Recovery(deps);
@@ -315,7 +315,7 @@ describe('a validator stuck in a late round', () => {
     expect(deleted).toEqual(['charlie-validator-0']);
   });
 
-  it('is not restarted while suspended or paused, which is reported once', async () => {
+  it('does not restart a suspended or paused validator, and reports that once', async () => {
     nodeChanges = {
       alpha: { spec: { suspend: true } },
       bravo: { spec: { rollout: { paused: true } } },

@@ -204,7 +204,7 @@ describe('a rollout', () => {
     await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
   });
 
-  it('is completed by a restarted operator', async () => {
+  it('a restarted operator completes the rollout', async () => {
     await operator.stop();
     operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], gateways);
     expect(await holder()).toBe(`${namespace}/${VALIDATOR}`);

@@ -25,11 +25,11 @@ describe("geth's last exit", () => {
     ['SIGKILL', pod({ deleting: true, geth: { state: ended(137) } }), false, /killed.*code 137/],
     ['panic', pod({ geth: { lastState: ended(2) } }), false, /crashed/],
     ['a startup error', pod({ geth: { lastState: ended(1, 'Error') } }), false, /code 1 \(Error\)/],
-  ])('is classified and explained for %s', (_, subject, graceful, message) => {
+  ])('classifies and explains the exit for %s', (_, subject, graceful, message) => {
     expect(stopOf(subject)).toMatchObject({ graceful, message: expect.stringMatching(message), time: finishedAt });
   });
 
-  it('is unknown while geth runs, and unclean when a running pod disappears', () => {
+  it('reports no exit while geth runs, and an unclean one when a running pod disappears', () => {
     const running = pod({ geth: { state: { running: { startedAt: finishedAt } } } });
     expect(stopOf(running)).toBeUndefined();
     expect(stopOfDeletedPod(running, NOW)).toMatchObject({ graceful: false, time: '2026-03-01T12:00:00Z' });
@@ -120,7 +120,7 @@ describe('head verification after an unclean exit', () => {
     expect(await observeWith({ startedAt: finishedAt })).toBeUndefined();
   });
 
-  it('is not cleared by a clean shutdown, even if the status lacks the unclean exit', async () => {
+  it('a clean shutdown does not clear an unverified head, even if the status lacks the unclean exit', async () => {
     const later = '2026-03-01T11:59:30Z';
     const cleanly = pod({ geth: { state: { terminated: { exitCode: 0, finishedAt: later } } } });
     const behind = { reachable: true, blockNumber: 900 };
