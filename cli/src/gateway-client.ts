@@ -7,7 +7,7 @@ export type GatewayClientOptions = { readonly token: string } & (
 );
 
 export class GatewayError extends Error {
-  override name = 'DoorError';
+  override name = 'GatewayError';
   readonly reason: string;
 
   constructor(status: number, { title, action, reason }: { title?: string; action?: string; reason?: string }) {

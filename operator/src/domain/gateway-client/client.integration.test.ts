@@ -83,7 +83,7 @@ describe('the ops port client', () => {
     ['is not listening', () => ({ port: 1 }), 'unreachable'],
   ])('reports as unreachable a gateway that %s', async (_, change, kind) => {
     const gateways = client(() => credentials);
-    await expect(gateways.status({ ...target, ...change() })).rejects.toMatchObject({ name: 'DoorError', kind });
+    await expect(gateways.status({ ...target, ...change() })).rejects.toMatchObject({ name: 'GatewayError', kind });
     await gateways.close();
   });
 

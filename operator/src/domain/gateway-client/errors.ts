@@ -6,7 +6,7 @@ export type GatewayErrorKind = 'credentials' | 'unreachable' | 'refused' | 'answ
 
 /** A failed request to a sidecar's ops port. The message names the target and the reason, and contains no secret. */
 export class GatewayError extends Error {
-  override readonly name = 'DoorError';
+  override readonly name = 'GatewayError';
   readonly kind: GatewayErrorKind;
 
   constructor(kind: GatewayErrorKind, message: string, options?: ErrorOptions) {

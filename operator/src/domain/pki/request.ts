@@ -56,7 +56,7 @@ export interface EnsuredCertificate {
 
 /** The namespace has no CA yet. The Consortium controller creates it, so callers wait and do not stall. */
 export class CaMissingError extends Error {
-  override readonly name = 'AuthorityMissingError';
+  override readonly name = 'CaMissingError';
 }
 
 /** The CA exists but is damaged or expired. Existing certificates work until they expire. */

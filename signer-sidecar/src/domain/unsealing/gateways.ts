@@ -20,7 +20,7 @@ export class KeyRefusedError extends Error {
 
 /** No gateway unsealed the key in time. */
 export class GatewaysUnavailableError extends Error {
-  override name = 'DoorsAwayError';
+  override name = 'GatewaysUnavailableError';
 }
 
 export type UnsealParts = {
