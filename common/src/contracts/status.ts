@@ -8,7 +8,7 @@ export interface ReplicationObservation {
   time: string;
   /** Number of connected replicas, in any state. */
   connected: number;
-  /** Number of those that are streaming. Also 0 if the gateway's database user lacks `pg_monitor`. */
+  /** Number of streaming replicas. Also 0 if the gateway's database user lacks `pg_monitor`. */
   following: number;
   /** Replay lag of the most up-to-date replica. */
   lagBytes?: number;

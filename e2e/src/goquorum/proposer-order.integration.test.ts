@@ -13,7 +13,7 @@ const keysOf = (numbers: readonly number[]) =>
   });
 /** Keys whose addresses GoQuorum sorts differently after a validator restart: 0xA561…, 0xc396…, 0xd41c…, 0xDbc2…. */
 const keys = keysOf([30, 26, 7, 12]);
-/** A second such set: 0x2B5A…, 0x7E5F…, 0xc396…, 0xDbc2…. */
+/** Another set that is reordered after a restart: 0x2B5A…, 0x7E5F…, 0xc396…, 0xDbc2…. */
 const otherKeys = keysOf([2, 1, 26, 12]);
 
 describe.skipIf(binary === undefined)(

@@ -67,7 +67,7 @@ it("the Job opens an embedded database in its Tessera's image, with only the scr
 interface Engine {
   readonly name: string;
   readonly available: boolean;
-  /** Directory of its jars. */
+  /** Directory with the engine's jars. */
   readonly jars: string;
   /** Installs a `java` command in this directory, unless the host's is used. */
   install(folder: string): void;

@@ -124,7 +124,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
     expect(without.left()).toEqual([expect.stringMatching(/\.hprof$/)]);
   });
 
-  test('leave no file after a crash', async () => {
+  test('the JVM leaves no file after a crash', async () => {
     const withOptions = await waiting('crash', options);
     withOptions.child.kill('SIGSEGV');
     await once(withOptions.child, 'exit');

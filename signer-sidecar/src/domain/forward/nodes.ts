@@ -42,7 +42,7 @@ export class KnownNode implements NodeView {
   readonly own: boolean;
   readonly upstream: Upstream;
   readonly webSocketUrl: string;
-  /** Name of its TesseraNode. */
+  /** Name of the node's TesseraNode. */
   readonly tessera: string | undefined;
   up = true;
   head: Head | undefined;
