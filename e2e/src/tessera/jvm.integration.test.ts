@@ -105,7 +105,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
     expect(perfData(child.pid!)).toBe(false);
   });
 
-  test('make the process exit on out-of-memory without a heap dump', async () => {
+  test('the JVM exits on out-of-memory without a heap dump', async () => {
     const withOptions = java('full', options, 'fill');
     const [code] = await once(withOptions.child, 'exit');
     expect([code, withOptions.left()]).toEqual([3, []]);
@@ -114,7 +114,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
     expect(without.left()).toEqual([expect.stringMatching(/\.hprof$/)]);
   });
 
-  test('cannot be overridden by _JAVA_OPTIONS or JAVA_TOOL_OPTIONS', async () => {
+  test('_JAVA_OPTIONS and JAVA_TOOL_OPTIONS cannot override the options', async () => {
     const environment = { _JAVA_OPTIONS: '-XX:+HeapDumpOnOutOfMemoryError', JAVA_TOOL_OPTIONS: '-Dany=1' };
     const withOptions = java('environment', options, 'fill', environment);
     await once(withOptions.child, 'exit');
@@ -136,7 +136,7 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
     expect(without.left()).toEqual([expect.stringMatching(/^hs_err_pid/)]);
   });
 
-  test('prevent jcmd from attaching to dump the heap', async () => {
+  test('jcmd cannot attach to dump the heap', async () => {
     const withOptions = await waiting('attach', options);
     const dump = (pid: number, name: string) =>
       spawnSync('jcmd', [`${pid}`, 'GC.heap_dump', join(folder, name)], { encoding: 'utf8', timeout: 60_000 });
