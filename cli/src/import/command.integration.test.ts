@@ -265,6 +265,11 @@ describe('output', () => {
     expect([blockers, steps.some(({ title }) => title.startsWith('Restart'))]).toEqual([[], needed]);
   });
 
+  test('reads the zero bytes of /proc/PID/cmdline as separators, not as UTF-16', async () => {
+    const report = await plan({}, ...file('command-line', 'geth\0--mine\0--networkid\u000011\0'));
+    expect(codes(report.blockers)).toEqual(['command-line-mismatch']);
+  });
+
   test('a long recommit interval needs no step', async () => {
     const report = await plan({}, ...file('command-line', 'geth --miner.recommit 1m30s'));
     expect(JSON.stringify(report)).not.toMatch(/recommit/i);

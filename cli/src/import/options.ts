@@ -7,8 +7,9 @@ import {
   NAME_LENGTH,
   ORGANIZATION_NAME_LENGTH,
 } from '@quorum-operator/common/api/common.ts';
+import { decodeText } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
-import { decodeSecret, decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
+import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { oneOf, type ValuesOf } from '../command-line.ts';
 import { outputOption } from '../options.ts';
 import { isJwt, tokenIn } from '../proxy/token.ts';
@@ -157,4 +158,4 @@ function read(option: string, file: string): Promise<Buffer> {
   });
 }
 
-const readText = async (option: string, file: string): Promise<string> => decodeSecret(await read(option, file));
+const readText = async (option: string, file: string): Promise<string> => decodeText(await read(option, file));
