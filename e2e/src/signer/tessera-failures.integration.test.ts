@@ -118,24 +118,24 @@ for (const [name, program] of [
       await organization?.remove();
     }, 60_000);
 
-    test.skipIf(!program)('returns the same payload reads as geth while Tessera is up (GOQUORUM_BIN)', async () => {
-      const unknown = `0x${'ab'.repeat(32)}`;
-      const plain = (await mined({ to: from })).hash;
-      const calls = [
-        ...[sent.input, sent.input.slice(2), unknown + unknown.slice(2), `0x${'00'.repeat(64)}`, unknown].map((one) => [
-          'eth_getQuorumPayload',
-          one,
-        ]),
-        ...['eth_getPrivateTransactionByHash', 'eth_getPrivateTransactionReceipt'].flatMap((method) =>
-          [sent.hash, plain, unknown, '0x12'].map((hash) => [method, hash]),
-        ),
-      ] as [string, string][];
-      for (const call of calls) {
-        const { result, error } = await callGateway(...call);
-        const expected = await atNode('member', ...call).catch(({ code }) => code);
-        expect(error?.code ?? result, call.join()).toEqual(expected);
-      }
-    });
+    if (name !== 'the stand-in')
+      test('returns the same payload reads as geth while Tessera is up', async () => {
+        const unknown = `0x${'ab'.repeat(32)}`;
+        const plain = (await mined({ to: from })).hash;
+        const calls = [
+          ...[sent.input, sent.input.slice(2), unknown + unknown.slice(2), `0x${'00'.repeat(64)}`, unknown].map(
+            (one) => ['eth_getQuorumPayload', one],
+          ),
+          ...['eth_getPrivateTransactionByHash', 'eth_getPrivateTransactionReceipt'].flatMap((method) =>
+            [sent.hash, plain, unknown, '0x12'].map((hash) => [method, hash]),
+          ),
+        ] as [string, string][];
+        for (const call of calls) {
+          const { result, error } = await callGateway(...call);
+          const expected = await atNode('member', ...call).catch(({ code }) => code);
+          expect(error?.code ?? result, call.join()).toEqual(expected);
+        }
+      });
 
     test("counts payloads against the request's response size limit", async () => {
       const key = await tessera.running!.payloads.send(
