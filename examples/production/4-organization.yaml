@@ -1,4 +1,4 @@
-# What every organization runs: a signer, a validator and a nightly backup.
+# Resources of every organization: a signer, a validator and a nightly backup.
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
 metadata:
