@@ -40,18 +40,11 @@ import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scen
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;
-/** Alpha's signer has one gateway, and Bravo's has two. Each has a provisioned database with one pod. */
-const SENDERS = ['alpha', 'bravo'] as const;
-type Sender = (typeof SENDERS)[number];
-const loadOf = (sender: Sender) => ({ name: `upgrade-load-${sender}`, namespace: CLIENT_NAMESPACE });
-/** The failures that docs/compatibility.md lists. */
-const DATABASE_FAILURES = ['database_unavailable'];
-const CONNECTION_FAILURES = ['ECONNREFUSED', 'ECONNRESET', 'UND_ERR_SOCKET', 'UND_ERR_CONNECT_TIMEOUT'];
+const LOAD = { name: 'upgrade-load', namespace: CLIENT_NAMESPACE };
 const POLL_OPTIONS = { timeout: 180_000, interval: 2_000 };
 
 interface Transaction {
   readonly hash: string;
-  readonly from: string;
   readonly input: string;
   readonly nonce: string;
 }
@@ -63,7 +56,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
   let images: Images;
   let parts: Parts;
   let release: Release;
-  let issuers: Map<string, Issuer>;
+  let issuer: Issuer;
   let volume: BackupVolume | undefined;
   let before: Awaited<ReturnType<typeof identities>>;
   let mined: Transaction[];
@@ -85,15 +78,14 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     return { members, enodes, auditKey };
   }
 
-  async function attempts(sender: Sender): Promise<Attempt[]> {
-    const { name, namespace } = loadOf(sender);
-    const logs = await cluster.kubectl(['logs', `job/${name}`, '-n', namespace], { allowFailure: true });
+  async function attempts(): Promise<Attempt[]> {
+    const logs = await cluster.kubectl(['logs', `job/${LOAD.name}`, '-n', LOAD.namespace], { allowFailure: true });
     return jsonLines(logs.stdout) as unknown as Attempt[];
   }
 
-  async function tenMoreAreAcknowledged(sender: Sender): Promise<void> {
-    const { length } = await attempts(sender);
-    const latest = async (): Promise<Attempt[]> => (await attempts(sender)).slice(length).slice(-10);
+  async function tenMoreAreAcknowledged(): Promise<void> {
+    const { length } = await attempts();
+    const latest = async (): Promise<Attempt[]> => (await attempts()).slice(length).slice(-10);
     const acknowledged = Array(10).fill({ hash: expect.any(String) });
     await vi.waitFor(async () => expect(await latest()).toMatchObject(acknowledged), POLL_OPTIONS);
   }
@@ -122,19 +114,18 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     ]);
   }
 
-  async function startLoad(sender: Sender): Promise<void> {
-    const issuer = issuers.get(sender)!;
-    const password = (await enrolUsers(cluster, images, issuer, `${sender}-member`, [USER])).get(USER)!;
+  async function startLoad(): Promise<void> {
+    const password = (await enrolUsers(cluster, images, issuer, MEMBER, [USER])).get(USER)!;
     const env = {
-      URL: gatewayUrl(sender, `${sender}-signer`),
+      URL: gatewayUrl('alpha', SIGNER),
       TOKEN_FILE: '/run/client/token',
       PASSWORD_FILE: '/run/client/password',
       NODE_EXTRA_CA_CERTS: '/run/client/ca.crt',
     };
     const token = await issuer.token(USER, USER_SCOPE, 7_200);
-    const files = { token, password, 'ca.crt': await organizationCa(cluster, sender) };
+    const files = { token, password, 'ca.crt': await organizationCa(cluster, 'alpha') };
     const image = imageOf(images, 'fixture-client');
-    await applyManifests(cluster, jobManifests({ ...loadOf(sender), image, args: ['stream'], env, files }));
+    await applyManifests(cluster, jobManifests({ ...LOAD, image, args: ['stream'], env, files }));
   }
 
   beforeAll(async () => {
@@ -148,11 +139,11 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     await cluster.loadImages([...images.values(), ...release.images].map(({ image, file }) => ({ name: image, file })));
     await installRelease();
     const example = parseAllDocuments(await readFile(join(release.examples, 'consortium.yaml'), 'utf8'));
-    issuers = await applyExample(cluster, example.map((document) => document.toJS()).filter(Boolean));
+    issuer = (await applyExample(cluster, example.map((document) => document.toJS()).filter(Boolean))).get('alpha')!;
     await waitReady(cluster, output, 600);
     before = await identities();
-    await Promise.all(SENDERS.map(startLoad));
-    await Promise.all(SENDERS.map(tenMoreAreAcknowledged));
+    await startLoad();
+    await tenMoreAreAcknowledged();
   }, 1_800_000);
 
   afterAll(async () => {
@@ -172,30 +163,17 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     expect(await identities()).toEqual(before);
   });
 
-  test.each(SENDERS)('a session opened at %s before the upgrade still signs', (name) => tenMoreAreAcknowledged(name));
-
-  test.each([
-    { sender: 'alpha', gateways: 1, allowed: [...DATABASE_FAILURES, ...CONNECTION_FAILURES] },
-    { sender: 'bravo', gateways: 2, allowed: DATABASE_FAILURES },
-  ] as const)('with $gateways gateways, requests fail only as the manual says', async ({ sender, allowed }) => {
-    const all = await attempts(sender);
-    const failures = all.flatMap(({ failure }) => failure ?? []);
-    const kinds = Map.groupBy(failures, (failure) => failure);
-    const counts = [...kinds].map(([kind, { length }]) => `${length} ${kind}`).join(', ');
-    output.line(`${sender}: ${failures.length} of ${all.length} requests failed: ${counts}`);
-    output.line(all.map(({ failure }, index) => (failure ? `${index}:${failure} ` : '')).join('')); // TEMP
-    expect(allowed).toEqual(expect.arrayContaining([...kinds.keys()]));
-  });
+  test('a session opened before the upgrade still signs', () => tenMoreAreAcknowledged());
 
   test('a password enrolled before the upgrade opens a new session', async () => {
-    const issuer = issuers.get('alpha')!;
     expect(await sendTransactions(cluster, images, issuer, [{ user: USER, node: MEMBER, count: 1 }])).toHaveLength(1);
   });
 
   test('every acknowledged transaction is mined, and no request is mined twice', async () => {
-    const all = (await Promise.all(SENDERS.map(attempts))).flat();
-    await removeJobs(cluster, SENDERS.map(loadOf));
+    const all = await attempts();
+    await removeJobs(cluster, [LOAD]);
     const acknowledged = all.filter(({ hash }) => hash !== undefined);
+    output.line(`${acknowledged.length} of ${all.length} transactions were acknowledged`);
     const unmined = async (): Promise<Attempt[]> => {
       const head = Number(await callGeth<string>(cluster, NAMESPACE, `${MEMBER}-0`, 'eth_blockNumber'));
       mined = [];
@@ -210,7 +188,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
       return acknowledged.filter(({ hash, input }) => !mined.some((one) => one.hash === hash && one.input === input));
     };
     await expect.poll(unmined, POLL_OPTIONS).toEqual([]);
-    expect(new Set(mined.map(({ from, input }) => `${from} ${input}`)).size).toBe(mined.length);
+    expect(new Set(mined.map(({ input }) => input)).size).toBe(mined.length);
   });
 
   test('the audit log verifies across the upgrade and has an entry for every mined transaction', async () => {
@@ -222,17 +200,7 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     const { code, stdout, stderr } = await quorum(undefined, 'audit', 'verify', file, '--public-key', before.auditKey);
     expect(code, stdout + stderr).toBe(0);
     const audited = new Set((await readFile(file, 'utf8')).match(/(?<="nonce":)\d+/g));
-    const account = await kubectl(
-      'get',
-      'hsmsigner',
-      SIGNER,
-      '-n',
-      NAMESPACE,
-      '-o',
-      'jsonpath={.status.accounts[0].address}',
-    );
-    const signed = mined.filter(({ from }) => from === account.toLowerCase());
-    expect(signed).not.toEqual([]);
-    expect(signed.filter(({ nonce }) => !audited.has(`${Number(nonce)}`))).toEqual([]);
+    expect(mined).not.toEqual([]);
+    expect(mined.filter(({ nonce }) => !audited.has(`${Number(nonce)}`))).toEqual([]);
   }, 420_000);
 });

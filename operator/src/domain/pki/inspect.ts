@@ -1,7 +1,4 @@
-// @peculiar/x509 needs this polyfill when it is loaded.
-import 'reflect-metadata';
 import { createHash, createPrivateKey, X509Certificate as NodeCertificate } from 'node:crypto';
-import { SubjectAlternativeNameExtension, X509Certificate } from '@peculiar/x509';
 import { memoize } from '@quorum-operator/common/base/memoize.ts';
 import {
   type CertificateSubject,
@@ -41,28 +38,38 @@ export const inspect: (pem: string) => CertificateFields = memoize(readCertifica
 
 function readCertificate(pem: string): CertificateFields {
   const certificate = new NodeCertificate(firstCertificate(pem));
-  // Node.js provides names only as escaped text.
-  const decoded = new X509Certificate(new Uint8Array(certificate.raw));
-  const alternatives = certificate.subjectAltName ? decoded.getExtension(SubjectAlternativeNameExtension) : null;
-  const names = (kind: string): string[] =>
-    alternatives?.names.items.filter(({ type }) => type === kind).map(({ value }) => value) ?? [];
+  const names = (kind: AlternativeNameKind): string[] => alternativeNames(certificate, kind);
   // Node's types say `string[]`, but it is undefined when the extension is missing.
   const purposes: readonly string[] = certificate.keyUsage ?? [];
   return {
-    commonName: decoded.subjectName.getField('CN')[0] ?? '',
+    commonName: [certificate.toLegacyObject().subject?.CN].flat()[0] ?? '',
     issuer: (certificate.issuer ?? '').split('\n').join(', '),
     notBefore: certificate.validFromDate,
     notAfter: certificate.validToDate,
     fingerprint: certificate.fingerprint256.replaceAll(':', '').toLowerCase(),
     authority: certificate.ca,
-    dnsNames: names('dns')
+    dnsNames: names('DNS')
       .map((name) => name.toLowerCase())
       .sort(),
-    ipAddresses: names('ip').map(normalAddress).sort(),
-    uris: names('url').sort(),
+    ipAddresses: names('IP Address').map(normalAddress).sort(),
+    uris: names('URI').sort(),
     usages: (['server', 'client'] as const).filter((usage) => purposes.includes(USAGE_OID[usage])),
     keyKind: (['ec', 'rsa'] as const).find((kind) => kind === certificate.publicKey.asymmetricKeyType),
   };
+}
+
+type AlternativeNameKind = 'DNS' | 'IP Address' | 'URI';
+
+/**
+ * Reads the names of one kind from Node.js's `KIND:value, …` text. A value with a comma or a quote is a JSON string whose
+ * commas are escaped, so a name cannot pose as two. An ASN.1 library would take longer than issuing the certificate.
+ */
+function alternativeNames({ subjectAltName = '' }: NodeCertificate, kind: AlternativeNameKind): string[] {
+  return subjectAltName
+    .split(', ')
+    .filter((entry) => entry.startsWith(`${kind}:`))
+    .map((entry) => entry.slice(kind.length + 1))
+    .map((value) => (value.startsWith('"') ? (JSON.parse(value) as string) : value));
 }
 
 export function renewalTime(certificate: Pick<CertificateFields, 'notBefore' | 'notAfter'>): Date {
