@@ -165,6 +165,14 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
 
   test('a session opened before the upgrade still signs', () => tenMoreAreAcknowledged());
 
+  // The signer has two gateways, and a provisioned database with one pod.
+  test('requests fail only with the retryable reason database_unavailable', async () => {
+    const all = await attempts();
+    const failures = all.flatMap(({ failure }) => failure ?? []);
+    output.line(`${failures.length} of ${all.length} requests failed`);
+    expect(failures.filter((failure) => failure !== 'database_unavailable')).toEqual([]);
+  });
+
   test('a password enrolled before the upgrade opens a new session', async () => {
     expect(await sendTransactions(cluster, images, issuer, [{ user: USER, node: MEMBER, count: 1 }])).toHaveLength(1);
   });
@@ -173,7 +181,6 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     const all = await attempts();
     await removeJobs(cluster, [LOAD]);
     const acknowledged = all.filter(({ hash }) => hash !== undefined);
-    output.line(`${acknowledged.length} of ${all.length} transactions were acknowledged`);
     const unmined = async (): Promise<Attempt[]> => {
       const head = Number(await callGeth<string>(cluster, NAMESPACE, `${MEMBER}-0`, 'eth_blockNumber'));
       mined = [];
