@@ -113,6 +113,11 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
     callGeth<string>(cluster, CHARLIE, 'charlie-member-0', 'eth_getQuorumPayload', [digest]);
   const alice = () => clientFor('alpha', 'alice', 'alpha-member');
   const bob = () => clientFor('bravo', 'bob', 'bravo-member');
+  // A Ready Tessera has no `reachable` until the operator reads a finished database probe from its sidecar.
+  const expectDatabase = (name: string, namespace: string, authentication: string) =>
+    expect
+      .poll(async () => (await statusOf(name, namespace)).database, { timeout: 90_000, interval: 2_000 })
+      .toMatchObject({ kind: 'Postgres', authentication, reachable: true });
   const bravoKey = async () => (await statusOf(BRAVO_NAME, BRAVO)).publicKeys[0] as string;
   const digests = () => sent.map(({ digest }) => digest);
   const payloads = () => sent.map((payload) => payload.sent);
@@ -213,14 +218,10 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
         { timeout: 180_000, interval: 2_000 },
       )
       .toEqual([]);
-    // The operator may have queried only one of the two pods so far.
-    await expect
-      .poll(async () => (await statusOf(NAME, ALPHA)).database?.reachable, { timeout: 90_000, interval: 2_000 })
-      .toBe(true);
-    const { keys, peers, database, jvm } = await statusOf(NAME, ALPHA);
+    await expectDatabase(NAME, ALPHA, 'Certificate');
+    const { keys, peers, jvm } = await statusOf(NAME, ALPHA);
     expect(keys).toEqual([expect.objectContaining({ name: 'payloads', source: 'hsmSealed', current: true })]);
     expect(peers.reachable.join()).toContain('bravo-tessera');
-    expect(database).toMatchObject({ kind: 'Postgres', authentication: 'Certificate', reachable: true });
     // Read from the running process. The stand-in is no JVM, so dumpsOff is false for it.
     expect(jvm).toMatchObject({ runtime: official ? 'java' : 'other', dumpsOff: official });
     expect(jvm).toMatchObject({ coreLimitZero: true, coreFilterZero: true });
@@ -247,8 +248,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
     const bytes = Buffer.from(password);
     const forms = [password, bytes.toString('hex'), bytes.toString('base64')];
     expect(forms.filter((form) => read.all.includes(form))).toEqual([]);
-    const { database } = await statusOf(BRAVO_NAME, BRAVO);
-    expect(database).toMatchObject({ kind: 'Postgres', authentication: 'Password', reachable: true });
+    await expectDatabase(BRAVO_NAME, BRAVO, 'Password');
   });
 
   test('a key out of a vault decrypts its payloads with the generated configuration', async ({ skip }) => {
