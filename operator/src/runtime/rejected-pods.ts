@@ -20,6 +20,22 @@ export interface WorkloadMissingPod {
 /** FailedCreate also reports timeouts and pods that already exist. */
 const REJECTED = /forbidden|denied|is invalid|failed calling webhook/i;
 
+/** A new workload normally has its pod within this time, so its events are not read earlier. */
+const FIRST_POD_MS = 3_000;
+
+/** Listing events scans the namespace in etcd, so the interval triples while a workload stays unchanged. */
+const RECHECK_MS = { first: 10_000, longest: 300_000 } as const;
+
+export interface PodCheck {
+  readonly rejection: Rejection | undefined;
+  readonly intervalMs: number;
+  /** Time of the next check, in epoch milliseconds. */
+  readonly dueAt: number;
+}
+
+/** Keyed by the cached object, which the informer replaces at each change, such as the loss of a pod. */
+const lastChecks = new WeakMap<Workload, PodCheck>();
+
 export function workloadsMissingPods(caches: WorkloadCaches, owner: KubeObject): WorkloadMissingPod[] {
   const { namespace, uid } = owner.metadata;
   if (namespace === undefined) return [];
@@ -42,6 +58,20 @@ export function workloadsMissingPods(caches: WorkloadCaches, owner: KubeObject):
     ...short(JOBS, (job) => !job.status?.active && !['Complete', 'Failed'].some((type) => trueCondition(job, type))),
     ...short(DEPLOYMENTS, (deployment) => trueCondition(deployment, 'ReplicaFailure') !== undefined),
   ];
+}
+
+/** Calls `rejectedPod` if a check is due, and otherwise returns the previous result. */
+export async function checkMissingPod(client: KubeClient, workload: WorkloadMissingPod, now: Date): Promise<PodCheck> {
+  const time = now.getTime();
+  const last = lastChecks.get(workload.object);
+  if (last && time < last.dueAt) return last;
+  const intervalMs = last ? Math.min(3 * last.intervalMs, RECHECK_MS.longest) : RECHECK_MS.first;
+  const next = { rejection: undefined, intervalMs, dueAt: time + intervalMs };
+  const age = time - Date.parse(workload.object.metadata.creationTimestamp ?? '');
+  if (Math.abs(age) < FIRST_POD_MS) return next;
+  const check = { ...next, rejection: await rejectedPod(client, workload) };
+  lastChecks.set(workload.object, check);
+  return check;
 }
 
 /** A Deployment reports a rejected pod in a condition. A StatefulSet or Job reports it only in events. */

@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { getCondition, removeCondition, type Verdict } from './conditions.ts';
 import type { Outcome } from './controller.ts';
 import type { EventRecorder } from './events.ts';
-import { rejectedPod, type WorkloadCaches, workloadsMissingPods } from './rejected-pods.ts';
+import { checkMissingPod, type WorkloadCaches, workloadsMissingPods } from './rejected-pods.ts';
 import { APPLIED, notReady, outranksRejection, withRejection } from './rejected-status.ts';
 import { type Rejection, rejectionOf } from './rejection.ts';
 import type { StatusWriter } from './status.ts';
@@ -18,11 +18,8 @@ export interface RejectionDeps {
   now(): Date;
 }
 
-/** Polling is needed because no watch reports a changed quota or policy, or a rejected pod. */
+/** Polling is needed because no watch reports a changed quota or policy. */
 const RETRY_SECONDS = 10;
-
-/** A new workload normally has its pod within this time, so its events are not read earlier. */
-const FIRST_POD_MS = 3_000;
 
 /**
  * Collects the rejected writes of one reconcile. Wrap writes in `attempt`, so that the reconcile continues to observe
@@ -36,7 +33,7 @@ export class Rejections {
   readonly #found: (Rejection & { readonly leavesReady?: boolean })[] = [];
   #fields: object = {};
   #interrupted = false;
-  #isMissingPod = false;
+  #retrySeconds = Number.POSITIVE_INFINITY;
   #reported = false;
 
   constructor(deps: RejectionDeps, type: ResourceType, object: ResourceWithStatus) {
@@ -59,9 +56,9 @@ export class Rejections {
   async during(reconcile: () => Promise<Outcome>, fallback?: Verdict): Promise<Outcome> {
     const outcome = await this.attempt(reconcile);
     if (outcome === undefined && !this.#reported) await this.report(this.#object.status ?? {}, fallback);
-    if (outcome !== undefined && this.#found.length === 0 && !this.#isMissingPod) return outcome;
-    const planned = outcome?.kind === 'requeue' ? outcome.afterSeconds : RETRY_SECONDS;
-    return { kind: 'requeue', afterSeconds: Math.min(planned, RETRY_SECONDS) };
+    if (outcome === undefined) return { kind: 'requeue', afterSeconds: RETRY_SECONDS };
+    const planned = outcome.kind === 'requeue' ? outcome.afterSeconds : Number.POSITIVE_INFINITY;
+    return this.#retrySeconds < planned ? { kind: 'requeue', afterSeconds: this.#retrySeconds } : outcome;
   }
 
   /** Runs a step. Returns undefined if the API server rejected one of its requests, and rethrows other errors. */
@@ -80,6 +77,7 @@ export class Rejections {
   /** Records a rejection that no step depends on. With `leavesReady`, it appears only in condition Applied. */
   add(rejection: Rejection, leavesReady = false): void {
     this.#found.push({ ...rejection, leavesReady });
+    this.#retryWithin(RETRY_SECONDS);
   }
 
   /** Adds status fields that are present only while a rejection is. */
@@ -119,16 +117,19 @@ export class Rejections {
   async #findRejectedPods(): Promise<void> {
     const { client, informers, log, now } = this.#deps;
     for (const workload of workloadsMissingPods(informers, this.#object)) {
-      this.#isMissingPod = true;
-      const age = now().getTime() - Date.parse(workload.object.metadata.creationTimestamp ?? '');
-      if (Math.abs(age) < FIRST_POD_MS) continue;
       try {
-        const rejection = await rejectedPod(client, workload);
-        if (rejection) this.add(rejection);
+        const { rejection, dueAt } = await checkMissingPod(client, workload, now());
+        if (rejection) this.#found.push(rejection);
+        this.#retryWithin(Math.max(1, Math.ceil((dueAt - now().getTime()) / 1000)));
       } catch (error) {
         log.warn({ err: error }, 'Failed to read the events of a workload that has no pod');
+        this.#retryWithin(RETRY_SECONDS);
       }
     }
+  }
+
+  #retryWithin(seconds: number): void {
+    this.#retrySeconds = Math.min(this.#retrySeconds, seconds);
   }
 
   #warn({ reason, message }: Rejection): void {
