@@ -13,6 +13,8 @@ const LEASE_MS = 250;
 export class Freezes {
   readonly #store: Store;
   #latest: { at: number; frozen: ReadonlyMap<string, Freeze> } = { at: Number.NEGATIVE_INFINITY, frozen: new Map() };
+  /** The running read outside a transaction. Concurrent requests wait for it instead of each sending a query. */
+  #sharedRead: Promise<unknown> | undefined;
 
   constructor(store: Store) {
     this.#store = store;
@@ -23,14 +25,38 @@ export class Freezes {
    * @throws RpcError account_frozen, or if the database is unavailable
    */
   async check({ name, address }: Account, queries?: Queries): Promise<void> {
-    if (performance.now() - this.#latest.at < LEASE_MS && !this.#latest.frozen.has(address)) return;
-    const at = performance.now();
-    const frozen = await readFreezes(queries ?? this.#store).catch((error: unknown) => {
-      throw queries === undefined ? databaseError(error) : error;
-    });
-    if (at > this.#latest.at) this.#latest = { at, frozen };
+    if (this.#hasLease(address)) return;
+    // A caller in a transaction must not wait for a read that needs another connection of the same pool.
+    if (queries === undefined && this.#sharedRead !== undefined) {
+      await this.#sharedRead;
+      if (this.#hasLease(address)) return;
+    }
+    const frozen = await (queries === undefined ? this.#readShared() : this.#read(queries));
     const freeze = frozen.get(address);
     if (freeze !== undefined) throw accountFrozen(name, freeze.since);
+  }
+
+  #hasLease(address: string): boolean {
+    return performance.now() - this.#latest.at < LEASE_MS && !this.#latest.frozen.has(address);
+  }
+
+  async #readShared(): Promise<ReadonlyMap<string, Freeze>> {
+    const read = this.#read(this.#store).catch((error: unknown) => {
+      throw databaseError(error);
+    });
+    this.#sharedRead = read;
+    try {
+      return await read;
+    } finally {
+      if (this.#sharedRead === read) this.#sharedRead = undefined;
+    }
+  }
+
+  async #read(queries: Queries): Promise<ReadonlyMap<string, Freeze>> {
+    const at = performance.now();
+    const frozen = await readFreezes(queries);
+    if (at > this.#latest.at) this.#latest = { at, frozen };
+    return frozen;
   }
 
   /** Waits until a committed freeze is in force at every gateway. The second lease is a margin for clock rates. */
