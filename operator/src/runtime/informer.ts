@@ -12,7 +12,7 @@ import {
 } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import { Reflector, type ReflectorOptions, type ReflectorSink } from './reflector.ts';
-import { SharedStrings } from './shared-strings.ts';
+import { shareStrings } from './shared-strings.ts';
 import { type Indexer, Store, type StoreReader } from './store.ts';
 
 export interface ChangeEvent<T extends KubeObject = KubeObject> {
@@ -148,7 +148,7 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
       if (deleted) {
         this.#drop(object);
       } else {
-        this.#put(withInternedStrings(this.#transform(object)));
+        this.#put(shareStrings(this.#transform(object)));
       }
     } catch (error) {
       this.#handlerFailed(error, object);
@@ -228,12 +228,4 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
 export function withoutManagedFields<T extends KubeObject>(object: T): T {
   const { managedFields: _, ...metadata } = object.metadata;
   return { ...object, metadata };
-}
-
-const sharedStrings = new SharedStrings();
-
-function withInternedStrings<T extends KubeObject>(object: T): T {
-  const data = 'data' in object ? object.data : undefined;
-  const shared = typeof data === 'object' && data !== null ? sharedStrings.shareValues(data) : data;
-  return shared === data ? object : { ...object, data: shared };
 }

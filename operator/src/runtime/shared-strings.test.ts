@@ -1,11 +1,7 @@
 import v8 from 'node:v8';
 import vm from 'node:vm';
 import { expect, it } from 'vitest';
-import { SharedStrings } from './shared-strings.ts';
-
-const text = (letter: string) => `${letter}${'x'.repeat(100_000)}`;
-/** Copies a string to new memory. */
-const copy = (value: string) => Buffer.from(value, 'latin1').toString('latin1');
+import { shareStrings } from './shared-strings.ts';
 
 /** Returns the heap size after garbage collection, in bytes. */
 function used(): number {
@@ -14,18 +10,20 @@ function used(): number {
   return process.memoryUsage().heapUsed;
 }
 
-it('stores equal strings once', () => {
-  const shared = new SharedStrings();
+it('stores equal strings once, at any depth', () => {
+  const json = JSON.stringify({
+    data: { peers: 'p'.repeat(50_000) },
+    spec: [{ args: Array(200).fill('a'.repeat(250)) }],
+  });
   const before = used();
-  const kept = Array.from({ length: 200 }, () => shared.shareValues({ long: copy(text('a')), short: 'b', number: 1 }));
+  const kept = Array.from({ length: 200 }, () => shareStrings(JSON.parse(json)));
   // Separate copies would take 20 MB.
   expect(used() - before).toBeLessThan(5e6);
-  expect(kept.every(({ long, short, number }) => long === text('a') && short === 'b' && number === 1)).toBe(true);
+  expect(new Set(kept.map((value) => JSON.stringify(value)))).toEqual(new Set([json]));
 });
 
-it('returns an equal string even after eviction', () => {
-  const shared = new SharedStrings(2);
-  for (const letter of ['a', 'b', 'a', 'c', 'b', 'a']) expect(shared.share(copy(text(letter)))).toBe(text(letter));
-  const values = { short: 'a' };
-  expect(shared.shareValues(values)).toBe(values);
+it('changes no value', () => {
+  const json =
+    '{"__proto__":"a long string","n":[1,null,true,"012345678901","123456789012","constructor","äöü äöü äöü 😀"]}';
+  expect(JSON.stringify(shareStrings(JSON.parse(json)))).toBe(json);
 });

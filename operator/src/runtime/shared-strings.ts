@@ -1,37 +1,23 @@
-/** Shorter strings are not worth deduplicating. */
-const MIN_SHARED_LENGTH = 2_048;
+/** `JSON.parse` shares shorter strings itself. */
+const MIN_SHARED_LENGTH = 11;
 
 /**
- * Interns long strings that many cached objects have in common. Equal strings from different API responses are
- * otherwise separate copies in memory. Only the most recently used strings are kept.
+ * Replaces each string in a parsed JSON value, in place, with an equal string that all values share. Cached objects
+ * repeat label values, images, arguments, CA bundles and peer lists, and each API response has its own copies.
  */
-export class SharedStrings {
-  readonly #texts = new Map<string, string>();
-  readonly #limit: number;
-
-  constructor(limit = 256) {
-    this.#limit = limit;
+export function shareStrings<T>(value: T): T {
+  if (typeof value !== 'object' || value === null) return value;
+  for (const key in value) {
+    const member = value[key];
+    if (typeof member !== 'string') shareStrings(member);
+    else if (member.length >= MIN_SHARED_LENGTH) Reflect.set(value, key, intern(member));
   }
+  return value;
+}
 
-  share(text: string): string {
-    if (text.length < MIN_SHARED_LENGTH) {
-      return text;
-    }
-    const known = this.#texts.get(text) ?? text;
-    this.#texts.delete(text);
-    this.#texts.set(known, known);
-    if (this.#texts.size > this.#limit) {
-      this.#texts.delete(this.#texts.keys().next().value!);
-    }
-    return known;
-  }
-
-  shareValues<T extends object>(values: T): T {
-    const entries = Object.entries(values);
-    return entries.some(([, value]) => typeof value === 'string' && value.length >= MIN_SHARED_LENGTH)
-      ? (Object.fromEntries(
-          entries.map(([name, value]) => [name, typeof value === 'string' ? this.share(value) : value]),
-        ) as T)
-      : values;
-  }
+/** V8 stores each property name once, and frees it when it is no longer used. */
+function intern(text: string): string {
+  const holder: Record<string, true> = Object.create(null);
+  holder[text] = true;
+  return Object.keys(holder)[0]!;
 }
