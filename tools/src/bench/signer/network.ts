@@ -84,15 +84,17 @@ async function inProcess(device: NetworkHsm, token: TestToken, log: (line: strin
     const body = { type: 0 as const, chainId: CHAIN_ID, gas: GAS, gasPrice: 0n, to: TO, value: 0n, data: DATA };
     const one = (nonce: number) => signTransaction(hsm, account, body, nonce);
     await openLoop(RATE, WARM_SECONDS, one);
-    const rounds: { full: OpenLoop; hanging: OpenLoop; half: OpenLoop }[] = [];
+    const rounds: { full: OpenLoop; half: OpenLoop; hanging: OpenLoop; baseline: OpenLoop }[] = [];
     for (let round = 0; round < ROUNDS; round++) {
       const full = await undisturbed(() => openLoop(RATE, SECONDS, one), log);
       const half = await undisturbed(() => openLoop(RATE / 2, SECONDS, one), log);
+      // An overloaded baseline would make hanging signatures look harmless, so compare at a rate that the host sustains.
+      const [rate, baseline] = full.goodPerSecond >= 0.99 * RATE ? [RATE, full] : [RATE / 2, half];
       device.control(HANG);
-      const hanging = await undisturbed(() => openLoop(RATE, SECONDS, one), log);
+      const hanging = await undisturbed(() => openLoop(rate, SECONDS, one), log);
       device.control({ hang_every: 0 });
       await openLoop(RATE / 4, 1, one);
-      rounds.push({ full, half, hanging });
+      rounds.push({ full, half, hanging, baseline });
       log(`network HSM: round ${round + 1} of ${ROUNDS}: ${text(full)}; hanging ${text(hanging)}; half ${text(half)}`);
     }
     const over = (value: (round: (typeof rounds)[number]) => number) => median(rounds.map(value));
@@ -103,7 +105,7 @@ async function inProcess(device: NetworkHsm, token: TestToken, log: (line: strin
       { name: name.hangingRate, value: over(({ hanging }) => hanging.goodPerSecond) },
       {
         name: name.hangingRatio,
-        value: over(({ full, hanging }) => hanging.goodPerSecond / (0.99 * full.goodPerSecond)),
+        value: over(({ baseline, hanging }) => hanging.goodPerSecond / (0.99 * baseline.goodPerSecond)),
         goal: { comparison: '>=', value: 0.98 },
       },
       ...tail(
