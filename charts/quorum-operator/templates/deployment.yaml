@@ -102,11 +102,18 @@ spec:
               containerPort: 9402
             - name: health
               containerPort: 9403
+          {{- /* On a saturated host the operator gets only its CPU request, and may need minutes to start. */}}
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: health
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet:
               path: /healthz
               port: health
-            initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

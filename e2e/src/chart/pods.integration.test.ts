@@ -100,6 +100,12 @@ describe.skipIf(findHelm() === undefined)('pod settings of the chart, with helm'
     expect(JSON.stringify(Deployment)).not.toMatch(/POD_DEFAULTS|OPENSHIFT|CLUSTER_DOMAIN/);
   });
 
+  test('gives the operator ten minutes to start before the liveness probe applies', async () => {
+    const { startupProbe, livenessProbe } = (await templates({})).Deployment.spec.containers[0];
+    expect(startupProbe.httpGet).toEqual(livenessProbe.httpGet);
+    expect(startupProbe.periodSeconds * startupProbe.failureThreshold).toBe(600);
+  });
+
   test('reserved keys are refused by the same patterns as in spec.pod', async () => {
     const helpers = readFileSync(join(CHART, 'templates/_helpers.tpl'), 'utf8');
     expect(helpers).toContain(
