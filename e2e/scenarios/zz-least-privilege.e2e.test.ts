@@ -96,6 +96,7 @@ describe.skipIf(!isLocal())("the operator's permissions, checked against the aud
   });
 
   test('permissions are granted to no more than is used, apart from the listed exceptions', ({ skip }) => {
+    skip(process.env.QUORUM_AUDIT_INCOMPLETE === '1', 'this run leaves out scenarios that use some permissions');
     const whole = entries.some(({ verb, resource, name }) => verb === 'delete' && resource === 'quorumnodes' && name);
     skip(!whole, 'the scenarios that delete and heal have not run in this cluster');
     const uses = usesOf(entries.filter(({ user }) => user === USER));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { FileResult } from './journal.ts';
-import { AUDIT, planOf } from './plan.ts';
+import { AUDIT, isAuditIncomplete, planOf } from './plan.ts';
 import type { Need } from './skips.ts';
 import { skipLines, slowestLines } from './summary.ts';
 import { filesOf } from './tiers.ts';
@@ -48,4 +48,9 @@ test('skips are counted by cause, and named on request', () => {
 test('the ten slowest files are listed, the slowest first', () => {
   const lines = slowestLines(Array.from({ length: 12 }, (_, seconds) => ({ file: 'a', seconds, tests: [] })));
   expect(lines.map((line) => Number.parseInt(line, 10))).toEqual([11, 10, 9, 8, 7, 6, 5, 4, 3, 2]);
+});
+
+test('the audit of permissions is incomplete unless the run includes every scenario that it needs', () => {
+  expect(isAuditIncomplete([...AUDIT.after, AUDIT.file])).toBe(false);
+  expect(isAuditIncomplete([...AUDIT.after.slice(1), 'e2e/scenarios/gitops.e2e.test.ts', AUDIT.file])).toBe(true);
 });

@@ -11,6 +11,11 @@ export const AUDIT = {
   ),
 };
 
+/** Whether a run of these files leaves out a scenario whose requests the audit needs. */
+export function isAuditIncomplete(files: readonly string[]): boolean {
+  return AUDIT.after.some((file) => !files.includes(file));
+}
+
 export interface Plan {
   /** The files to run. */
   readonly left: readonly string[];

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { execute } from './check.ts';
 import { appendResult, type FileResult, readResults } from './journal.ts';
+import { isAuditIncomplete } from './plan.ts';
 import { type Project, WORKERS } from './projects.ts';
 
 const REPORTERS = ['default', join(import.meta.dirname, 'reporter.ts')].map((name) => `--reporter=${name}`);
@@ -21,7 +22,11 @@ export async function runFiles(
   // These lines remain for files that vitest never finishes.
   for (const file of files) fail(file, 'did not finish, see above');
   const workers = `--maxWorkers=${Math.min(WORKERS[project], files.length)}`;
-  const env = { QUORUM_TEST_JOURNAL: journal, ...(named ? { QUORUM_SCENARIOS_NAMED: '1' } : {}) };
+  const env = {
+    QUORUM_TEST_JOURNAL: journal,
+    ...(named && { QUORUM_SCENARIOS_NAMED: '1' }),
+    ...(named && isAuditIncomplete(files) && { QUORUM_AUDIT_INCOMPLETE: '1' }),
+  };
   const code = await execute('vitest', ['run', ...files, '--project', project, workers, ...REPORTERS], env);
   const hasFailed = ({ error, tests }: FileResult): boolean =>
     error !== undefined || tests.some(({ state }) => state === 'failed');
