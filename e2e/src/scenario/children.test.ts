@@ -15,6 +15,24 @@ test('omits the keys of a deleted TesseraNode, and nothing else', () => {
   expect(names(comparable(children, tesseras, 'demo'))).toEqual(['gone-tls', 'here-key', 'gone']);
 });
 
+test('omits the key, peer Service and claim of a deleted QuorumNode, and nothing else', () => {
+  const labels = { 'app.kubernetes.io/name': 'goquorum' };
+  const children = ['here', 'gone'].flatMap((node) => [
+    object('PersistentVolumeClaim', `data-${node}-0`, node, labels),
+    object('Secret', `${node}-nodekey`, node, labels),
+    object('Service', `${node}-p2p`, node, labels),
+    object('StatefulSet', node, node, labels),
+  ]);
+  const nodes = [object('QuorumNode', 'here', ''), object('TesseraNode', 'gone', '')];
+  expect(names(comparable(children, nodes, 'demo'))).toEqual([
+    'data-here-0',
+    'here-nodekey',
+    'here-p2p',
+    'gone',
+    'here',
+  ]);
+});
+
 test('treats networks as equal if only their names, keys and digests differ', () => {
   const digest = 'a'.repeat(64);
   const of = (consortium: string, more: string) =>

@@ -1,5 +1,8 @@
+import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { KEY_LABEL } from '@quorum-operator/operator/domain/tessera/key-names.ts';
+
+const INSTANCE_LABEL = 'app.kubernetes.io/instance';
 
 const KINDS = [
   'statefulsets',
@@ -41,14 +44,31 @@ export async function childrenOf(cluster: Cluster, consortium: string): Promise<
     return (JSON.parse(stdout) as { items: Child[] }).items;
   };
   const selector = `quorum-operator.io/consortium=${consortium},app.kubernetes.io/managed-by=quorum-operator`;
-  return comparable(await list(KINDS, '-l', selector), await list('tesseranodes'), consortium);
+  return comparable(await list(KINDS, '-l', selector), await list('quorumnodes,tesseranodes'), consortium);
 }
 
-/** Omits the keys of deleted TesseraNodes: they are kept to decrypt old payloads, so a new network lacks them. */
-export function comparable(children: readonly Child[], tesseras: readonly Child[], consortium: string): string[] {
-  const present = new Set(tesseras.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
-  const outlived = ({ metadata: { namespace, labels } }: Child) =>
-    labels?.[KEY_LABEL] !== undefined && !present.has(`${namespace}/${labels['app.kubernetes.io/instance']}`);
+/** Returns the kind of the resource whose deletion leaves `child` behind under `deletionPolicy: Retain`. */
+function retainedFrom({ kind, metadata: { name, labels = {} } }: Child): string | undefined {
+  const instance = labels[INSTANCE_LABEL] ?? '';
+  const isClaim = kind === 'PersistentVolumeClaim';
+  if (labels['app.kubernetes.io/name'] === 'goquorum') {
+    const isIdentity = name === objectNames.nodeKey(instance) || name === objectNames.peerService(instance);
+    return isClaim || isIdentity ? 'QuorumNode' : undefined;
+  }
+  return labels[KEY_LABEL] === undefined ? undefined : 'TesseraNode';
+}
+
+/**
+ * Omits the objects that are retained from nodes that earlier scenarios deleted, because a new network lacks them.
+ * @param nodes the existing QuorumNodes and TesseraNodes
+ */
+export function comparable(children: readonly Child[], nodes: readonly Child[], consortium: string): string[] {
+  const present = new Set(nodes.map(({ kind, metadata }) => `${kind}/${metadata.namespace}/${metadata.name}`));
+  const outlived = (child: Child): boolean => {
+    const kind = retainedFrom(child);
+    const { namespace, labels } = child.metadata;
+    return kind !== undefined && !present.has(`${kind}/${namespace}/${labels?.[INSTANCE_LABEL]}`);
+  };
   const lines = children
     .filter((child) => !outlived(child))
     .map(({ kind, metadata, spec, data }) => {
