@@ -1,5 +1,6 @@
 /** Accounts for the bytes that requests hold, so that all requests together fit into the gateway's container (ADR 0042). */
 import { noteLargeMessage } from './garbage.ts';
+import { InFlightMap } from './in-flight-map.ts';
 
 /** A charge up to this size may use the pool's reserve. */
 export const SMALL_BYTES = 128 * 1024;
@@ -22,7 +23,7 @@ export class MemoryPool {
   readonly #share: number;
   readonly #now: () => number;
   readonly #byUser = new Map<string, number>();
-  readonly #evictions = new Map<Charge, Eviction>();
+  readonly #evictions = new InFlightMap<Charge, Eviction>();
   #bytes = 0;
   #charges = 0;
 

@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net';
 import { WebSocket } from 'ws';
 import { upstreamUnavailable } from '../../base/errors.ts';
+import { InFlightMap } from '../../base/in-flight-map.ts';
 import type { RpcCall, RpcId } from '../../base/jsonrpc.ts';
 
 /** Equal to the number of connections in the HTTP pool. */
@@ -23,7 +24,7 @@ interface Pending {
 export class CallSocket {
   readonly #url: string;
   readonly #limits: { timeoutMs: number; maxResponseBytes: number };
-  readonly #pending = new Map<unknown, Pending>();
+  readonly #pending = new InFlightMap<unknown, Pending>();
   #webSocket: WebSocket | undefined;
   #socket: Socket | undefined;
   #connectAfter = 0;

@@ -9,6 +9,7 @@ import type { ServerResponse } from 'node:http';
 import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { InFlightMap } from '../../base/in-flight-map.ts';
 
 export interface DrainTimes {
   /** The handover lasts at least this long, so that the pod's endpoint is removed everywhere. */
@@ -42,7 +43,7 @@ export class Drain {
   /** Includes connections in the TLS handshake, which the HTTP server does not track. */
   readonly #connections = new Set<Socket>();
   /** The newest unfinished response of each connection. */
-  readonly #responses = new Map<Socket, ServerResponse>();
+  readonly #responses = new InFlightMap<Socket, ServerResponse>();
   /** Connections of other gateways. They retry at another node by themselves, so they need no handover. */
   readonly #gateways = new WeakSet<Socket>();
   readonly #stopWaiting = new AbortController();
