@@ -9,22 +9,16 @@ const CONTROL_FRAME_BYTES = 6;
 /**
  * Must be called after the WebSocket has opened, so that `ws` gets each chunk first.
  * @param socket the WebSocket's connection
- * @param onRefused called once if a message exceeds the budget. Reading has stopped, and the caller must close.
+ * @param onShortage called when a chunk exceeds the budget. Reading has stopped, and the caller must close or resume.
  */
 export function chargePartialMessages(
   webSocket: WebSocket,
   socket: Duplex,
   charge: Charge,
-  onRefused: () => void,
+  onShortage: () => void,
 ): void {
   let controlBytes = 0;
   let completed = false;
-  let refused = false;
-  const refuse = () => {
-    webSocket.pause();
-    if (!refused) onRefused();
-    refused = true;
-  };
   const onControl = ({ length }: Buffer) => {
     controlBytes += length + CONTROL_FRAME_BYTES;
   };
@@ -50,6 +44,7 @@ export function chargePartialMessages(
     }
     if (charge.take(length)) return;
     charge.force(length);
-    refuse();
+    webSocket.pause();
+    onShortage();
   });
 }

@@ -6,6 +6,7 @@ import type { Identity } from '../../base/identity.ts';
 import type { InFlight } from '../../base/limits.ts';
 import type { MemoryPool } from '../../base/memory-pool.ts';
 import type { Body, RpcCaller } from './dispatch.ts';
+import { shortageHandler } from './message-shortage.ts';
 import { Outbox } from './outbox.ts';
 import { chargePartialMessages } from './partial-messages.ts';
 import { ClientSubscriptions, Subscriptions, terminateIfSilent } from './subscriptions.ts';
@@ -79,7 +80,8 @@ export class WebSocketSession {
     identity.withdrawn?.addEventListener('abort', withdraw);
     terminateIfSilent(client, pingMs);
     answerPings(client);
-    chargePartialMessages(client, socket, shared.bodies.open(reader.user), () => this.closeWhenIdle(...NO_MEMORY));
+    const onShortage = shortageHandler(client, shared.bodies, () => this.closeWhenIdle(...NO_MEMORY));
+    chargePartialMessages(client, socket, shared.bodies.open(reader.user), onShortage);
     client.on('message', (frame) => this.#frame(frame as Buffer));
     client.on('error', (error) => parts.log.debug({ err: error }, 'WebSocket error'));
     client.on('close', () => {
