@@ -1,3 +1,4 @@
+import { InFlightMap } from '../../base/in-flight-map.ts';
 import { HsmError } from './errors.ts';
 import type { HsmSignature } from './types.ts';
 
@@ -9,16 +10,12 @@ interface Resolvers {
 interface Pending {
   readonly deadline: number;
   readonly sentAt: number;
-  /**
-   * Cleared on completion, because removing the entry is not enough. After a rehash, a Map's old tables reference the
-   * newer ones, so V8 promoted thousands of completed requests to the old generation and ran a full GC every second.
-   */
-  resolvers: Resolvers | undefined;
+  readonly resolvers: Resolvers;
 }
 
 /** Pending signing requests. All have the same timeout, so they expire in arrival order and share one timer. */
 export class PendingSignatures {
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new InFlightMap<number, Pending>();
   readonly #timeoutMs: number;
   readonly #onTimeout: (sentAt: number) => void;
   #timer: NodeJS.Timeout | undefined;
@@ -66,11 +63,8 @@ export class PendingSignatures {
 
   #take(id: number): Resolvers | undefined {
     const pending = this.#pending.get(id);
-    if (pending === undefined) return undefined;
     this.#pending.delete(id);
-    const { resolvers } = pending;
-    pending.resolvers = undefined;
-    return resolvers;
+    return pending?.resolvers;
   }
 
   #arm(delayMs: number): void {
@@ -92,7 +86,7 @@ export class PendingSignatures {
       resolvers?.reject(new HsmError('HSM_TIMEOUT', `The HSM did not sign within ${this.#timeoutMs} ms.`));
     }
     if (firstSentAt !== undefined) this.#onTimeout(firstSentAt);
-    const first = this.#pending.values().next().value;
-    if (first !== undefined) this.#arm(first.deadline - performance.now());
+    const [first] = this.#pending;
+    if (first !== undefined) this.#arm(first[1].deadline - performance.now());
   }
 }

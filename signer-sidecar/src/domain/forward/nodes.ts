@@ -16,6 +16,7 @@ import {
   unsure,
 } from '../../adapters/geth/upstream.ts';
 import { RpcError, upstreamUnavailable } from '../../base/errors.ts';
+import { InFlightMap } from '../../base/in-flight-map.ts';
 import { type RpcCall, type RpcResponse, success } from '../../base/jsonrpc.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
 import { bestHead, type Head, inOrder, isBehind, type NodeView } from './order.ts';
@@ -53,11 +54,10 @@ export class KnownNode implements NodeView {
   #misses = 0;
   /**
    * One reject callback per pending request, called when the node goes down so that the request can fail over.
-   * One shared promise would retain every response until then. A Set that changes with each request leaves old tables
-   * that retain their contents until the next full collection, so this is an array with a free list.
+   * One shared promise would retain every response until then.
    */
-  readonly #waiting: (((error: RpcError) => void) | undefined)[] = [];
-  readonly #free: number[] = [];
+  readonly #waiting = new InFlightMap<number, (error: RpcError) => void>();
+  #lastId = 0;
 
   constructor(name: string, own: boolean, upstream: Upstream, webSocketUrl: string, tessera?: string) {
     this.name = name;
@@ -70,8 +70,8 @@ export class KnownNode implements NodeView {
   /** Runs a request, and rejects early if the node goes down meanwhile. */
   async request<Answer>(request: (upstream: Upstream) => Promise<Answer>): Promise<Answer> {
     const { promise, resolve, reject } = Promise.withResolvers<Answer>();
-    const slot = this.#free.pop() ?? this.#waiting.length;
-    this.#waiting[slot] = reject;
+    const id = ++this.#lastId;
+    this.#waiting.set(id, reject);
     try {
       this.#admitted(request).then(resolve, reject);
       return await promise;
@@ -79,8 +79,7 @@ export class KnownNode implements NodeView {
       if (isUnavailable(error)) this.#miss(MISSES, error);
       throw error;
     } finally {
-      this.#waiting[slot] = undefined;
-      this.#free.push(slot);
+      this.#waiting.delete(id);
     }
   }
 
@@ -113,7 +112,7 @@ export class KnownNode implements NodeView {
     this.up = false;
     this.lastFailure = innermost(cause);
     const error = upstreamUnavailable(cause);
-    for (const giveUp of this.#waiting) giveUp?.(error);
+    for (const [, giveUp] of this.#waiting) giveUp(error);
   }
 }
 
