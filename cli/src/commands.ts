@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { command, type Definition, type Runnable, toCommander } from './command-line.ts';
+import { command, type Definition, type Runnable, toCommander } from './base/command-line.ts';
 
 /** Only the command that runs is loaded, which keeps start-up, the main help and completion fast. */
 export const commands: readonly { name: string; summary: string; load(): Promise<Runnable> }[] = (
@@ -7,33 +7,41 @@ export const commands: readonly { name: string; summary: string; load(): Promise
     [
       'status',
       'Show the status and problems of each network',
-      async () => (await import('./status-command.ts')).status,
+      async () => (await import('./status/command.ts')).status,
     ],
     ['doctor', 'Check that the cluster can run a network', async () => (await import('./doctor/command.ts')).doctor],
     [
       'checklist',
       'Show, sign or verify the security checklist',
-      async () => (await import('./checklist.ts')).checklist,
+      async () => (await import('./checklist/command.ts')).checklist,
     ],
     [
       'validators',
       'List declared, active and sealing validators',
-      async () => (await import('./validators.ts')).validators,
+      async () => (await import('./validators/command.ts')).validators,
     ],
     ['proxy', 'Run a local JSON-RPC proxy for Ethereum tools', async () => (await import('./proxy/command.ts')).proxy],
-    ['logs', 'Print merged container logs, or verify exported logs', async () => (await import('./logs.ts')).logs],
+    [
+      'logs',
+      'Print merged container logs, or verify exported logs',
+      async () => (await import('./logs/command.ts')).logs,
+    ],
     [
       'support-bundle',
       'Write resources, events, versions and logs to one archive',
       async () => (await import('./support-bundle/command.ts')).supportBundle,
     ],
-    ['query', "Query an organization's ledger", async () => (await import('./query.ts')).query],
-    ['rollout', 'Show, pause or resume a rollout', async () => (await import('./rollout.ts')).rolloutCommand],
-    ['restart', 'Restart a node when that is safe for the chain', async () => (await import('./restart.ts')).restart],
+    ['query', "Query an organization's ledger", async () => (await import('./query/command.ts')).query],
+    ['rollout', 'Show, pause or resume a rollout', async () => (await import('./rollout/command.ts')).rolloutCommand],
+    [
+      'restart',
+      'Restart a node when that is safe for the chain',
+      async () => (await import('./restart/command.ts')).restart,
+    ],
     [
       'signer',
       "Check a signer's HSM, and manage its users, sessions and PIN",
-      async () => (await import('./signer.ts')).signer,
+      async () => (await import('./signer/command.ts')).signer,
     ],
     [
       'balance',
@@ -54,26 +62,26 @@ export const commands: readonly { name: string; summary: string; load(): Promise
     ],
     ['freeze', 'Stop all signing for an account', async () => (await import('./payments/freeze.ts')).freeze],
     ['unfreeze', 'Resume signing for a frozen account', async () => (await import('./payments/freeze.ts')).unfreeze],
-    ['backup', 'Start a backup or list backups', async () => (await import('./backup.ts')).backup],
-    ['restore', 'Verify, extract or restore a backup', async () => (await import('./restore.ts')).restore],
-    ['rotate', 'Rotate an account key or a Tessera key', async () => (await import('./rotate.ts')).rotate],
-    ['seal', 'Encrypt an existing Tessera key for the HSM', async () => (await import('./seal.ts')).seal],
-    ['relay', 'Forward connections from a pod to a gateway', async () => (await import('./relay.ts')).relay],
+    ['backup', 'Start a backup or list backups', async () => (await import('./backup/command.ts')).backup],
+    ['restore', 'Verify, extract or restore a backup', async () => (await import('./restore/command.ts')).restore],
+    ['rotate', 'Rotate an account key or a Tessera key', async () => (await import('./rotate/command.ts')).rotate],
+    ['seal', 'Encrypt an existing Tessera key for the HSM', async () => (await import('./seal/command.ts')).seal],
+    ['relay', 'Forward connections from a pod to a gateway', async () => (await import('./relay/command.ts')).relay],
     [
       'audit',
       "Export a signer's audit log, or verify an export",
-      async () => (await import('./audit-command.ts')).audit,
+      async () => (await import('./audit/command.ts')).audit,
     ],
     ['import', 'Plan the import of a running network', async () => (await import('./import/command.ts')).importCommand],
     [
       'export',
       'Export a network, or replay or verify an export',
-      async () => (await import('./export.ts')).exportCommand,
+      async () => (await import('./export/command.ts')).exportCommand,
     ],
     [
       'completion',
       'Print the shell completion script for kubectl',
-      async () => (await import('./completion.ts')).completion,
+      async () => (await import('./completion/command.ts')).completion,
     ],
   ] as const
 ).map(([name, summary, load]) => ({ name, summary, load }));

@@ -4,8 +4,8 @@ import type {
   OrganizationAccess,
   ReportedConnection,
 } from '@quorum-operator/common/api/checklist-network.ts';
-import { printable } from '../printable.ts';
-import { count } from '../table.ts';
+import { printable } from '../base/printable.ts';
+import { count } from '../base/table.ts';
 import { COMPONENT_LABELS } from './diagram.ts';
 import { escapeHtml, htmlTable, time } from './markup.ts';
 

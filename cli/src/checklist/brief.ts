@@ -1,5 +1,5 @@
 import { RESULTS, type Result, resultOf } from '@quorum-operator/common/api/checklist-results.ts';
-import { age, count, listed, oneLine, table } from '../table.ts';
+import { age, count, listed, oneLine, table } from '../base/table.ts';
 import { RESULT_LABELS, renderCauses, renderCounts } from './summary.ts';
 import { type ChecklistView, type ControlView, type Row, subject } from './view.ts';
 

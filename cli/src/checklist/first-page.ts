@@ -1,6 +1,6 @@
 import type { ChecklistNetwork } from '@quorum-operator/common/api/checklist-network.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
-import { count, listed, oneLine } from '../table.ts';
+import { count, listed, oneLine } from '../base/table.ts';
 import { renderDiagram } from './diagram.ts';
 import { controlLink, escapeHtml, time } from './markup.ts';
 import type { ChecklistView } from './view.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Result, type ResultCounts, resultOf } from '@quorum-operator/common/api/checklist-results.ts';
-import { version } from '../version.ts';
+import { version } from '../base/version.ts';
 import { renderConnections, renderEmergencies, renderOrganizations } from './access.ts';
 import { renderAccessFigure, renderFacts } from './first-page.ts';
 import { controlLink, escapeHtml, htmlTable, time } from './markup.ts';

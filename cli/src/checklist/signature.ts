@@ -1,7 +1,7 @@
 import { createHash, createPublicKey } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { reportFault, type SignedReport } from '@quorum-operator/common/formats/audit/report.ts';
-import { printable } from '../printable.ts';
+import { printable } from '../base/printable.ts';
 import { escapeHtml } from './markup.ts';
 
 const MARK = '<footer id="signature">\n';

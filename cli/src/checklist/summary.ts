@@ -1,6 +1,6 @@
 import type { ChecklistCause, ChecklistStatus } from '@quorum-operator/common/api/checklist-report.ts';
 import type { ResultCounts } from '@quorum-operator/common/api/checklist-results.ts';
-import { count, listed, oneLine } from '../table.ts';
+import { count, listed, oneLine } from '../base/table.ts';
 
 export const RESULT_LABELS = {
   Fail: 'FAIL',

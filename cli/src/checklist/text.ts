@@ -1,5 +1,5 @@
 import { type Result, resultOf } from '@quorum-operator/common/api/checklist-results.ts';
-import { oneLine, table } from '../table.ts';
+import { oneLine, table } from '../base/table.ts';
 import { RESULT_LABELS, renderCauses, renderCounts } from './summary.ts';
 import { type ChecklistView, duration, type Row, subject } from './view.ts';
 

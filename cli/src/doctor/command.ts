@@ -1,6 +1,6 @@
-import { command, type Runnable } from '../command-line.ts';
-import { accessOf, clusterOptions, outputOption } from '../options.ts';
-import { printableJson } from '../printable.ts';
+import { command, type Runnable } from '../base/command-line.ts';
+import { accessOf, clusterOptions, outputOption } from '../base/options.ts';
+import { printableJson } from '../base/printable.ts';
 import { diagnose } from './report.ts';
 import { renderReport } from './text.ts';
 

@@ -5,7 +5,7 @@ import type { BuiltIn } from '@quorum-operator/common/kube/manifests.ts';
 import * as types from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { readConfig } from '@quorum-operator/operator/base/config.ts';
-import { cluster } from '../options.ts';
+import { cluster } from '../base/options.ts';
 import { list, type Observation, read } from './observe.ts';
 import { PLACEHOLDER_IMAGE, type SamplePlan, samples, statusReadersBinding } from './samples.ts';
 

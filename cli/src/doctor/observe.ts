@@ -5,7 +5,7 @@ import * as types from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { type OperatorConfig, readConfig } from '@quorum-operator/operator/base/config.ts';
 import { formatSelector, selectorOf } from '@quorum-operator/operator/domain/network/selector.ts';
-import { missingPermission } from '../errors.ts';
+import { missingPermission } from '../base/errors.ts';
 
 /** The result of a read. `failure` is a sentence that says why there is no value. */
 export type Reading<T> =

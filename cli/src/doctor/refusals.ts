@@ -1,7 +1,7 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/client.ts';
 import type { BuiltIn } from '@quorum-operator/common/kube/manifests.ts';
-import { missingPermission } from '../errors.ts';
+import { missingPermission } from '../base/errors.ts';
 import type { DryRuns } from './dry-run.ts';
 import { CLASS_SETTINGS, problem, type Result, SETTINGS, type Setting, unknown, warning } from './result.ts';
 import { PLACEHOLDER_IMAGE, podSpecOf, STATUS_READERS } from './samples.ts';

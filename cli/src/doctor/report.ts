@@ -1,5 +1,5 @@
 import type { AccessSource } from '@quorum-operator/common/kube/credentials.ts';
-import { cluster } from '../options.ts';
+import { cluster } from '../base/options.ts';
 import { checkAdmission } from './admission.ts';
 import { checkDns } from './dns.ts';
 import { type DryRunOptions, dryRun } from './dry-run.ts';

@@ -1,5 +1,5 @@
 import type { StorageClass } from '@quorum-operator/common/kube/manifests.ts';
-import { listed } from '../table.ts';
+import { listed } from '../base/table.ts';
 import type { Observation } from './observe.ts';
 import { platformsOf } from './platform.ts';
 import { CLASS_SETTINGS, ok, problem, type Result, SETTINGS, unreadable, warning } from './result.ts';

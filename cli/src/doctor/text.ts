@@ -1,4 +1,4 @@
-import { count, listed, oneLine, table } from '../table.ts';
+import { count, listed, oneLine, table } from '../base/table.ts';
 import type { Report } from './report.ts';
 import type { Result, Setting } from './result.ts';
 

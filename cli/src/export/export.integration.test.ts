@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { exportCommand } from '../export.ts';
 import type { BlockLine } from './chain.ts';
+import { exportCommand } from './command.ts';
 import type { Manifest } from './folder.ts';
 
 /** Creates a one-byte contract that emits no logs. */

@@ -10,7 +10,7 @@ import {
   testConfig,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { exportCommand } from '../export.ts';
+import { exportCommand } from './command.ts';
 
 it('continues with the renewed token file when its token expires, and says what to do if there is none', async () => {
   const [chain, pki, issuer] = await Promise.all([

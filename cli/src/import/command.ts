@@ -1,5 +1,5 @@
-import { command, type Runnable } from '../command-line.ts';
-import { printableJson, printableLines } from '../printable.ts';
+import { command, type Runnable } from '../base/command-line.ts';
+import { printableJson, printableLines } from '../base/printable.ts';
 import { warning } from './finding.ts';
 import { declaredConfig } from './genesis.ts';
 import { type Observation, observe } from './observe.ts';

@@ -14,8 +14,8 @@ import { isWorkloadName, WORKLOAD_NAME_REQUIREMENT } from '@quorum-operator/comm
 import { decodeText } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
-import { oneOf, type ValuesOf } from '../command-line.ts';
-import { outputOption } from '../options.ts';
+import { oneOf, type ValuesOf } from '../base/command-line.ts';
+import { outputOption } from '../base/options.ts';
 import { isJwt, tokenIn } from '../proxy/token.ts';
 import { hasTokenSource, tokenOptions, withTokens } from '../proxy/tokens.ts';
 import { parseCommandLine } from './command-line.ts';

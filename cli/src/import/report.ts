@@ -1,5 +1,5 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import { table } from '../table.ts';
+import { table } from '../base/table.ts';
 import type { Finding } from './finding.ts';
 import { type FlagOutcome, flagOutcomes } from './flags.ts';
 import { fileOf, namespaceOf } from './manifests.ts';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
-import { outboundRequest, proxyFor, TunnelError } from '../outbound.ts';
+import { outboundRequest, proxyFor, TunnelError } from '../base/outbound.ts';
 
 export interface RpcEndpoint {
   /** Print only the origin. Any other part can contain credentials. */

@@ -1,4 +1,4 @@
-import { printable } from '../printable.ts';
+import { printable } from '../base/printable.ts';
 
 export interface Line {
   /** RFC 3339. The line's own timestamp, or else the container runtime's. */

@@ -2,10 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ChainedLine } from '@quorum-operator/common/formats/logs/envelopes.ts';
 import type { LogReport } from '@quorum-operator/common/formats/logs/verify.ts';
 import { type SealReport, verifyLogs } from '@quorum-operator/common/formats/logs/verify-files.ts';
-import { command, type Runnable } from '../command-line.ts';
-import { outputOption } from '../options.ts';
-import { printable, printableJson } from '../printable.ts';
-import { count } from '../table.ts';
+import { command, type Runnable } from '../base/command-line.ts';
+import { outputOption } from '../base/options.ts';
+import { printable, printableJson } from '../base/printable.ts';
+import { count } from '../base/table.ts';
 import { parseLine } from './line.ts';
 
 export const verifyCommand: Runnable = command({

@@ -1,5 +1,5 @@
 import { COIN, decimalAmount, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
-import { printable } from '../printable.ts';
+import { printable } from '../base/printable.ts';
 import type { Amount, Warning } from './responses.ts';
 import type { Columns } from './rows.ts';
 

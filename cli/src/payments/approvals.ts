@@ -1,8 +1,8 @@
-import { command, type Runnable, type ValuesOf } from '../command-line.ts';
-import { printable, printableJson } from '../printable.ts';
-import { proofOptions, withProof } from '../proof.ts';
-import { signerGatewayOptions, withGateway } from '../signer-options.ts';
-import { table } from '../table.ts';
+import { command, type Runnable, type ValuesOf } from '../base/command-line.ts';
+import { printable, printableJson } from '../base/printable.ts';
+import { table } from '../base/table.ts';
+import { proofOptions, withProof } from '../gateway/proof.ts';
+import { signerGatewayOptions, withGateway } from '../gateway/signer-options.ts';
 import { amountColumns, amountOf, renderWarnings } from './amounts.ts';
 import { confirmed } from './confirm.ts';
 import { limitOf, limitOption, readPages } from './pages.ts';

@@ -1,8 +1,8 @@
-import { command, type Runnable } from '../command-line.ts';
-import { GatewayError } from '../gateway-client.ts';
-import { printable, printableJson } from '../printable.ts';
-import { signerGatewayOptions, withGateway } from '../signer-options.ts';
-import { table } from '../table.ts';
+import { command, type Runnable } from '../base/command-line.ts';
+import { printable, printableJson } from '../base/printable.ts';
+import { table } from '../base/table.ts';
+import { GatewayError } from '../gateway/client.ts';
+import { signerGatewayOptions, withGateway } from '../gateway/signer-options.ts';
 import { inTokenUnits } from './amounts.ts';
 import { queryOf } from './pages.ts';
 import type { Balance, Balances } from './responses.ts';

@@ -1,6 +1,6 @@
-import { command, type Runnable } from '../command-line.ts';
-import { queryParameters } from '../query.ts';
-import { signerGatewayOptions, withGateway } from '../signer-options.ts';
+import { command, type Runnable } from '../base/command-line.ts';
+import { signerGatewayOptions, withGateway } from '../gateway/signer-options.ts';
+import { queryParameters } from '../query/command.ts';
 import { amountColumns, amountOf, inTokenUnits } from './amounts.ts';
 import { limitOf, limitOption, readPages } from './pages.ts';
 import { partiesOf } from './parties.ts';

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import { command, oneOf, type Runnable, type ValuesOf } from '../command-line.ts';
-import { ForeignResponseError, type GatewayClient, GatewayError } from '../gateway-client.ts';
-import { outputOption } from '../options.ts';
-import { printable, printableJson } from '../printable.ts';
-import { proofOptions, withProof } from '../proof.ts';
-import { signerGatewayOptions, withGateway } from '../signer-options.ts';
-import { table } from '../table.ts';
+import { command, oneOf, type Runnable, type ValuesOf } from '../base/command-line.ts';
+import { outputOption } from '../base/options.ts';
+import { printable, printableJson } from '../base/printable.ts';
+import { table } from '../base/table.ts';
+import { ForeignResponseError, type GatewayClient, GatewayError } from '../gateway/client.ts';
+import { proofOptions, withProof } from '../gateway/proof.ts';
+import { signerGatewayOptions, withGateway } from '../gateway/signer-options.ts';
 import { amountOf, renderWarnings } from './amounts.ts';
 import type { DryRun, Transfer } from './responses.ts';
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { GatewayError } from '../gateway-client.ts';
+import { GatewayError } from '../gateway/client.ts';
 import { paymentListing, statusOf } from './list.ts';
 import type { Payment } from './responses.ts';
 import { type Listing, renderList } from './rows.ts';

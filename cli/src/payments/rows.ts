@@ -1,5 +1,5 @@
-import { printable, printableJson } from '../printable.ts';
-import { table } from '../table.ts';
+import { printable, printableJson } from '../base/printable.ts';
+import { table } from '../base/table.ts';
 
 export const listOutputOption = {
   '-o, --output <FORMAT>': { help: 'Output format', choices: ['text', 'json', 'csv'] },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ForeignResponseError, GatewayError, NoResponseError } from '../gateway-client.ts';
+import { ForeignResponseError, GatewayError, NoResponseError } from '../gateway/client.ts';
 import type { Transfer } from './responses.ts';
 import { untilSettled } from './send.ts';
 

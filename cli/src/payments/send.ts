@@ -1,8 +1,8 @@
 /** Sends a request that may sign a payment, and reports its outcome. Shared by `pay` and `approvals approve`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
-import { ForeignResponseError, GatewayError, NoResponseError } from '../gateway-client.ts';
-import { printable, printableJson } from '../printable.ts';
+import { printable, printableJson } from '../base/printable.ts';
+import { ForeignResponseError, GatewayError, NoResponseError } from '../gateway/client.ts';
 import { amountOf } from './amounts.ts';
 import { partiesOf } from './parties.ts';
 import type { Terms, Transfer, Warning } from './responses.ts';

@@ -1,8 +1,8 @@
-import { command, type Runnable } from '../command-line.ts';
-import { outputOption } from '../options.ts';
-import { printable, printableJson } from '../printable.ts';
-import { proofOptions, withProof } from '../proof.ts';
-import { signerGatewayOptions, withGateway } from '../signer-options.ts';
+import { command, type Runnable } from '../base/command-line.ts';
+import { outputOption } from '../base/options.ts';
+import { printable, printableJson } from '../base/printable.ts';
+import { proofOptions, withProof } from '../gateway/proof.ts';
+import { signerGatewayOptions, withGateway } from '../gateway/signer-options.ts';
 import type { Payment } from './responses.ts';
 
 export const settle: Runnable = command({

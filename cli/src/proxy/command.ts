@@ -1,9 +1,9 @@
 import { once } from 'node:events';
-import { command, type Runnable, type ValuesOf } from '../command-line.ts';
-import { report } from '../printable.ts';
+import { command, type Runnable, type ValuesOf } from '../base/command-line.ts';
+import { report } from '../base/printable.ts';
+import { promptHidden, readSpellings } from '../base/secrets.ts';
 import { checkRouteValues, routeOptions } from '../route/options.ts';
 import { type Route, withRoute } from '../route/route.ts';
-import { promptHidden, readSpellings } from '../secrets.ts';
 import { readOrCreateSecret, readSession, removeUrl, writeUrl } from './files.ts';
 import { originOf } from './guard.ts';
 import type { Credential } from './session.ts';

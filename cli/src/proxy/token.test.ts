@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { unsignedToken } from '../../test/proxy/clients.ts';
-import { passwordSpellings } from '../secrets.ts';
+import { passwordSpellings } from '../base/secrets.ts';
 import { cachedTokens, RETRY_MS, tokenIn } from './token.ts';
 import { splitCommand } from './token-command.ts';
 

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
-import type { ValuesOf } from '../command-line.ts';
-import { report } from '../printable.ts';
+import type { ValuesOf } from '../base/command-line.ts';
+import { report } from '../base/printable.ts';
 import { cachedTokens, type Log, type TokenSource } from './token.ts';
 import { runTokenCommand, splitCommand } from './token-command.ts';
 import { fileTokens, fileTokensUntilRefused } from './token-file.ts';

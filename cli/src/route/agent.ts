@@ -5,8 +5,8 @@ import { connect as connectTcp, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls';
 import { ports } from '@quorum-operator/common/base/names.ts';
-import { environmentProxy } from '../environment-proxy.ts';
-import { environmentTunnel } from '../outbound.ts';
+import { environmentProxy } from '../base/environment-proxy.ts';
+import { environmentTunnel } from '../base/outbound.ts';
 import { describeConnectionFailure } from './connection-failure.ts';
 
 /** CA certificates in PEM, or the system's CAs. */

@@ -1,5 +1,5 @@
-import type { ValuesOf } from '../command-line.ts';
-import { clusterOptions } from '../options.ts';
+import type { ValuesOf } from '../base/command-line.ts';
+import { clusterOptions } from '../base/options.ts';
 
 /** Options for reaching a gateway. Commands add `--signer`, `--node` or both. */
 export const routeOptions = {

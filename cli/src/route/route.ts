@@ -5,10 +5,10 @@ import { labels, MANAGED_BY, objectNames } from '@quorum-operator/common/base/na
 import { KubeApiError, KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { AccessSource } from '@quorum-operator/common/kube/credentials.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import { explain } from '../errors.ts';
-import { accessOf } from '../options.ts';
-import { report as reportLine } from '../printable.ts';
-import { systemCas } from '../system-cas.ts';
+import { explain } from '../base/errors.ts';
+import { accessOf } from '../base/options.ts';
+import { report as reportLine } from '../base/printable.ts';
+import { systemCas } from '../base/system-cas.ts';
 import {
   type Address,
   connectDirectly,

@@ -4,7 +4,7 @@
  */
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
-import { age } from '../table.ts';
+import { age } from '../base/table.ts';
 import { conditionOf } from './conditions.ts';
 
 /** `unknown` means that the node is unreachable or is not being checked. */

@@ -1,8 +1,8 @@
 /** Adds the checklist's findings to a network's problems. */
 import type { ChecklistCause } from '@quorum-operator/common/api/checklist-report.ts';
 import { causeKey } from '@quorum-operator/common/api/checklist-results.ts';
+import { count, listed } from '../base/table.ts';
 import { countsOfStatus } from '../checklist/summary.ts';
-import { count, listed } from '../table.ts';
 import { conditionOf, qualifiedName, type Resource } from './conditions.ts';
 import type { Problem } from './problems.ts';
 

@@ -4,7 +4,7 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import { age, count, listed, oneLine } from '../table.ts';
+import { age, count, listed, oneLine } from '../base/table.ts';
 import { conditionOf, faultsOf, isReady, qualifiedName, type Resource, warningsOf } from './conditions.ts';
 
 export interface Problem {

@@ -11,8 +11,8 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { KubeNode, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import * as builtIn from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
-import { explain } from '../errors.ts';
-import { namespaceOf, organizationsIn } from '../namespaces.ts';
+import { explain } from '../base/errors.ts';
+import { namespaceOf, organizationsIn } from '../cluster/namespaces.ts';
 import { secretValues } from './secret-values.ts';
 
 /** The kinds that the operator and its chart create. Secrets are not among them. */

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { exportCommand } from '@quorum-operator/cli/export.ts';
+import { exportCommand } from '@quorum-operator/cli/export/command.ts';
 import type { StateAccount } from '@quorum-operator/common/ethereum/trie.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import {

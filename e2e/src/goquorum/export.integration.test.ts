@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { exportCommand } from '@quorum-operator/cli/export/command.ts';
 import type { Manifest } from '@quorum-operator/cli/export/folder.ts';
-import { exportCommand } from '@quorum-operator/cli/export.ts';
 import { Load } from '@quorum-operator/tools/goquorum/load.ts';
 import { CHAIN_ID, LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { getCreateAddress, toBeHex, Wallet } from 'ethers';

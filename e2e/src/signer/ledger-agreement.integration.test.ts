@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { query } from '@quorum-operator/cli/query.ts';
+import { query } from '@quorum-operator/cli/query/command.ts';
 import {
   LEDGER_QUERIES,
   type LedgerQueryName,

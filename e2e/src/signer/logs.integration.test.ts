@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { logs } from '@quorum-operator/cli/logs.ts';
+import { logs } from '@quorum-operator/cli/logs/command.ts';
 import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
 import { MANIFEST, sealLogs } from '@quorum-operator/common/formats/logs/seal.ts';
 import { LogVerifier } from '@quorum-operator/common/formats/logs/verify.ts';

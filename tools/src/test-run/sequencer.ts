@@ -10,7 +10,7 @@ const LONGEST = [
   'operator/src/controllers/quorum-node/rollout/faults.api.test.ts',
   'operator/src/controllers/quorum-node/rollout/rollouts.api.test.ts',
   'operator/src/sequences.api.test.ts',
-  'cli/src/rotate-account.api.test.ts',
+  'cli/src/rotate/account/command.api.test.ts',
   'operator/src/runtime/rejections.api.test.ts',
   'operator/src/controllers/backup/snapshot.api.test.ts',
   'operator/src/controllers/backup/cold-copy.api.test.ts',

@@ -14,7 +14,7 @@ export const QUICK: readonly string[] = [
   'operator/src/controllers/{hsm-signer/hsm-signer,backup/backup,checklist/checklist}.api.test.ts',
   'e2e/src/identity/oidc-provider.api.test.ts',
   'e2e/src/gitops/marks.api.test.ts',
-  'cli/src/signer-check.api.test.ts',
+  'cli/src/signer/check.api.test.ts',
   // The signer on SoftHSM and Postgres, up to a mined token transfer.
   'signer-sidecar/src/domain/signing/transactions/end-to-end.integration.test.ts',
   'signer-sidecar/src/domain/signing/transfers/transfers.integration.test.ts',

@@ -1,0 +1,39 @@
+import type { ValuesOf } from '../base/command-line.ts';
+import { readSpellings } from '../base/secrets.ts';
+import { readSession } from '../proxy/files.ts';
+import { GatewayError } from './client.ts';
+
+export const proofOptions = {
+  '--password-file <FILE>': 'File that contains your password, or - for standard input. Default: prompt for it',
+  '--session-file <FILE>': 'File that contains a session secret to use instead of the password',
+} as const;
+
+type ProofValues = ValuesOf<typeof proofOptions>;
+
+export const passwordOf = (values: ProofValues): Promise<string[]> =>
+  readSpellings({ file: values['password-file'], prompt: 'Password', option: '--password-file' });
+
+/** Tries the spellings of a password in order. A wrong password costs no login attempt at the HSM. */
+export async function withPassword<T>(
+  [first, ...others]: string[],
+  call: (password: string) => Promise<T>,
+): Promise<T> {
+  try {
+    return await call(first!);
+  } catch (error) {
+    if (others.length === 0 || !(error instanceof GatewayError) || error.reason !== 'wrong_password') throw error;
+    return withPassword(others, call);
+  }
+}
+
+/** Calls with the header that unlocks the organization key: a session secret if given, otherwise the password. */
+export async function withProof<T>(
+  values: ProofValues,
+  call: (headers: Record<string, string>) => Promise<T>,
+): Promise<T> {
+  const file = values['session-file'];
+  if (file !== undefined) return call({ 'quorum-session': await readSession(file) });
+  return withPassword(await passwordOf(values), (password) =>
+    call({ 'quorum-password': encodeURIComponent(password) }),
+  );
+}

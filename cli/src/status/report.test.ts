@@ -1,0 +1,313 @@
+import type { Condition } from '@quorum-operator/common/api/common.ts';
+import { describe, expect, test } from 'vitest';
+import { namespacesOf } from '../cluster/namespaces.ts';
+import { membersOf, type NetworkState, selectNetwork } from '../cluster/read.ts';
+import { renderValidators } from '../validators/command.ts';
+import { renderSealing } from './chain.ts';
+import { isHealthy, renderStatus } from './report.ts';
+
+const now = new Date('2026-01-01T00:01:00Z');
+const ORGANIZATIONS = ['alpha', 'bravo', 'charlie', 'delta'];
+
+function condition(type: string, status: Condition['status'], reason: string, message = ''): Condition {
+  return { type, status, reason, message, lastTransitionTime: '2026-01-01T00:00:00Z', observedGeneration: 1 };
+}
+
+/** A healthy Development network, with the conditions that are False on the demo. */
+function network(): NetworkState {
+  const checklist = { passing: 31, failing: 1, relaxed: 1, attested: 0, notApplicable: 0, failingIds: ['host.dos'] };
+  const status = (more: object = {}, ...conditions: Condition[]) => ({
+    checklist: { ...checklist },
+    conditions: [condition('Ready', 'True', 'Serving'), condition('Secure', 'False', 'ControlsFail'), ...conditions],
+    ...more,
+  });
+  const member = (kind: string, organization: string, name: string, spec: object, stored: object) => ({
+    kind,
+    metadata: { namespace: `demo-${organization}`, name: `${organization}-${name}` },
+    spec: { consortiumRef: { name: 'demo' }, organization, environment: 'Development', ...spec },
+    status: stored,
+  });
+  const node = (organization: string, role: 'Validator' | 'Member', spec: object = {}) => {
+    const validator = role === 'Validator';
+    const lastBlock = { number: 103, time: '2026-01-01T00:00:05Z' };
+    const membership = condition('InValidatorSet', validator ? 'True' : 'False', validator ? 'InSet' : 'NotInSet');
+    const stored = status({ peers: 4, validator, lastBlock }, membership, condition('Sealing', 'True', 'RecentBlocks'));
+    return member('QuorumNode', organization, role.toLowerCase(), { role, ...spec }, stored);
+  };
+  const validators = ORGANIZATIONS.map((organization) => ({ organization, node: `${organization}-validator` }));
+  const organizations = ORGANIZATIONS.map((name) => ({ name, hosted: true }));
+  return {
+    consortiums: [
+      {
+        kind: 'Consortium',
+        metadata: { name: 'demo' },
+        spec: { environment: 'Development', chainId: 83210, organizations, validators },
+        status: status({ validators: validators.map((one) => ({ ...one, ready: true })) }),
+      },
+    ],
+    quorumNodes: [
+      node('alpha', 'Member', { tesseraRef: { name: 'alpha-tessera' } }),
+      ...ORGANIZATIONS.map((organization) => node(organization, 'Validator')),
+    ],
+    tesseraNodes: ['alpha', 'bravo'].map((name) => member('TesseraNode', name, 'tessera', {}, status())),
+    hsmSigners: [member('HsmSigner', 'alpha', 'signer', {}, status())],
+    missing: [],
+  } as unknown as NetworkState;
+}
+
+/** Replaces conditions and other status fields of the resource with this name. */
+function set(state: NetworkState, name: string, conditions: Condition[], fields: object = {}): NetworkState {
+  const { status } = [...state.consortiums, ...membersOf(state)].find(({ metadata }) => metadata.name === name)!;
+  const kept = status!.conditions!.filter(({ type }) => !conditions.some((one) => one.type === type));
+  Object.assign(status!, { conditions: [...kept, ...conditions], ...fields });
+  return state;
+}
+
+const problems = (state: NetworkState) => renderStatus(state, now).split('Problems:\n')[1];
+
+function inNamespace(state: NetworkState, namespace: string): NetworkState {
+  const only = <T extends { metadata: { namespace?: string } }>(all: readonly T[]) =>
+    all.filter(({ metadata }) => metadata.namespace === namespace);
+  const { quorumNodes, tesseraNodes, hsmSigners } = state;
+  const read = { quorumNodes: only(quorumNodes), tesseraNodes: only(tesseraNodes), hsmSigners: only(hsmSigners) };
+  return selectNetwork({ ...state, ...read }, undefined, [namespace]);
+}
+
+describe('a healthy network', () => {
+  test('reports no problems and shows no block age', () => {
+    expect(isHealthy(network(), now)).toBe(true);
+    expect(renderStatus(network(), now)).toMatchInlineSnapshot(`
+      "Consortium demo, chain 83210, Development, Ready
+      Validators:  4 of 4 sealing, 3 needed
+      Chain:       new blocks are arriving; height 103 or more (recorded once a minute)
+      Checklist:   31 controls pass, 0 fail, 1 is not required in Development
+
+      ORGANIZATION  NAMESPACE     VALIDATORS  NODES  TESSERA  SIGNERS
+      alpha         demo-alpha    1           2/2    1/1      1/1
+      bravo         demo-bravo    1           1/1    1/1      -
+      charlie       demo-charlie  1           1/1    -        -
+      delta         demo-delta    1           1/1    -        -
+
+      NODE                            ROLE       READY  SEALING  PEERS  BLOCK  HEAD
+      demo-alpha/alpha-member         Member     yes    -        4      103+   current
+      demo-alpha/alpha-validator      Validator  yes    yes      4      103+   current
+      demo-bravo/bravo-validator      Validator  yes    yes      4      103+   current
+      demo-charlie/charlie-validator  Validator  yes    yes      4      103+   current
+      demo-delta/delta-validator      Validator  yes    yes      4      103+   current
+
+      TESSERA                   READY  KEYS
+      demo-alpha/alpha-tessera  yes    -
+      demo-bravo/bravo-tessera  yes    -
+
+      SIGNER                   READY  TOKEN  ACCOUNTS
+      demo-alpha/alpha-signer  yes    -      -
+
+      No problems found.
+      "
+    `);
+  });
+
+  test.each([
+    ['a standby validator', 'alpha-validator', condition('InValidatorSet', 'False', 'NotInSet'), false],
+    ['a CA rotation', 'demo', condition('CertificatesValid', 'True', 'AuthorityRotating'), false],
+    ['policies without a gateway', 'alpha-signer', condition('PoliciesLoaded', 'Unknown', 'PoliciesPending'), false],
+    ['keys that stay in the HSM', 'alpha-signer', condition('KeysExportable', 'False', 'KeysNotExportable'), true],
+    ['a key that has an owner', 'alpha-signer', condition('KeysRetained', 'False', 'KeyHasOwner'), true],
+    ['break-glass access', 'demo', condition('BreakGlass', 'True', 'BreakGlassOpened'), true],
+    ['a certificate about to expire', 'demo', condition('CertificatesValid', 'True', 'CertificateExpiring'), true],
+  ])('stays healthy with %s', (_, name, normal, warns) => {
+    const state = set(network(), name, [normal]);
+    expect(isHealthy(state, now)).toBe(true);
+    expect(renderStatus(state, now).includes(`Runbook: docs/runbooks/${normal.reason}.md`)).toBe(warns);
+  });
+});
+
+describe('problem reporting', () => {
+  const stale = [condition('Ready', 'False', 'BlocksStale', 'old'), condition('Sealing', 'False', 'BlocksStale', 'no')];
+
+  function withoutPeers(): NetworkState {
+    const state = set(network(), 'bravo-validator', [
+      condition('Ready', 'False', 'NoPeers', 'No peer is connected.'),
+      condition('PeersConnected', 'False', 'NoPeers', 'None.'),
+      stale[1]!,
+    ]);
+    state.consortiums[0]!.status!.validators![1]!.ready = false;
+    return set(state, 'demo', [condition('Ready', 'False', 'ValidatorsNotReady', 'waiting for bravo-validator')]);
+  }
+
+  test('reports a validator without peers once, with its runbook', () => {
+    expect(isHealthy(withoutPeers(), now)).toBe(false);
+    expect(problems(withoutPeers())).toMatchInlineSnapshot(`
+      "  QuorumNode demo-bravo/bravo-validator: NoPeers: No peer is connected. (60s)
+          Also affects: Consortium demo
+          Runbook: docs/runbooks/NoPeers.md
+      "
+    `);
+    expect(renderStatus(withoutPeers(), now)).toContain('3 of 4 sealing, 3 needed');
+  });
+
+  test("reports a validator's fault at the Consortium if the validator is not shown", () => {
+    expect(problems(inNamespace(withoutPeers(), 'demo-alpha'))).toContain('Consortium demo: ValidatorsNotReady');
+  });
+
+  test('reports a Terminating claim of a Ready resource', () => {
+    const state = set(network(), 'alpha-tessera', [condition('VolumesRetained', 'False', 'VolumeTerminating')]);
+    expect(isHealthy(state, now)).toBe(false);
+    expect(problems(state)).toContain('docs/runbooks/VolumeTerminating.md');
+  });
+
+  test('reports a crashing gateway at its node, and names the signer as affected', () => {
+    const state = set(network(), 'alpha-signer', [condition('Ready', 'False', 'SignersFailing')]);
+    set(state, 'alpha-member', [condition('Ready', 'False', 'ContainerFailing')]);
+    state.quorumNodes.find(({ metadata }) => metadata.name === 'alpha-member')!.spec.signerRef = {
+      name: 'alpha-signer',
+    };
+    expect(problems(state)).toContain('Also affects: HsmSigner demo-alpha/alpha-signer');
+  });
+
+  test('reports a crashing Tessera once, with the resources that it affects', () => {
+    const state = network();
+    set(state, 'alpha-tessera', [condition('Ready', 'False', 'ContainerFailing', 'exit\ncode 1')]);
+    set(state, 'alpha-member', [condition('TesseraReachable', 'False', 'TesseraNotReady')]);
+    const unreachable = [condition('PeersReachable', 'False', 'PeersUnreachable')];
+    set(state, 'bravo-tessera', unreachable, { peers: { unreachable: ['alpha/alpha-tessera'] } });
+    expect(problems(state)).toMatchInlineSnapshot(`
+      "  TesseraNode demo-alpha/alpha-tessera: ContainerFailing: exit code 1 (60s)
+          Also affects: QuorumNode demo-alpha/alpha-member, TesseraNode demo-bravo/bravo-tessera
+          Runbook: docs/runbooks/ContainerFailing.md
+      "
+    `);
+    set(state, 'bravo-tessera', unreachable, { peers: { unreachable: ['alpha/alpha-tessera', 'echo/elsewhere'] } });
+    expect(problems(state)).toContain('PeersReachable is False');
+  });
+
+  test('reports a halted chain once, with the age of the newest block', () => {
+    const state = set(network(), 'demo', [condition('ChainProgressing', 'False', 'ChainHalted', 'halted')]);
+    for (const { metadata } of state.quorumNodes) set(state, metadata.name, stale);
+    expect(problems(state)?.match(/Runbook: .*/g)).toEqual(['Runbook: docs/runbooks/ChainHalted.md']);
+    expect(renderStatus(state, now)).toMatch(/Chain: +no .*block 103, 55s/);
+  });
+
+  test('reports failing controls, except those that Development does not require', () => {
+    const state = network();
+    const counts = { passing: 30, failing: 2, relaxed: 1, attested: 0, notApplicable: 0 };
+    const checklist = { ...counts, failingIds: ['client.tls', 'host.dos'] };
+    for (const name of ['demo', 'alpha-member']) set(state, name, [], { checklist });
+    expect(isHealthy(state, now)).toBe(false);
+    expect(problems(state)).toMatchInlineSnapshot(`
+      "  Consortium demo: ControlsFail: 1 security control fails: client.tls. For remedies, run kubectl quorum checklist.
+          Also affects: QuorumNode demo-alpha/alpha-member
+          Runbook: docs/runbooks/ControlsFail.md
+      "
+    `);
+  });
+
+  test('lists unknown controls under the problem that hides them, or else as one problem', () => {
+    const controls = ['client.tls', 'consortium.bft'];
+    const causes = [{ object: 'QuorumNode/demo-alpha/alpha-member', message: 'it is silent', controls }];
+    const counts = { passing: 29, failing: 3, unknown: 2, relaxed: 1, attested: 0, notApplicable: 0 };
+    const state = set(network(), 'demo', [], {
+      checklist: { ...counts, failingIds: [...controls, 'host.dos'], causes },
+    });
+    expect(isHealthy(state, now)).toBe(false);
+    expect(renderStatus(state, now)).toContain('29 controls pass, 0 fail, 2 are unknown, 1 is not required');
+    expect(problems(state)?.match(/\w+\.md/g)).toEqual(['ControlsUnknown.md']);
+    set(state, 'alpha-member', [condition('Ready', 'False', 'JwksInvalid', 'The JWK Set has no key.')]);
+    expect(problems(state)?.match(/\w+\.md/g)).toEqual(['JwksInvalid.md']);
+    expect(problems(state)).toContain('Hides 2 checklist controls: client.tls, consortium.bft');
+  });
+
+  test('reports a second, unrelated fault of the same node', () => {
+    const state = set(network(), 'alpha-member', [
+      condition('Ready', 'False', 'JwksNotFound', 'The ConfigMap is missing.'),
+      condition('PeersConnected', 'False', 'NoPeers', 'None.'),
+    ]);
+    expect(problems(state)?.match(/\w+\.md/g)).toEqual(['JwksNotFound.md', 'NoPeers.md']);
+  });
+
+  test('reports a resource whose Consortium does not exist', () => {
+    const state = set(network(), 'alpha-signer', [condition('Ready', 'False', 'ConsortiumNotFound')]);
+    state.hsmSigners[0]!.spec.consortiumRef.name = 'dmeo';
+    expect(problems(state)).toContain('HsmSigner demo-alpha/alpha-signer: ConsortiumNotFound');
+  });
+});
+
+test('shows the recorded height and no block age for unreachable nodes', () => {
+  const state = network();
+  for (const { metadata } of state.quorumNodes)
+    set(state, metadata.name, [condition('Sealing', 'Unknown', 'NotObserved')]);
+  expect(renderStatus(state, now)).toMatch(/Chain: +unknown\b.* 103$/m);
+  expect(renderStatus(state, now)).not.toContain('55s');
+});
+
+test('a namespace shows its organization, and does not count the other validators as down', () => {
+  const state = inNamespace(network(), 'demo-bravo');
+  const text = renderStatus(state, now, undefined, undefined, ['demo-bravo']);
+  expect(text).toMatch(/Validators: +1 of 1 \D+ 4 \D+ 3$/m);
+  expect(text + renderValidators(state, ['demo-bravo'])).not.toMatch(/alpha|does not exist/);
+  expect(renderValidators(state, ['demo-bravo'])).toMatch(/\b4 .*declared.* 3 needed/);
+  expect(renderStatus(inNamespace(network(), 'other'), now, undefined, undefined, ['other'])).toMatch(
+    /^No resources .*namespace other\.\n$/,
+  );
+});
+
+test('a repeated namespace counts once, and a list with commas is refused', () => {
+  expect(namespacesOf({ namespace: ['a', 'a', ''], 'all-namespaces': false })).toEqual(['a']);
+  expect(() => namespacesOf({ namespace: ['a,b'], 'all-namespaces': false })).toThrow(/^--namespace .*Repeat/);
+});
+
+test('names a missing permission and shows the readable resources', () => {
+  const missing = [{ user: 'eve', verb: 'list', resource: 'consortiums', group: 'quorum-operator.io' }];
+  const text = renderStatus({ ...network(), consortiums: [], missing }, now);
+  expect(text).toContain('demo-alpha/alpha-validator');
+  expect(text).toMatch(/Incomplete.* eve .*list consortiums\.quorum-operator\.io .*cluster/);
+  expect(text).toContain('--verb=list --resource=consortiums.quorum-operator.io');
+});
+
+test('treats a network with an overdue checklist as unhealthy, regardless of its conditions', () => {
+  const state = network();
+  const kept = (generatedAt: string) => new Map([['demo', { generatedAt, heartbeatSeconds: 600 }]]);
+  const [fresh, old] = [kept('2026-01-01T00:00:20Z'), kept('2025-12-31T21:01:00Z')];
+  expect(isHealthy(state, now, fresh)).toBe(true);
+  expect(isHealthy(state, now, old)).toBe(false);
+  const text = renderStatus(state, now, old);
+  expect(text).toMatch(/Consortium demo: .*checklist 3h ago/);
+  expect(text).toMatch(/Checklist: +stale; 3h ago, 31 /);
+  expect(text).not.toContain('blocks are arriving');
+  Object.assign(state.consortiums[0]!.spec, { suspend: true });
+  expect(isHealthy(state, now, old)).toBe(true);
+});
+
+test('reports that no Consortium exists', () => {
+  expect(
+    renderStatus({ consortiums: [], quorumNodes: [], tesseraNodes: [], hsmSigners: [], missing: [] }, now),
+  ).toMatch(/^No Consortium .*\n$/);
+});
+
+test("shows the chain's validators to a member that declares none", () => {
+  const state = network();
+  const validatorSet = ['0xa', '0xb', '0xc', '0xd', '0xe'];
+  const [{ spec, status }] = state.consortiums as [NetworkState['consortiums'][0]];
+  Object.assign(spec, { validators: [] });
+  const lone = { ...state, quorumNodes: state.quorumNodes.filter((node) => node.spec.role === 'Member') };
+  expect(renderValidators(lone)).not.toMatch(/-1|\b0 needed/);
+  Object.assign(status!, { validators: [], validatorSet });
+  expect(renderSealing(state.consortiums[0]!, lone.quorumNodes, true)).toMatch(/others.* 5 .* 4$/);
+  expect(renderValidators(lone)).toMatch(/5 in the set, 4 needed.*0xe +no +yes/s);
+});
+
+test("a node in another organization's namespace is a problem of its own, and does not count as a validator", () => {
+  const state = network();
+  const real = state.quorumNodes.at(-1)!;
+  const conditions = [condition('Ready', 'False', 'NamespaceMismatch')];
+  const stray = {
+    ...real,
+    metadata: { ...real.metadata, namespace: 'demo-charlie' },
+    status: { observedGeneration: 1, conditions },
+  };
+  const mixed = { ...state, quorumNodes: [stray, ...state.quorumNodes] };
+  const totals = (of: NetworkState) => renderStatus(of, now).split('\nNODE ')[0];
+  expect(totals(mixed)).toBe(totals(state));
+  expect(renderValidators(mixed)).toBe(renderValidators(state));
+  expect(problems(mixed)).toContain('demo-charlie/delta-validator');
+});

@@ -1,9 +1,0 @@
-import { readFileSync } from 'node:fs';
-
-declare const QUORUM_VERSION: string | undefined;
-
-/** The bundle has the version built in. */
-export function version(): string {
-  if (typeof QUORUM_VERSION !== 'undefined') return QUORUM_VERSION;
-  return (JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string }).version;
-}
