@@ -1,7 +1,7 @@
 import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { childLabels } from '@quorum-operator/operator/domain/workload/labels.ts';
+import { childLabels } from '@quorum-operator/operator/domain/workload/children/labels.ts';
 import {
   applyManifests,
   type Images,

@@ -7,7 +7,7 @@ import {
   allowedConnections,
   undeclaredConnections,
 } from '@quorum-operator/operator/domain/network/allowed-connections.ts';
-import { peersOfHost, podsIn } from '@quorum-operator/operator/domain/workload/network-policy.ts';
+import { peersOfHost, podsIn } from '@quorum-operator/operator/domain/workload/networking/network-policy.ts';
 import { usesCilium } from './network.ts';
 import { argumentsOf, type DnsService, hasNodeLabel, type Observation, scheduledDaemonSets } from './observe.ts';
 import { platformsOf } from './platform.ts';

@@ -1,5 +1,5 @@
 import type { DaemonSet } from '@quorum-operator/common/kube/manifests.ts';
-import { cidrBounds } from '@quorum-operator/operator/domain/workload/cidr.ts';
+import { cidrBounds } from '@quorum-operator/operator/domain/workload/networking/cidr.ts';
 import { argumentsOf, hasNodeLabel, type Observation, scheduledDaemonSets } from './observe.ts';
 import { platformsOf } from './platform.ts';
 import { ok, problem, type Result, SETTINGS, unknown, unreadable, warning } from './result.ts';

@@ -25,10 +25,10 @@ import { gatewayService } from '@quorum-operator/operator/controllers/quorum-nod
 import { nodeStatefulSet } from '@quorum-operator/operator/controllers/quorum-node/build/stateful-set.ts';
 import { tesseraStatefulSet } from '@quorum-operator/operator/controllers/tessera-node/build/stateful-set.ts';
 import { nodeNetworkPolicy } from '@quorum-operator/operator/domain/network/node-policy.ts';
-import { budgetAsApplied } from '@quorum-operator/operator/domain/workload/disruption-budget.ts';
-import type { NodeFrame } from '@quorum-operator/operator/domain/workload/node-frame.ts';
-import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-settings.ts';
-import { withRequestedImages } from '@quorum-operator/operator/domain/workload/requested-images.ts';
+import type { NodeFrame } from '@quorum-operator/operator/domain/workload/children/node-frame.ts';
+import { budgetAsApplied } from '@quorum-operator/operator/domain/workload/disruption/disruption-budget.ts';
+import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-template/pod-settings.ts';
+import { withRequestedImages } from '@quorum-operator/operator/domain/workload/pod-template/requested-images.ts';
 
 export interface SamplePlan {
   /** An existing namespace. A dry run cannot use a namespace that another dry run created. */

@@ -1,7 +1,7 @@
 import { type PodSettings, RESERVED_LABELS, reservedPattern } from '@quorum-operator/common/api/pod.ts';
 import { GATEWAY, GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { Affinity, Container, Job, Pod, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
-import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-settings.ts';
+import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-template/pod-settings.ts';
 import type { RelayPlacement } from './choose.ts';
 
 /** The Job's deadline is kept this far ahead, so that Kubernetes removes the relay if the command is killed. */

@@ -1,6 +1,6 @@
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
-import { childLabels } from '@quorum-operator/operator/domain/workload/labels.ts';
+import { childLabels } from '@quorum-operator/operator/domain/workload/children/labels.ts';
 
 export function gatewayPod({ kind, metadata: { name, namespace }, spec }: UntypedObject, ready = true): Pod {
   const isNode = kind === 'QuorumNode';

@@ -10,7 +10,7 @@ import type { Deployment } from '@quorum-operator/common/kube/manifests.ts';
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { readConfig } from '@quorum-operator/operator/base/config.ts';
-import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-settings.ts';
+import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-template/pod-settings.ts';
 import { CHART, findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
 import { describe, expect, test } from 'vitest';
 

@@ -3,12 +3,12 @@ import { ApiClient, type Manifest, type Reply } from '@quorum-operator/common/te
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { KNOWN_ARGUMENT, unknownArguments } from '@quorum-operator/operator/controllers/quorum-node/extra-args.ts';
-import { normalizeCidr } from '@quorum-operator/operator/domain/workload/cidr.ts';
+import { normalizeCidr } from '@quorum-operator/operator/domain/workload/networking/cidr.ts';
 import {
   implausibleGateway,
   implausibleResources,
   implausibleSize,
-} from '@quorum-operator/operator/domain/workload/setting-warnings.ts';
+} from '@quorum-operator/operator/domain/workload/sizing/setting-warnings.ts';
 import { testMember } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

@@ -1,5 +1,5 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { childLabels } from '@quorum-operator/operator/domain/workload/labels.ts';
+import { childLabels } from '@quorum-operator/operator/domain/workload/children/labels.ts';
 import { CLIENT_NAMESPACE, CONSORTIUM } from '@quorum-operator/tools/demo/network.ts';
 import { DATABASE_HOST } from './payload-database.ts';
 import type { Prober } from './reach.ts';

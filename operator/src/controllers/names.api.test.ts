@@ -24,7 +24,7 @@ import {
   testConsortium,
   testMember,
 } from '../../test/workload/operator-testing.ts';
-import { childLabels } from '../domain/workload/labels.ts';
+import { childLabels } from '../domain/workload/children/labels.ts';
 import { getCondition } from '../runtime/conditions.ts';
 import { hsmSignerController } from './hsm-signer/controller.ts';
 import { issuersControllers } from './issuers/controller.ts';

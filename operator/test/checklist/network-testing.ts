@@ -10,7 +10,7 @@ import { allowedConnections } from '../../src/domain/network/allowed-connections
 import { nodeAccess, nodeNetworkPolicy } from '../../src/domain/network/node-policy.ts';
 import { postgresPolicySpec } from '../../src/domain/network/signer-policy.ts';
 import { tesseraAccess, tesseraNetworkPolicy } from '../../src/domain/network/tessera-policy.ts';
-import { podsIn, policySpec } from '../../src/domain/workload/network-policy.ts';
+import { podsIn, policySpec } from '../../src/domain/workload/networking/network-policy.ts';
 import { NOW, passingObservations } from './testing.ts';
 
 const operator = { namespace: 'quorum-system', monitoringNamespace: 'monitoring' };

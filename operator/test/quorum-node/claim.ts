@@ -1,5 +1,5 @@
 import type { PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
-import { childLabels } from '../../src/domain/workload/labels.ts';
+import { childLabels } from '../../src/domain/workload/children/labels.ts';
 
 /** Builds a claim of a node of organization alpha, as its StatefulSet would. */
 export function testClaim(consortium: string, node: string, name: string): PersistentVolumeClaim {

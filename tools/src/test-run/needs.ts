@@ -96,7 +96,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
       files: [
         'tools/src/cluster/local/paused-copy.integration.test.ts',
         'e2e/src/goquorum/faults.integration.test.ts',
-        'operator/src/domain/workload/hardened-command.integration.test.ts',
+        'operator/src/domain/workload/pod-template/hardened-command.integration.test.ts',
         'signer-sidecar/src/adapters/sealing/kdf.integration.test.ts',
       ],
     },

@@ -5,8 +5,8 @@ import { JOBS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { haltReasons, PROGRESS_CONDITION } from '../../domain/reasons/consortium.ts';
-import { podName } from '../../domain/workload/pod.ts';
-import { resourcesInUse } from '../../domain/workload/setting-warnings.ts';
+import { podName } from '../../domain/workload/pod-status/pod.ts';
+import { resourcesInUse } from '../../domain/workload/sizing/setting-warnings.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { stalled, waiting } from '../../runtime/finding.ts';
 import { type Finding, nextBackupName } from './decide.ts';

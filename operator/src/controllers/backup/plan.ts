@@ -6,9 +6,9 @@ import { backupPaths, destinationOf, type PlannedVolume, secretVolume } from '..
 import { knownBackups } from '../../domain/backup/retention.ts';
 import { keyOpeningUrl } from '../../domain/gateway/signer.ts';
 import { withoutRestoreLabel } from '../../domain/retention/restored-volumes.ts';
-import { databasePeers } from '../../domain/workload/database-pods.ts';
-import { type PolicyRule, podsInOwnNamespace } from '../../domain/workload/network-policy.ts';
-import { resourcesInUse } from '../../domain/workload/setting-warnings.ts';
+import { databasePeers } from '../../domain/workload/networking/database-pods.ts';
+import { type PolicyRule, podsInOwnNamespace } from '../../domain/workload/networking/network-policy.ts';
+import { resourcesInUse } from '../../domain/workload/sizing/setting-warnings.ts';
 import { expectedOf } from './expected.ts';
 import type { BackupObservation, ChainCopy } from './observation.ts';
 import { hasGateway, includesContent } from './sources.ts';

@@ -1,7 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { describe, expect, it } from 'vitest';
-import { podsIn } from '../../domain/workload/network-policy.ts';
+import { podsIn } from '../../domain/workload/networking/network-policy.ts';
 import type { BackupObservation } from './observation.ts';
 import { planOf } from './plan.ts';
 import { backupSources, isTransitionGenesis } from './sources.ts';

@@ -2,7 +2,7 @@ import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/a
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
 import { withRetention } from '../../domain/backup/retention.ts';
 import { type Reason, reasons } from '../../domain/reasons/backup.ts';
-import { implausibleResources, withSettingWarnings } from '../../domain/workload/setting-warnings.ts';
+import { implausibleResources, withSettingWarnings } from '../../domain/workload/sizing/setting-warnings.ts';
 import { readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { lastUntil, nextAfter } from './cron.ts';
 import { type Finding, type Step, scheduleOf } from './decide.ts';

@@ -32,7 +32,7 @@ import { ISSUERS_KEY } from '../../domain/gateway/issuers-secret.ts';
 import { serviceTokenLabel, tokenLabel } from '../../domain/gateway/token-names.ts';
 import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
-import { podsIn } from '../../domain/workload/network-policy.ts';
+import { podsIn } from '../../domain/workload/networking/network-policy.ts';
 import { hsmSignerController } from '../hsm-signer/controller.ts';
 import { issuersControllers } from '../issuers/controller.ts';
 import { quorumNodeController } from '../quorum-node/controller.ts';

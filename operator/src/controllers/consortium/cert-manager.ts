@@ -10,7 +10,7 @@ import { CERTIFICATES, type Certificate } from '../../domain/pki/cert-manager/is
 import { certificateManifest } from '../../domain/pki/cert-manager/manifest.ts';
 import { certificatesOf, inspect } from '../../domain/pki/inspect.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
-import { organizationLabels } from '../../domain/workload/organization-labels.ts';
+import { organizationLabels } from '../../domain/workload/children/organization-labels.ts';
 import type { CertManagerCa } from './observation.ts';
 
 /**

@@ -25,7 +25,7 @@ import { certificateMetrics } from '../../domain/pki/metrics.ts';
 import { ensureOperatorCa, type OperatorCa } from '../../domain/pki/operator-ca.ts';
 import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
 import { VALIDATORS_AGREED } from '../../domain/voting/messages.ts';
-import { followNamespace } from '../../domain/workload/follow.ts';
+import { followNamespace } from '../../domain/workload/children/follow.ts';
 import { getCondition, type Verdict } from '../../runtime/conditions.ts';
 import { Controller, type Outcome, type Watch } from '../../runtime/controller.ts';
 import { waiting } from '../../runtime/finding.ts';

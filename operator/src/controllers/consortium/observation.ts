@@ -8,7 +8,7 @@ import type { CaState } from '../../domain/pki/ca.ts';
 import type { IssuerRef } from '../../domain/pki/cert-manager/issuer.ts';
 import type { OperatorCa } from '../../domain/pki/operator-ca.ts';
 import type { ObjectHead } from '../../domain/retention/risks.ts';
-import type { ClusterDns } from '../../domain/workload/dns.ts';
+import type { ClusterDns } from '../../domain/workload/networking/dns.ts';
 import type { GenesisValidators } from './genesis-validators.ts';
 import type { VoteState } from './validators/controller.ts';
 

@@ -22,11 +22,11 @@ import {
   ensureCertificate,
   keepCertificate,
 } from '../../domain/pki/certificate.ts';
-import { regionsOf } from '../../domain/workload/affinity.ts';
-import { growVolume } from '../../domain/workload/grow-volume.ts';
-import { podName, podRevision } from '../../domain/workload/pod.ts';
-import { withPodSettings, withRunningOptOuts } from '../../domain/workload/pod-settings.ts';
-import { serviceNames } from '../../domain/workload/service-names.ts';
+import { serviceNames } from '../../domain/workload/networking/service-names.ts';
+import { podName, podRevision } from '../../domain/workload/pod-status/pod.ts';
+import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
+import { withPodSettings, withRunningOptOuts } from '../../domain/workload/pod-template/pod-settings.ts';
+import { growVolume } from '../../domain/workload/sizing/grow-volume.ts';
 import { nameConflict } from '../../runtime/ownership.ts';
 import { policiesConfigMap } from './build/policies.ts';
 import { type PostgresPlan, postgresNetworkPolicy, postgresService, postgresStatefulSet } from './build/postgres.ts';

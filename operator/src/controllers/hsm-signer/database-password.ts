@@ -3,7 +3,7 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { type Finding, reasons } from '../../domain/reasons/hsm-signer.ts';
-import { manifest } from '../../domain/workload/manifest.ts';
+import { manifest } from '../../domain/workload/children/manifest.ts';
 import { type SignerFrame, signerLabels } from './frame.ts';
 import type { SignerObservation } from './observation.ts';
 

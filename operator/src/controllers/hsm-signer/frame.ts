@@ -1,7 +1,7 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { type ChildIdentity, childLabels, selectorLabels } from '../../domain/workload/labels.ts';
-import type { Environment } from '../../domain/workload/resources.ts';
+import { type ChildIdentity, childLabels, selectorLabels } from '../../domain/workload/children/labels.ts';
+import type { Environment } from '../../domain/workload/sizing/resources.ts';
 
 /** Identity and ownership shared by all child objects of a signer. */
 export interface SignerFrame {

@@ -1,6 +1,6 @@
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { reasons } from '../../domain/reasons/hsm-signer.ts';
-import { crashOf } from '../../domain/workload/crash.ts';
+import { crashOf } from '../../domain/workload/pod-status/crash.ts';
 import { getCondition, type Verdict } from '../../runtime/conditions.ts';
 import type { SignerObservation } from './observation.ts';
 

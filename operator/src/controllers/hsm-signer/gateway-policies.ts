@@ -3,7 +3,7 @@ import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { GatewayWatch } from '../../domain/gateway-client/gateway-watch.ts';
-import { crashOf } from '../../domain/workload/crash.ts';
+import { crashOf } from '../../domain/workload/pod-status/crash.ts';
 import type { GatewayPolicies } from './policies.ts';
 
 /** Cache lifetime of a gateway's response, in milliseconds. Shorter while the gateway enforces outdated policies. */

@@ -1,7 +1,7 @@
 import { generatedInToken } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import { IMPORTED_KEY_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
 import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { lastTerminationMessage } from '../../domain/workload/stuck-job.ts';
+import { lastTerminationMessage } from '../../domain/workload/jobs/stuck-job.ts';
 import type { SignerObservation } from './observation.ts';
 
 /**

@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import type { Job, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
-import { type ContentVersion, contentVersion } from '../../domain/workload/content-version.ts';
-import { manifest } from '../../domain/workload/manifest.ts';
+import { type ContentVersion, contentVersion } from '../../domain/workload/children/content-version.ts';
+import { manifest } from '../../domain/workload/children/manifest.ts';
 import { type SignerFrame, signerLabels } from './frame.ts';
 import { PIN_RECORD_ANNOTATION } from './observation.ts';
 import { PIN_KEYS } from './readings.ts';

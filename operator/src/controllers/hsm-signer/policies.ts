@@ -8,7 +8,7 @@ import {
   policySettings,
 } from '@quorum-operator/common/policies/document.ts';
 import { type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
-import type { DnsReport } from '../../domain/workload/dns.ts';
+import type { DnsReport } from '../../domain/workload/networking/dns.ts';
 
 export interface GatewayPolicies {
   /** Name of the node, or of the pod with placement Deployment. */

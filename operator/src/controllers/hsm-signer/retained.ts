@@ -14,7 +14,7 @@ import { type Retained, readHeads, recordUsedKeys } from '../../domain/retention
 import { usedKeys, wasCreatedFor, wasUsedBy } from '../../domain/retention/remnants.ts';
 import type { Volumes } from '../../domain/retention/restored-volumes.ts';
 import { type ObjectHead, ownedKeys, terminatingClaims } from '../../domain/retention/risks.ts';
-import { podName } from '../../domain/workload/pod.ts';
+import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { keysOfToken, remnantProblem } from './decide-remnants.ts';
 import { frameOf, signerLabels } from './frame.ts';
 import { jobNeeded, type SignerObservation, tokenKnown } from './observation.ts';

@@ -10,9 +10,9 @@ import { certificateStatuses } from '../../domain/pki/status.ts';
 import type { UserCertificate } from '../../domain/pki/user-certificate.ts';
 import { type Finding, type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import { withRisks } from '../../domain/retention/risks.ts';
-import { crashOf } from '../../domain/workload/crash.ts';
-import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/dns.ts';
-import { podIsReady, podProblem } from '../../domain/workload/pod.ts';
+import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/networking/dns.ts';
+import { crashOf } from '../../domain/workload/pod-status/crash.ts';
+import { podIsReady, podProblem } from '../../domain/workload/pod-status/pod.ts';
 import {
   implausibleGateway,
   implausibleResources,
@@ -20,7 +20,7 @@ import {
   missingCpuDefaults,
   type SettingWarnings,
   withSettingWarnings,
-} from '../../domain/workload/setting-warnings.ts';
+} from '../../domain/workload/sizing/setting-warnings.ts';
 import { type NewCondition, readyFrom, removeCondition, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { headline } from '../../runtime/finding.ts';
 import { accountsVerdict, withSigning } from './account-signing.ts';

@@ -7,7 +7,7 @@ import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { issuersMount } from '../../domain/gateway/volumes.ts';
 import { GatewayError } from '../../domain/gateway-client/errors.ts';
-import { annotatePod } from '../../domain/workload/annotate-pod.ts';
+import { annotatePod } from '../../domain/workload/pod-status/annotate-pod.ts';
 
 const ISSUERS_ANNOTATION = `${GROUP}/issuers`;
 /** The kubelet may see the annotation before the Secret, so an outdated pod is annotated again after this time. */

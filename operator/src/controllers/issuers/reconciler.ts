@@ -11,9 +11,9 @@ import { type DeclaredIssuer, type IssuerSpec, isFetched, readSuppliedKeys } fro
 import { ISSUERS_KEY, issuersSecret, storedIssuers } from '../../domain/gateway/issuers-secret.ts';
 import type { Jwks } from '../../domain/gateway/jwks.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
-import { followNamespace } from '../../domain/workload/follow.ts';
-import { type ChildIdentity, childLabels } from '../../domain/workload/labels.ts';
-import { otherHolder } from '../../domain/workload/require-name.ts';
+import { followNamespace } from '../../domain/workload/children/follow.ts';
+import { type ChildIdentity, childLabels } from '../../domain/workload/children/labels.ts';
+import { otherHolder } from '../../domain/workload/children/require-name.ts';
 import type { Outcome } from '../../runtime/controller.ts';
 import { fetchEvents, nextIssuers } from './decide.ts';
 import { fetchKeys } from './fetch.ts';

@@ -8,7 +8,7 @@ import type { Job, PersistentVolumeClaim, Secret } from '@quorum-operator/common
 import { hostedOrganizations, organizationNamespace } from '../../domain/directory/claims.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { databasePasswordName, tesseraSecrets } from '../../domain/tessera/secrets.ts';
-import { podName } from '../../domain/workload/pod.ts';
+import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 
 /** Cached contents of one namespace. It includes only the Secrets, PVCs and Jobs that have the operator's label. */

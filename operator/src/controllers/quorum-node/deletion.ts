@@ -14,7 +14,7 @@ import { takeVote } from '../../domain/voting/ballot.ts';
 import type { Decision } from '../../domain/voting/decide.ts';
 import { RemovalLock } from '../../domain/voting/removal-lock.ts';
 import { hasVoteOutFinalizer, isBeingCollected, VOTE_OUT_FINALIZER, votingNodes } from '../../domain/voting/voters.ts';
-import { gatewayTarget } from '../../domain/workload/gateway-target.ts';
+import { gatewayTarget } from '../../domain/workload/pod-status/gateway-target.ts';
 import type { Verdict } from '../../runtime/conditions.ts';
 import { destroyClaims, destroyIdentity, updateOwners } from './deletion-policy.ts';
 import { isDeclaredValidator, mayValidate, orphansChildren } from './observation.ts';

@@ -1,5 +1,5 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
-import { type ExposureType, type ExternalEndpoint, endpointOf } from '../../domain/workload/exposure.ts';
+import { type ExposureType, type ExternalEndpoint, endpointOf } from '../../domain/workload/networking/exposure.ts';
 import type { NodeObservation } from './observation.ts';
 
 export function exposedByService(type: ExposureType | undefined): type is 'LoadBalancer' | 'NodePort' {

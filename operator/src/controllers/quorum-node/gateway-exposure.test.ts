@@ -5,7 +5,7 @@ import { gatewayConfigSecret } from '../../domain/gateway/config.ts';
 import { withExposurePoll } from '../../domain/gateway-exposure/status.ts';
 import { nodeNetworkPolicy } from '../../domain/network/node-policy.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
-import { podsIn } from '../../domain/workload/network-policy.ts';
+import { podsIn } from '../../domain/workload/networking/network-policy.ts';
 import { nodeStatefulSet } from './build/stateful-set.ts';
 import { accessOf, frameOf, gatewayPlanOf, podPlanOf } from './plan.ts';
 

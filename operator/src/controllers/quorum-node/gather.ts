@@ -27,7 +27,7 @@ import { cordonedKubeNode } from '../../domain/rollout/cordoned-nodes.ts';
 import { nodesOf } from '../../domain/rollout/other-nodes.ts';
 import { readTesseraStates } from '../../domain/tessera/network-states.ts';
 import { type TesseraRef, tesseraOf } from '../../domain/tessera/node-link.ts';
-import { podName } from '../../domain/workload/pod.ts';
+import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { withoutBanned } from './bans.ts';
 import type { NodeObservation } from './observation.ts';

@@ -20,7 +20,7 @@ import { gatewayConfigSecret } from '../../domain/gateway/config.ts';
 import { peersConfigMap } from '../../domain/gateway/peers.ts';
 import { databaseAccess } from '../../domain/gateway/signer.ts';
 import { nodeNetworkPolicy } from '../../domain/network/node-policy.ts';
-import { podsIn } from '../../domain/workload/network-policy.ts';
+import { podsIn } from '../../domain/workload/networking/network-policy.ts';
 import { databaseClaim } from './build/database-claim.ts';
 import { disruptionBudget } from './build/disruption-budget.ts';
 import { externalPeerService } from './build/external-service.ts';

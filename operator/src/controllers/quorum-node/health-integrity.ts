@@ -10,7 +10,7 @@ import { allNodes } from '../../domain/directory/directory.ts';
 import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
 import { gethStartedAt } from '../../domain/rollout/other-nodes.ts';
-import { gatewayTarget } from '../../domain/workload/gateway-target.ts';
+import { gatewayTarget } from '../../domain/workload/pod-status/gateway-target.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { GENESIS_VOLUME } from './build/stateful-set.ts';
 import type { Integrity, NodeObservation } from './observation.ts';

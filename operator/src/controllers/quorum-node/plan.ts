@@ -6,8 +6,8 @@ import { gatewaySigner, inPodSigner, signerVolumesFor } from '../../domain/gatew
 import type { SignerVolumes } from '../../domain/gateway/volumes.ts';
 import { type NodeAccess, nodeAccess } from '../../domain/network/node-policy.ts';
 import { tesseraOf } from '../../domain/tessera/node-link.ts';
-import { regionsOf } from '../../domain/workload/affinity.ts';
-import type { NodeFrame } from '../../domain/workload/node-frame.ts';
+import type { NodeFrame } from '../../domain/workload/children/node-frame.ts';
+import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
 import type { PodPlan } from './build/stateful-set.ts';
 import { externalEndpoint } from './exposure.ts';
 import { gethImage, type NodeObservation } from './observation.ts';

@@ -5,7 +5,7 @@ import { secondsUntil } from '../../domain/pki/inspect.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import { riskEvents } from '../../domain/retention/risks.ts';
 import type { Rollout } from '../../domain/rollout/rules.ts';
-import { settingEvents } from '../../domain/workload/setting-warnings.ts';
+import { settingEvents } from '../../domain/workload/sizing/setting-warnings.ts';
 import type { Verdict } from '../../runtime/conditions.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { Outcome } from '../../runtime/controller.ts';

@@ -16,7 +16,7 @@ import {
   terminatingClaims,
   volumeReasons,
 } from '../../domain/retention/risks.ts';
-import { podName } from '../../domain/workload/pod.ts';
+import { podName } from '../../domain/workload/pod-status/pod.ts';
 import type { Policy } from './finding.ts';
 import type { NodeObservation } from './observation.ts';
 import { embeddedDatabaseClaim } from './plan.ts';

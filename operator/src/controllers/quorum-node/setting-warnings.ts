@@ -5,7 +5,7 @@ import {
   implausibleSize,
   missingCpuDefaults,
   type SettingWarnings,
-} from '../../domain/workload/setting-warnings.ts';
+} from '../../domain/workload/sizing/setting-warnings.ts';
 import { unknownArguments } from './extra-args.ts';
 import type { NodeObservation } from './observation.ts';
 

@@ -9,11 +9,11 @@ import { certificateStatuses } from '../../domain/pki/status.ts';
 import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
 import { withRisks } from '../../domain/retention/risks.ts';
 import type { Rollout } from '../../domain/rollout/rules.ts';
-import { crashOf } from '../../domain/workload/crash.ts';
-import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/dns.ts';
-import { withClassCondition } from '../../domain/workload/external-service.ts';
-import { podIsReady, podProblem, runningImage } from '../../domain/workload/pod.ts';
-import { withSettingWarnings } from '../../domain/workload/setting-warnings.ts';
+import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/networking/dns.ts';
+import { withClassCondition } from '../../domain/workload/networking/external-service.ts';
+import { crashOf } from '../../domain/workload/pod-status/crash.ts';
+import { podIsReady, podProblem, runningImage } from '../../domain/workload/pod-status/pod.ts';
+import { withSettingWarnings } from '../../domain/workload/sizing/setting-warnings.ts';
 import {
   isTrue,
   type NewCondition,

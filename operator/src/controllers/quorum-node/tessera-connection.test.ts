@@ -7,7 +7,7 @@ import { NOW, observe, pod, quorumNode, statefulSet } from '../../../test/quorum
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { issuedBy } from '../../domain/pki/inspect.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
-import { shortHash } from '../../domain/workload/hash.ts';
+import { shortHash } from '../../domain/workload/children/hash.ts';
 import { ensureCertificates, removeOldCertificates } from './children.ts';
 import type { NodeObservation } from './observation.ts';
 import { accessOf } from './plan.ts';

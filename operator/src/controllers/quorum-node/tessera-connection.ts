@@ -3,7 +3,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { PodTemplateSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { isSameTessera, type TesseraRef, tesseraInPod, tesseraOf } from '../../domain/tessera/node-link.ts';
-import { shortHash } from '../../domain/workload/hash.ts';
+import { shortHash } from '../../domain/workload/children/hash.ts';
 import type { NodeObservation } from './observation.ts';
 
 export function tesseraEndpointOf(node: QuorumNode): { name: string; url: string } | undefined {

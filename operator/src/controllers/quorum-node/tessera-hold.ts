@@ -8,7 +8,7 @@ import { ENDPOINT_PROPAGATION_MS } from '../../domain/rollout/paired-stops.ts';
 import type { TesseraOutages } from '../../domain/rollout/tessera-outages.ts';
 import type { TesseraRef } from '../../domain/tessera/node-link.ts';
 import { isServing, isUnchangedForLong, podsOf } from '../../domain/tessera/pod-state.ts';
-import { readySince } from '../../domain/workload/pod.ts';
+import { readySince } from '../../domain/workload/pod-status/pod.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { APPLIED } from '../../runtime/rejected-status.ts';
 import { HOLD_FILE, WAIT_FOR_TESSERA } from './build/geth-containers.ts';

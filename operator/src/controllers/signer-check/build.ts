@@ -22,11 +22,11 @@ import { type ModulePlan, moduleFile, moduleMounts, moduleVolumes } from '../../
 import { moduleContainers } from '../../domain/gateway/module-containers.ts';
 import { pinSecretName, serviceTokenLabel, tokenLabel } from '../../domain/gateway/token-names.ts';
 import { secret } from '../../domain/gateway/volumes.ts';
-import { childLabels } from '../../domain/workload/labels.ts';
-import { base64Values, manifest } from '../../domain/workload/manifest.ts';
-import { policySpec } from '../../domain/workload/network-policy.ts';
-import { podDefaults, SECRET_MODE } from '../../domain/workload/security.ts';
-import { initSidecarContainer } from '../../domain/workload/sidecar.ts';
+import { childLabels } from '../../domain/workload/children/labels.ts';
+import { base64Values, manifest } from '../../domain/workload/children/manifest.ts';
+import { policySpec } from '../../domain/workload/networking/network-policy.ts';
+import { podDefaults, SECRET_MODE } from '../../domain/workload/pod-template/security.ts';
+import { initSidecarContainer } from '../../domain/workload/pod-template/sidecar.ts';
 import { grantPin, PIN_DIRECTORY, type PinMemory } from './pin-memory.ts';
 
 export const REQUEST_ANNOTATION = `${GROUP}/check-request`;

@@ -9,7 +9,7 @@ import {
   type PinOutcome,
 } from '@quorum-operator/common/contracts/signer-check.ts';
 import type { ContainerStatus, Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { podProblem } from '../../domain/workload/pod.ts';
+import { podProblem } from '../../domain/workload/pod-status/pod.ts';
 
 /** An image pull or an autoscaler may recover within this time. */
 const START_GRACE_SECONDS = 90;

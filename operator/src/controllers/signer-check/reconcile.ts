@@ -11,7 +11,7 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import { modulePlan } from '../../domain/gateway/module.ts';
 import { pinSecretName } from '../../domain/gateway/token-names.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
-import { withPodSettings } from '../../domain/workload/pod-settings.ts';
+import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import type { Outcome } from '../../runtime/controller.ts';
 import { NameConflictError } from '../../runtime/ownership.ts';
 import { rejectedPod } from '../../runtime/rejected-pods.ts';

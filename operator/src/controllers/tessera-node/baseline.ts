@@ -1,7 +1,7 @@
 import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { containersOf, isServing, isUnchangedForLong } from '../../domain/tessera/pod-state.ts';
-import { podIsReady } from '../../domain/workload/pod.ts';
+import { podIsReady } from '../../domain/workload/pod-status/pod.ts';
 import type { TesseraObservation } from './observation.ts';
 
 /**

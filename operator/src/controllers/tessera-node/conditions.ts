@@ -2,7 +2,7 @@ import { vaultAddress } from '@quorum-operator/common/api/tessera-vault.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import { type Reason, reasons } from '../../domain/reasons/tessera-node.ts';
-import { crashOf } from '../../domain/workload/crash.ts';
+import { crashOf } from '../../domain/workload/pod-status/crash.ts';
 import type { NewCondition } from '../../runtime/conditions.ts';
 import { databaseUsable } from './decide-database.ts';
 import { keySourcesAgree, keysDiffer, keysKept, keysUsable, rotationProblem, signersUsable } from './decide-keys.ts';

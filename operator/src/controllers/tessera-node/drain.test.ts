@@ -3,7 +3,7 @@ import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { NOW, statefulSet } from '../../../test/quorum-node/testing.ts';
 import { observe, tesseraNode } from '../../../test/tessera-node/testing.ts';
-import { RolloutLock } from '../../domain/workload/rollout-lock.ts';
+import { RolloutLock } from '../../domain/workload/disruption/rollout-lock.ts';
 import { withSurge } from './build/stateful-set.ts';
 import { drain } from './drain.ts';
 import { EvictionTurns, TURN_POLL_SECONDS } from './eviction-turns.ts';

@@ -1,6 +1,6 @@
 import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
 import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
-import type { RolloutLock } from '../../domain/workload/rollout-lock.ts';
+import type { RolloutLock } from '../../domain/workload/disruption/rollout-lock.ts';
 import { disruptionBudget } from './build/disruption-budget.ts';
 import { surgeSince } from './build/stateful-set.ts';
 import { drain } from './drain.ts';

@@ -4,7 +4,7 @@ import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import { peerUrl } from '../../domain/tessera/frame.ts';
-import { type ExternalEndpoint, endpointOf } from '../../domain/workload/exposure.ts';
+import { type ExternalEndpoint, endpointOf } from '../../domain/workload/networking/exposure.ts';
 import type { HostAlias, TesseraObservation } from './observation.ts';
 
 export function externalEndpoint({

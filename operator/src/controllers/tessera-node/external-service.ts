@@ -1,7 +1,7 @@
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { SERVICES } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { withSettings } from '../../domain/workload/external-service.ts';
+import { withSettings } from '../../domain/workload/networking/external-service.ts';
 import { externalTesseraService, tesseraService } from './build/service.ts';
 import type { TesseraObservation } from './observation.ts';
 import { accessOf, frameOf } from './plan.ts';

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { mirrored } from '../../../test/kube/mutating-webhook.ts';
 import { NOW } from '../../../test/quorum-node/testing.ts';
 import { tesseraNode } from '../../../test/tessera-node/testing.ts';
-import { withRequestedImages } from '../../domain/workload/requested-images.ts';
+import { withRequestedImages } from '../../domain/workload/pod-template/requested-images.ts';
 import { type Baseline, nextBaseline } from './baseline.ts';
 import { failedImages, type OtherTessera, suspectImage } from './failed-images.ts';
 import { observeOtherTesseras } from './other-tesseras.ts';

@@ -1,7 +1,7 @@
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { containerStatuses, containersOf, hasFailed } from '../../domain/tessera/pod-state.ts';
-import { podIsReady, podProblem } from '../../domain/workload/pod.ts';
-import { requestedImages } from '../../domain/workload/requested-images.ts';
+import { podIsReady, podProblem } from '../../domain/workload/pod-status/pod.ts';
+import { requestedImages } from '../../domain/workload/pod-template/requested-images.ts';
 import type { Baseline } from './baseline.ts';
 import type { TesseraObservation } from './observation.ts';
 

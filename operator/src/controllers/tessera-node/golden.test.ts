@@ -15,7 +15,7 @@ import {
 } from '../../../test/tessera-node/testing.ts';
 import { goldenText } from '../../../test/workload/golden.ts';
 import { tesseraNetworkPolicy } from '../../domain/network/tessera-policy.ts';
-import { podsIn } from '../../domain/workload/network-policy.ts';
+import { podsIn } from '../../domain/workload/networking/network-policy.ts';
 import { configSecret, keysConfig, tesseraFiles, tesseraSidecarConfig } from './build/config.ts';
 import { disruptionBudget } from './build/disruption-budget.ts';
 import { THIRD_PARTY_SOCKET } from './build/paths.ts';

@@ -3,7 +3,7 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import type { EnsuredCertificate } from '../../domain/pki/certificate.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { tlsPair } from '../../domain/pki/secrets.ts';
-import { type ContentVersion, contentVersion } from '../../domain/workload/content-version.ts';
+import { type ContentVersion, contentVersion } from '../../domain/workload/children/content-version.ts';
 import { PASSWORD_RECORD_ANNOTATION } from './build/stateful-set.ts';
 import type { TesseraObservation } from './observation.ts';
 

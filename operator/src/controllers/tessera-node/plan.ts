@@ -7,9 +7,9 @@ import { peerUrl, type TesseraFrame } from '../../domain/tessera/frame.ts';
 import type { KeyInUse } from '../../domain/tessera/gather-keys.ts';
 import { peerName } from '../../domain/tessera/network-states.ts';
 import { databasePasswordName } from '../../domain/tessera/secrets.ts';
-import { regionsOf } from '../../domain/workload/affinity.ts';
-import { databasePods } from '../../domain/workload/database-pods.ts';
-import { shortHash } from '../../domain/workload/hash.ts';
+import { shortHash } from '../../domain/workload/children/hash.ts';
+import { databasePods } from '../../domain/workload/networking/database-pods.ts';
+import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
 import { fileKeys } from './build/config.ts';
 import type { TesseraPodPlan } from './build/pod-plan.ts';
 import {

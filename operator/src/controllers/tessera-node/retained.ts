@@ -13,7 +13,7 @@ import { type ObjectHead, ownedKeys, terminatingClaims } from '../../domain/rete
 import { frameLabels } from '../../domain/tessera/frame.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { databasePasswordName, tesseraSecrets } from '../../domain/tessera/secrets.ts';
-import { podName } from '../../domain/workload/pod.ts';
+import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { hasRecordedKeys, remnantProblem } from './decide-remnants.ts';
 import type { TesseraObservation } from './observation.ts';
 import { frameOf } from './plan.ts';

@@ -1,8 +1,8 @@
 import type { Pod, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { hasFailed, isStranded, POD_WAIT_MS } from '../../domain/tessera/pod-state.ts';
-import { podIsReady, podName, podProblem, podRevision, readySince } from '../../domain/workload/pod.ts';
-import { requestedImages } from '../../domain/workload/requested-images.ts';
+import { podIsReady, podName, podProblem, podRevision, readySince } from '../../domain/workload/pod-status/pod.ts';
+import { requestedImages } from '../../domain/workload/pod-template/requested-images.ts';
 import { isStillDown } from './baseline.ts';
 import { PASSWORD_ANNOTATION, surgeSince } from './build/stateful-set.ts';
 import { suspectImage } from './failed-images.ts';

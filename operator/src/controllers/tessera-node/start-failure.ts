@@ -1,6 +1,6 @@
 import { type VaultKey, vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import type { ContainerStatus } from '@quorum-operator/common/kube/manifests.ts';
-import { quotable } from '../../domain/workload/log-error.ts';
+import { quotable } from '../../domain/workload/pod-status/log-error.ts';
 import { START_SECONDS } from './build/containers.ts';
 import type { TesseraObservation } from './observation.ts';
 

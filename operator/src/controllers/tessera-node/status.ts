@@ -11,17 +11,17 @@ import { withRisks } from '../../domain/retention/risks.ts';
 import { peerUrl } from '../../domain/tessera/frame.ts';
 import type { KeyInUse } from '../../domain/tessera/gather-keys.ts';
 import { generationOf } from '../../domain/tessera/key-names.ts';
-import { type Crash, crashOf } from '../../domain/workload/crash.ts';
-import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/dns.ts';
-import { withClassCondition } from '../../domain/workload/external-service.ts';
-import { type PodProblem, podIsReady, podProblem, runningImage } from '../../domain/workload/pod.ts';
+import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/networking/dns.ts';
+import { withClassCondition } from '../../domain/workload/networking/external-service.ts';
+import { type Crash, crashOf } from '../../domain/workload/pod-status/crash.ts';
+import { type PodProblem, podIsReady, podProblem, runningImage } from '../../domain/workload/pod-status/pod.ts';
 import {
   implausibleResources,
   implausibleSize,
   missingCpuDefaults,
   type SettingWarnings,
   withSettingWarnings,
-} from '../../domain/workload/setting-warnings.ts';
+} from '../../domain/workload/sizing/setting-warnings.ts';
 import { getCondition, readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { headline } from '../../runtime/finding.ts';
 import { nextBaseline } from './baseline.ts';

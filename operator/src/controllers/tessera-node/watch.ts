@@ -2,7 +2,7 @@ import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-st
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { GatewayClient, GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { GatewayError } from '../../domain/gateway-client/errors.ts';
-import { podIsReady } from '../../domain/workload/pod.ts';
+import { podIsReady } from '../../domain/workload/pod-status/pod.ts';
 import type { TesseraObservation, TesseraSidecarReading } from './observation.ts';
 
 /** Maximum age of a cached Tessera sidecar response, in milliseconds. */

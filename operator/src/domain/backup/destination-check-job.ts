@@ -1,10 +1,10 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { GROUP, labels, uids } from '@quorum-operator/common/base/names.ts';
 import type { Job, NetworkPolicy, PodAffinityTerm, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
-import { hardenedCommand } from '../workload/hardened-command.ts';
-import { manifest } from '../workload/manifest.ts';
-import { policySpec } from '../workload/network-policy.ts';
-import { containerSecurityContext, podDefaults } from '../workload/security.ts';
+import { manifest } from '../workload/children/manifest.ts';
+import { policySpec } from '../workload/networking/network-policy.ts';
+import { hardenedCommand } from '../workload/pod-template/hardened-command.ts';
+import { containerSecurityContext, podDefaults } from '../workload/pod-template/security.ts';
 import { destinationOf } from './destination.ts';
 import { backupLabels, backupSelector, frameOf } from './frame.ts';
 import { knownBackups } from './retention.ts';

@@ -1,7 +1,7 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { type BackupConfig, defaultStsEndpoint } from '@quorum-operator/common/contracts/backup-config.ts';
 import type { Volume, VolumeProjection } from '@quorum-operator/common/kube/manifests.ts';
-import { type PolicyRule, peersOfHost } from '../workload/network-policy.ts';
+import { type PolicyRule, peersOfHost } from '../workload/networking/network-policy.ts';
 import { serviceAccountNameOf } from './service-account.ts';
 
 export interface PlannedVolume {

@@ -1,7 +1,7 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { childLabels, selectorLabels } from '../workload/labels.ts';
-import type { Environment } from '../workload/resources.ts';
+import { childLabels, selectorLabels } from '../workload/children/labels.ts';
+import type { Environment } from '../workload/sizing/resources.ts';
 
 /** Identity and ownership shared by all child objects of a QuorumBackup. */
 export interface BackupFrame {

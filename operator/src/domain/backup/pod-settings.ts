@@ -3,7 +3,7 @@ import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
 import { QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { listAccepted } from '../directory/accepted.ts';
-import { mergePodSettings } from '../workload/pod-settings.ts';
+import { mergePodSettings } from '../workload/pod-template/pod-settings.ts';
 
 /**
  * Returns the pod settings for all of a backup's Jobs. The Jobs must run where the volume of `chainData.nodeRef` can be

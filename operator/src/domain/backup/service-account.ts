@@ -1,6 +1,6 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { ServiceAccount } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../workload/manifest.ts';
+import { manifest } from '../workload/children/manifest.ts';
 import { backupLabels, frameOf } from './frame.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
-import { childLabels, serviceSelector } from '../workload/labels.ts';
-import { manifest } from '../workload/manifest.ts';
+import { childLabels, serviceSelector } from '../workload/children/labels.ts';
+import { manifest } from '../workload/children/manifest.ts';
 
 export interface PeerServiceNode {
   readonly node: string;

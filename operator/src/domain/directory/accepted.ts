@@ -8,7 +8,7 @@ import { DEPLOYMENTS, PERSISTENTVOLUMECLAIMS, PODS, STATEFULSETS } from '@quorum
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { Informers } from '../informers.ts';
-import type { Component } from '../workload/labels.ts';
+import type { Component } from '../workload/children/labels.ts';
 
 export type Caches = Pick<Informers, 'of'>;
 

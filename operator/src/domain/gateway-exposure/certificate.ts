@@ -15,7 +15,7 @@ import { certificateReasons } from '../pki/condition.ts';
 import { secretData, secretText, tlsPair } from '../pki/secrets.ts';
 import { userCertificate } from '../pki/user-certificate.ts';
 import { exposureReasons } from '../reasons/exposure.ts';
-import { manifest } from '../workload/manifest.ts';
+import { manifest } from '../workload/children/manifest.ts';
 import { type HostUsers, otherUserOf } from './hosts.ts';
 import type { ExposureFrame } from './service.ts';
 import type { ExposureReport, ExposureState } from './status.ts';

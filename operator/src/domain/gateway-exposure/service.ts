@@ -1,10 +1,10 @@
 import { labels as labelNames, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import type { ExternalListener, GatewayOwner } from '../gateway/external-listener.ts';
-import { normalizeCidrs } from '../workload/cidr.ts';
-import { withSettings } from '../workload/external-service.ts';
-import { serviceSelector } from '../workload/labels.ts';
-import { manifest } from '../workload/manifest.ts';
+import { serviceSelector } from '../workload/children/labels.ts';
+import { manifest } from '../workload/children/manifest.ts';
+import { normalizeCidrs } from '../workload/networking/cidr.ts';
+import { withSettings } from '../workload/networking/external-service.ts';
 
 const HTTPS = 443;
 

@@ -8,8 +8,8 @@ import type { ExternalListener } from '../gateway/external-listener.ts';
 import type { EnsuredCertificate } from '../pki/request.ts';
 import type { UserCertificate } from '../pki/user-certificate.ts';
 import { exposureReasons } from '../reasons/exposure.ts';
-import { balancerHost } from '../workload/exposure.ts';
-import { classProblem } from '../workload/external-service.ts';
+import { balancerHost } from '../workload/networking/exposure.ts';
+import { classProblem } from '../workload/networking/external-service.ts';
 
 const EXPOSED = 'Exposed';
 /** A user's Secret is not watched. */

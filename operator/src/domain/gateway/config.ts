@@ -4,9 +4,9 @@ import type { GatewayConfig, GatewayConfigInput } from '@quorum-operator/common/
 import type { ReplacementRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { POLICIES_FILE } from '@quorum-operator/common/policies/document.ts';
-import { shortHash, stableJson } from '../workload/hash.ts';
-import { base64Values, manifest } from '../workload/manifest.ts';
-import { frameLabels, type NodeFrame } from '../workload/node-frame.ts';
+import { shortHash, stableJson } from '../workload/children/hash.ts';
+import { base64Values, manifest } from '../workload/children/manifest.ts';
+import { frameLabels, type NodeFrame } from '../workload/children/node-frame.ts';
 import { type ExternalListener, listenerConfig } from './external-listener.ts';
 import { daemonProcesses, type ModuleSettings, moduleFile } from './module.ts';
 import { GATEWAYS_KEY, MEMBERS_KEY } from './peers.ts';

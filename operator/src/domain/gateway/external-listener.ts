@@ -5,9 +5,9 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { externalPorts, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { ExternalConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Volume, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
-import { normalizeCidrs } from '../workload/cidr.ts';
-import { addressRange, type PolicyRule, podsIn } from '../workload/network-policy.ts';
-import { SECRET_MODE } from '../workload/security.ts';
+import { normalizeCidrs } from '../workload/networking/cidr.ts';
+import { addressRange, type PolicyRule, podsIn } from '../workload/networking/network-policy.ts';
+import { SECRET_MODE } from '../workload/pod-template/security.ts';
 
 export type GatewayOwner = QuorumNode | HsmSigner;
 

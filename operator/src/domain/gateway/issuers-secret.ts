@@ -6,8 +6,8 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { z } from 'zod';
 import { secretText } from '../pki/secrets.ts';
-import { stableJson } from '../workload/hash.ts';
-import { base64Values, manifest } from '../workload/manifest.ts';
+import { stableJson } from '../workload/children/hash.ts';
+import { base64Values, manifest } from '../workload/children/manifest.ts';
 
 export const ISSUERS_KEY = 'issuers.json';
 const FETCHES_KEY = 'fetches.json';

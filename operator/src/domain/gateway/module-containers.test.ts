@@ -2,7 +2,7 @@ import { hsmModule } from '@quorum-operator/common/api/hsm-module.ts';
 import { HSM_WORKING_DIR } from '@quorum-operator/common/contracts/hsm-environment.ts';
 import { describe, expect, it } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
-import { containerSecurityContext } from '../workload/security.ts';
+import { containerSecurityContext } from '../workload/pod-template/security.ts';
 import { gatewayPaths } from './config.ts';
 import { moduleMounts, modulePaths, modulePlan, moduleVolumes } from './module.ts';
 import { jobInitContainers, moduleContainers } from './module-containers.ts';

@@ -1,9 +1,9 @@
 import { HSM_DAEMON, uids } from '@quorum-operator/common/base/names.ts';
 import type { Container } from '@quorum-operator/common/kube/manifests.ts';
-import { hardenedCommand } from '../workload/hardened-command.ts';
-import { REPORT_ERRORS } from '../workload/log-error.ts';
-import { containerResources, type Environment } from '../workload/resources.ts';
-import { containerSecurityContext } from '../workload/security.ts';
+import { REPORT_ERRORS } from '../workload/pod-status/log-error.ts';
+import { hardenedCommand } from '../workload/pod-template/hardened-command.ts';
+import { containerSecurityContext } from '../workload/pod-template/security.ts';
+import { containerResources, type Environment } from '../workload/sizing/resources.ts';
 import { daemonMounts, type ModulePlan, moduleFile, moduleMounts } from './module.ts';
 
 export function moduleContainers(environment: Environment, plan: ModulePlan): Container[] {

@@ -4,8 +4,8 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSM_DAEMON, uids } from '@quorum-operator/common/base/names.ts';
 import { HSM_WORKING_DIR } from '@quorum-operator/common/contracts/hsm-environment.ts';
 import type { Volume, VolumeMount, VolumeProjection } from '@quorum-operator/common/kube/manifests.ts';
-import { addressRange, type PolicyRule } from '../workload/network-policy.ts';
-import { SECRET_MODE } from '../workload/security.ts';
+import { addressRange, type PolicyRule } from '../workload/networking/network-policy.ts';
+import { SECRET_MODE } from '../workload/pod-template/security.ts';
 
 export interface ModulePlan extends ModuleSettings {
   readonly image: string;

@@ -3,9 +3,9 @@ import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-con
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { allNodes, type MemberDirectory } from '../directory/directory.ts';
 import { permissionedNodes, staticNodes } from '../directory/static-nodes.ts';
-import { stableJson } from '../workload/hash.ts';
-import { manifest } from '../workload/manifest.ts';
-import { frameLabels, type NodeFrame } from '../workload/node-frame.ts';
+import { stableJson } from '../workload/children/hash.ts';
+import { manifest } from '../workload/children/manifest.ts';
+import { frameLabels, type NodeFrame } from '../workload/children/node-frame.ts';
 
 export const GATEWAYS_KEY = `${GATEWAY}s.json`;
 

@@ -1,9 +1,9 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
-import { databasePeers } from '../workload/database-pods.ts';
-import { selectorLabels } from '../workload/labels.ts';
-import { type PolicyPeer, podsInOwnNamespace } from '../workload/network-policy.ts';
+import { selectorLabels } from '../workload/children/labels.ts';
+import { databasePeers } from '../workload/networking/database-pods.ts';
+import { type PolicyPeer, podsInOwnNamespace } from '../workload/networking/network-policy.ts';
 import type { GatewaySigner, SignerDatabase } from './config.ts';
 import { ledgerSettings } from './ledger.ts';
 import { modulePlan, moduleSettings } from './module.ts';

@@ -1,7 +1,7 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { ISSUERS_FILE_VARIABLE } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { EnvVar, Volume, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
-import { SECRET_MODE } from '../workload/security.ts';
+import { SECRET_MODE } from '../workload/pod-template/security.ts';
 import { gatewayPaths } from './config.ts';
 import { ISSUERS_KEY } from './issuers-secret.ts';
 import { type ModulePlan, moduleMounts, moduleVolumes } from './module.ts';

@@ -1,7 +1,7 @@
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 import type { Pod, Role, RoleBinding } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { type DeclaredDatabase, databasePods } from '../workload/database-pods.ts';
+import { type DeclaredDatabase, databasePods } from '../workload/networking/database-pods.ts';
 import { usedByPod } from './pod-uses.ts';
 import { referencesTo } from './references.ts';
 

@@ -7,7 +7,7 @@ import type { Applier } from '../../runtime/apply.ts';
 import type { InformerView } from '../../runtime/informer.ts';
 import { bundle, caState, issuingCa } from '../pki/ca.ts';
 import { type CertificateDeps, ensureCertificate } from '../pki/certificate.ts';
-import { manifest } from '../workload/manifest.ts';
+import { manifest } from '../workload/children/manifest.ts';
 
 /** Secret with the client certificate (tls.crt, tls.key), in the operator's namespace. */
 export const MONITORING_SECRET = 'quorum-operator-monitoring-tls';

@@ -1,7 +1,7 @@
 /** Computes what NetworkPolicies allow, by the rules of networking.k8s.io/v1. */
 import type { NetworkPolicy, NetworkPolicyPeer } from '@quorum-operator/common/kube/manifests.ts';
-import { cidrBounds } from '../workload/cidr.ts';
-import { NAMESPACE_NAME } from '../workload/network-policy.ts';
+import { cidrBounds } from '../workload/networking/cidr.ts';
+import { NAMESPACE_NAME } from '../workload/networking/network-policy.ts';
 import { formatSelector, isSelectedByAny, requiredValue, type Selector, selectorOf, selects } from './selector.ts';
 
 export type Direction = 'Ingress' | 'Egress';

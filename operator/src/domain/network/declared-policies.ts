@@ -9,8 +9,8 @@ import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import type { OperatorConfig } from '../../base/config.ts';
 import { inPodSigner } from '../gateway/signer.ts';
 import { tesseraOf } from '../tessera/node-link.ts';
-import { addressRange, podsIn } from '../workload/network-policy.ts';
-import type { NodeFrame } from '../workload/node-frame.ts';
+import type { NodeFrame } from '../workload/children/node-frame.ts';
+import { addressRange, podsIn } from '../workload/networking/network-policy.ts';
 import {
   type AllowedConnection,
   allowedConnections,

@@ -9,8 +9,9 @@ import type { MemberDirectory } from '../directory/directory.ts';
 import { type ExternalListener, externalListeners, listenerRule } from '../gateway/external-listener.ts';
 import { moduleSettings } from '../gateway/module.ts';
 import { databaseAccess, inPodSigner } from '../gateway/signer.ts';
-import { selectorLabels } from '../workload/labels.ts';
-import { manifest } from '../workload/manifest.ts';
+import { selectorLabels } from '../workload/children/labels.ts';
+import { manifest } from '../workload/children/manifest.ts';
+import { frameLabels, frameSelector, type NodeFrame } from '../workload/children/node-frame.ts';
 import {
   addressRange,
   consortiumPods,
@@ -22,8 +23,7 @@ import {
   policySpec,
   type RemotePeers,
   remotePeers,
-} from '../workload/network-policy.ts';
-import { frameLabels, frameSelector, type NodeFrame } from '../workload/node-frame.ts';
+} from '../workload/networking/network-policy.ts';
 
 export interface NodeAccess {
   readonly operatorNamespace: string;

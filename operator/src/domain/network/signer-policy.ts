@@ -6,8 +6,8 @@ import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import { externalListeners, listenerRule } from '../gateway/external-listener.ts';
 import { moduleSettings } from '../gateway/module.ts';
 import { databaseAccess } from '../gateway/signer.ts';
-import { selectorLabels } from '../workload/labels.ts';
-import { operatorPods, podsIn, podsInOwnNamespace, policySpec } from '../workload/network-policy.ts';
+import { selectorLabels } from '../workload/children/labels.ts';
+import { operatorPods, podsIn, podsInOwnNamespace, policySpec } from '../workload/networking/network-policy.ts';
 
 export interface SignerAccessInputs {
   readonly signer: HsmSigner;

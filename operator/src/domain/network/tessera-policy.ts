@@ -5,8 +5,8 @@ import { labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import { frameLabels, frameSelector, isExposed, type TesseraFrame } from '../tessera/frame.ts';
 import { vaultKinds } from '../tessera/vaults.ts';
-import { databasePeers } from '../workload/database-pods.ts';
-import { manifest } from '../workload/manifest.ts';
+import { manifest } from '../workload/children/manifest.ts';
+import { databasePeers } from '../workload/networking/database-pods.ts';
 import {
   addressRange,
   consortiumPods,
@@ -19,7 +19,7 @@ import {
   policySpec,
   type RemotePeers,
   remotePeers,
-} from '../workload/network-policy.ts';
+} from '../workload/networking/network-policy.ts';
 
 export interface TesseraAccess {
   readonly operatorNamespace: string;

@@ -4,7 +4,7 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { controllerOf } from '../../runtime/ownership.ts';
-import { manifest } from '../workload/manifest.ts';
+import { manifest } from '../workload/children/manifest.ts';
 import { type IssuingCa, issuingCa } from './ca.ts';
 import { ensureManagedCertificate } from './cert-manager/certificate.ts';
 import { type IssuerRef, issuerOf } from './cert-manager/issuer.ts';

@@ -6,7 +6,7 @@ import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Applier } from '../../runtime/apply.ts';
 import type { InformerView } from '../../runtime/informer.ts';
-import { manifest } from '../workload/manifest.ts';
+import { manifest } from '../workload/children/manifest.ts';
 import { type CaState, caState, issuingCa } from './ca.ts';
 import { type CertificateDeps, type EnsuredCertificate, ensureCertificate } from './certificate.ts';
 import { certificatesOf, inspect, issuedBy } from './inspect.ts';

@@ -1,5 +1,5 @@
 import { volumeReasons } from '../retention/risks.ts';
-import { quantityReasons } from '../workload/setting-warnings.ts';
+import { quantityReasons } from '../workload/sizing/setting-warnings.ts';
 
 /** Reasons of a QuorumBackup's conditions and events. Each reason needs a runbook. */
 export const reasons = {

@@ -1,4 +1,4 @@
-import { serviceReasons } from '../workload/external-service.ts';
+import { serviceReasons } from '../workload/networking/external-service.ts';
 
 export const exposureReasons = {
   GatewayExposed: 'GatewayExposed',

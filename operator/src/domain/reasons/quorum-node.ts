@@ -1,8 +1,8 @@
 import { certificateReasons } from '../pki/condition.ts';
 import { remnantReasons } from '../retention/remnants.ts';
 import { ownerReasons, volumeReasons } from '../retention/risks.ts';
-import { dnsReasons } from '../workload/dns.ts';
-import { defaultsReasons, quantityReasons } from '../workload/setting-warnings.ts';
+import { dnsReasons } from '../workload/networking/dns.ts';
+import { defaultsReasons, quantityReasons } from '../workload/sizing/setting-warnings.ts';
 import { exposureReasons } from './exposure.ts';
 import { issuerReasons } from './issuers.ts';
 

@@ -1,9 +1,9 @@
 import { certificateReasons } from '../pki/condition.ts';
 import { remnantReasons } from '../retention/remnants.ts';
 import { ownerReasons, volumeReasons } from '../retention/risks.ts';
-import { dnsReasons } from '../workload/dns.ts';
-import { serviceReasons } from '../workload/external-service.ts';
-import { defaultsReasons, quantityReasons } from '../workload/setting-warnings.ts';
+import { dnsReasons } from '../workload/networking/dns.ts';
+import { serviceReasons } from '../workload/networking/external-service.ts';
+import { defaultsReasons, quantityReasons } from '../workload/sizing/setting-warnings.ts';
 
 /** Reasons of a TesseraNode's conditions and events. Each reason needs a runbook. */
 export const reasons = {

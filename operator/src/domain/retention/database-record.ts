@@ -2,7 +2,7 @@
 
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../workload/manifest.ts';
+import { manifest } from '../workload/children/manifest.ts';
 import type { ObjectHead } from './risks.ts';
 
 export function databaseRecordName({ kind, metadata }: ObjectHead): string {

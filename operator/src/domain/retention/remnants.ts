@@ -6,7 +6,7 @@
 import { GROUP, labels } from '@quorum-operator/common/base/names.ts';
 import { z } from 'zod';
 import { type Finding, stalled, waiting } from '../../runtime/finding.ts';
-import type { Component } from '../workload/labels.ts';
+import type { Component } from '../workload/children/labels.ts';
 import type { ObjectHead } from './risks.ts';
 
 export const remnantReasons = { RemnantsTerminating: 'RemnantsTerminating' } as const;

@@ -11,7 +11,7 @@ import { PERSISTENTVOLUMECLAIMS, PODS, STATEFULSETS } from '@quorum-operator/com
 import { getCondition } from '../../runtime/conditions.ts';
 import { rejectionReasons, VolumeNotRestoredError } from '../../runtime/rejection.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { podName } from '../workload/pod.ts';
+import { podName } from '../workload/pod-status/pod.ts';
 import { patchMetadata } from './objects.ts';
 import type { ObjectHead } from './risks.ts';
 

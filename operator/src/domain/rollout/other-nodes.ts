@@ -4,7 +4,7 @@ import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { GATEWAY } from '@quorum-operator/common/base/names.ts';
 import type { ContainerStatus, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { type Caches, isAccepted } from '../directory/accepted.ts';
-import { crashOf } from '../workload/crash.ts';
+import { crashOf } from '../workload/pod-status/crash.ts';
 
 /** Index of QuorumNodes by Consortium name, registered by the QuorumNode controller. */
 export const BY_CONSORTIUM = 'consortium';

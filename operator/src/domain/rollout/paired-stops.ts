@@ -7,7 +7,7 @@ import type { ControllerDeps } from '../deps.ts';
 import { isSameTessera, type TesseraRef, tesseraOf } from '../tessera/node-link.ts';
 import { isRestarting, podsOf } from '../tessera/pod-state.ts';
 import { isMaintained } from '../voting/voters.ts';
-import { podIsReady, podName, readySince } from '../workload/pod.ts';
+import { podIsReady, podName, readySince } from '../workload/pod-status/pod.ts';
 import { gethLastAttemptAt, nodesOf } from './other-nodes.ts';
 import { TesseraOutages } from './tessera-outages.ts';
 

@@ -7,7 +7,7 @@ import type { ControllerDeps } from '../deps.ts';
 import { isSameTessera, type TesseraRef, tesseraInPod } from '../tessera/node-link.ts';
 import { podsOf } from '../tessera/pod-state.ts';
 import { isMaintained } from '../voting/voters.ts';
-import { podName } from '../workload/pod.ts';
+import { podName } from '../workload/pod-status/pod.ts';
 import { gethRuns, nodesOf } from './other-nodes.ts';
 
 /** A plan that the TesseraNode controller no longer renews must not keep nodes stopped. */

@@ -2,9 +2,9 @@ import { isIP } from 'node:net';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { childLabels, selectorLabels } from '../workload/labels.ts';
-import type { Environment } from '../workload/resources.ts';
-import { serviceNames } from '../workload/service-names.ts';
+import { childLabels, selectorLabels } from '../workload/children/labels.ts';
+import { serviceNames } from '../workload/networking/service-names.ts';
+import type { Environment } from '../workload/sizing/resources.ts';
 
 /** Identity, ownership and addresses shared by all child objects of a TesseraNode. */
 export interface TesseraFrame {

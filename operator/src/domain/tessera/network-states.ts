@@ -5,7 +5,7 @@ import { TESSERA_STATES_FILE, type TesseraState } from '@quorum-operator/common/
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import type { MemberDirectory, MemberTessera } from '../directory/directory.ts';
-import { stableJson } from '../workload/hash.ts';
+import { stableJson } from '../workload/children/hash.ts';
 import { isServing, podsOf } from './pod-state.ts';
 
 type Peers = NonNullable<TesseraNode['status']>['peers'];

@@ -3,7 +3,7 @@ import type { Container, ContainerStatus, Pod, PodSpec } from '@quorum-operator/
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { podIsReady, podProblem, readySince } from '../workload/pod.ts';
+import { podIsReady, podProblem, readySince } from '../workload/pod-status/pod.ts';
 
 /** How long other Tesseras wait for a pod. Tessera starts within a minute, but its image may be large. */
 export const POD_WAIT_MS = 5 * 60_000;

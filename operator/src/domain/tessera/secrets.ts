@@ -3,7 +3,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { type SealedKey, sealKey } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Ca } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
-import { base64Values, manifest } from '../workload/manifest.ts';
+import { base64Values, manifest } from '../workload/children/manifest.ts';
 import { frameLabels, type TesseraFrame, type TesseraIdentity } from './frame.ts';
 import { baseSecretName, KEY_LABEL, ROTATED_FOR_ANNOTATION } from './key-names.ts';
 import type { TesseraKey } from './keys.ts';

@@ -1,6 +1,6 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { gatewayTarget } from '../workload/gateway-target.ts';
+import { gatewayTarget } from '../workload/pod-status/gateway-target.ts';
 import type { VotingNode } from './ballot.ts';
 
 /** Annotation on a validator's QuorumNode that stops it from voting other nodes in or out. */

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { destinationOf } from '../../../domain/backup/destination.ts';
 import { destinationCheckJob } from '../../../domain/backup/destination-check-job.ts';
 import { frameOf } from '../../../domain/backup/frame.ts';
-import { addressRange, podsIn } from '../../../domain/workload/network-policy.ts';
+import { addressRange, podsIn } from '../../../domain/workload/networking/network-policy.ts';
 import type { BackupObservation } from '../observation.ts';
 import { planOf } from '../plan.ts';
 import { backupJob } from './job.ts';

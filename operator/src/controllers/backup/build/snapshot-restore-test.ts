@@ -2,10 +2,10 @@ import { labels, uids } from '@quorum-operator/common/base/names.ts';
 import type { Job, PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
 import { type BackupFrame, backupLabels } from '../../../domain/backup/frame.ts';
 import { HASH_OF_BLOCK_0, LAST_BLOCK, NUMBER_PREFIX, REPORT_LINE_FUNCTION } from '../../../domain/chain-data/script.ts';
-import { gethScript } from '../../../domain/workload/geth-script.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { containerResources } from '../../../domain/workload/resources.ts';
-import { podDefaults } from '../../../domain/workload/security.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { gethScript } from '../../../domain/workload/pod-template/geth-script.ts';
+import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
+import { containerResources } from '../../../domain/workload/sizing/resources.ts';
 import type { ChainCopy } from '../observation.ts';
 
 /** Component label of restore test Jobs. It differs from that of backup Jobs, which are selected by component. */

@@ -1,4 +1,4 @@
-import type { DeclaredDatabase } from '../../../domain/workload/database-pods.ts';
+import type { DeclaredDatabase } from '../../../domain/workload/networking/database-pods.ts';
 import { fail, read, type Verdict } from '../control.ts';
 import type { DatabasePodObservation, SignerObservation, TesseraObservation } from '../observations.ts';
 

@@ -5,7 +5,7 @@ import type { HostAgentSelector } from '../../../base/config.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { declaredEmergency, type Emergency } from '../../../domain/emergency.ts';
-import { podIsReady } from '../../../domain/workload/pod.ts';
+import { podIsReady } from '../../../domain/workload/pod-status/pod.ts';
 import type {
   ClusterObservation,
   HostAgentObservation,

@@ -5,7 +5,7 @@ import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { namespacesOf } from '../../../domain/directory/claims.ts';
-import { databasePods } from '../../../domain/workload/database-pods.ts';
+import { databasePods } from '../../../domain/workload/networking/database-pods.ts';
 import type { DatabasePodObservation } from '../observations.ts';
 import { hasEnded, podObservation } from './pods.ts';
 import type { Readings } from './readings.ts';

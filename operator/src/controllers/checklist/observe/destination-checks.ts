@@ -13,8 +13,8 @@ import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import { type DestinationCheck, destinationChecksOf } from '../../../domain/backup/destination-checks.ts';
 import { backupPodSettings } from '../../../domain/backup/pod-settings.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
-import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
-import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
+import { shortHash, stableJson } from '../../../domain/workload/children/hash.ts';
+import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import { MAX_AGE } from '../control.ts';
 
 /** Interval between checks of an unchanged destination. */

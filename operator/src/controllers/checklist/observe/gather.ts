@@ -11,7 +11,7 @@ import type { ControllerDeps } from '../../../domain/deps.ts';
 import { listAccepted } from '../../../domain/directory/accepted.ts';
 import { namespacesOf, organizationNamespace } from '../../../domain/directory/claims.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
-import { podName } from '../../../domain/workload/pod.ts';
+import { podName } from '../../../domain/workload/pod-status/pod.ts';
 import type {
   GatewayObservation,
   NodeObservation,

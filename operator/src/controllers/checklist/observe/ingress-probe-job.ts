@@ -1,6 +1,6 @@
 import { GROUP, INGRESS_PROBE, labels, MANAGED_BY, uids } from '@quorum-operator/common/base/names.ts';
 import type { Job } from '@quorum-operator/common/kube/manifests.ts';
-import { containerSecurityContext, podDefaults } from '../../../domain/workload/security.ts';
+import { containerSecurityContext, podDefaults } from '../../../domain/workload/pod-template/security.ts';
 
 export const INGRESS_PROBE_NAME = `quorum-${INGRESS_PROBE}`;
 /** Label for the consortium that is probed. The probe pod must not have the consortium's own label. */

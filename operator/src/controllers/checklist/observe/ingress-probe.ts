@@ -10,7 +10,7 @@ import { JOBS, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resour
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { allowedConnections } from '../../../domain/network/allowed-connections.ts';
-import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
+import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import { declaredListeners } from '../controls/gateway-exposure.ts';
 import type {
   ConnectionObservation,

@@ -8,7 +8,7 @@ import { allowedConnections, type SelectablePod } from '../../../domain/network/
 import { beyondSpec } from '../../../domain/network/declared-policies.ts';
 import { openToOthers } from '../../../domain/network/open-access.ts';
 import { formatSelector, selectorOf } from '../../../domain/network/selector.ts';
-import { databasePods } from '../../../domain/workload/database-pods.ts';
+import { databasePods } from '../../../domain/workload/networking/database-pods.ts';
 import type { Observations, PodAccessObservation, ReplicaObservation } from '../observations.ts';
 import { podsOf, type WithPods } from '../transient.ts';
 import { currentSpecs } from './current-specs.ts';

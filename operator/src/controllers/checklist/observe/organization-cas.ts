@@ -2,7 +2,7 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { certificatesOf } from '../../../domain/pki/inspect.ts';
-import { shortHash } from '../../../domain/workload/hash.ts';
+import { shortHash } from '../../../domain/workload/children/hash.ts';
 
 /** Hashes each certificate in the CA bundle that the namespace's pods mount. */
 export function observeCas({ informers }: Pick<ControllerDeps, 'informers'>, namespace: string): string[] {

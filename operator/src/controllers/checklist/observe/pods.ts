@@ -1,5 +1,5 @@
 import type { Container, ContainerStatus, Pod, Volume } from '@quorum-operator/common/kube/manifests.ts';
-import { podIsReady, readySince } from '../../../domain/workload/pod.ts';
+import { podIsReady, readySince } from '../../../domain/workload/pod-status/pod.ts';
 import type { ContainerObservation, PodObservation } from '../observations.ts';
 import { codeHooksOf, hostAccessOf } from './pod-additions.ts';
 

@@ -4,7 +4,7 @@ import type { OperatorConfig } from '../../../base/config.ts';
 import { type AllowedConnection, formatPeer, formatPorts } from '../../../domain/network/allowed-connections.ts';
 import { isDns } from '../../../domain/network/declared-policies.ts';
 import { requiredValue, type Selector } from '../../../domain/network/selector.ts';
-import { NAMESPACE_NAME } from '../../../domain/workload/network-policy.ts';
+import { NAMESPACE_NAME } from '../../../domain/workload/networking/network-policy.ts';
 import type { PodAccessObservation } from '../observations.ts';
 
 export interface PeerContext {

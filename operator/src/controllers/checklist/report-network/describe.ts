@@ -5,7 +5,7 @@ import { externalListeners } from '../../../domain/gateway/external-listener.ts'
 import { type DeclaredIssuer, nodeIssuers, signerIssuers } from '../../../domain/gateway/issuers.ts';
 import { formatPeer } from '../../../domain/network/allowed-connections.ts';
 import { selectorOf } from '../../../domain/network/selector.ts';
-import { podsIn } from '../../../domain/workload/network-policy.ts';
+import { podsIn } from '../../../domain/workload/networking/network-policy.ts';
 import { formatExposure } from '../controls/gateway-exposure.ts';
 import type { NodeObservation, Observations, PodAccessObservation, SignerObservation } from '../observations.ts';
 import type { WithPods } from '../transient.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ClusterDns } from '../../../domain/workload/dns.ts';
+import type { ClusterDns } from '../../../domain/workload/networking/dns.ts';
 import { allowDns } from './allow-dns.ts';
 
 const egress = (dns: ClusterDns) => allowDns({ consortium: 'c', organization: 'o', namespace: 'n' }, dns).spec.egress!;

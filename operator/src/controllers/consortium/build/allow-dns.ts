@@ -1,9 +1,9 @@
 import { isIP } from 'node:net';
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
-import type { ClusterDns } from '../../../domain/workload/dns.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { peersOfHost, podsIn } from '../../../domain/workload/network-policy.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
+import type { ClusterDns } from '../../../domain/workload/networking/dns.ts';
+import { peersOfHost, podsIn } from '../../../domain/workload/networking/network-policy.ts';
 
 /** Default address of NodeLocal DNSCache. Always allowed, as node pools other than the operator's may use it. */
 const NODE_LOCAL_CACHE = '169.254.20.10';

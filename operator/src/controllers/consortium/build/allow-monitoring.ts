@@ -1,8 +1,8 @@
 import { labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { podsIn } from '../../../domain/workload/network-policy.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
+import { podsIn } from '../../../domain/workload/networking/network-policy.ts';
 
 /** Opens the ops port, where the client certificate determines what a caller may request. Has no owner. */
 export function allowMonitoring(scope: OrganizationScope, monitoringNamespace: string): NetworkPolicy {

@@ -4,8 +4,8 @@ import { MEMBER_CAS_ANNOTATION } from '../../../domain/pki/annotations.ts';
 import { bundle } from '../../../domain/pki/ca.ts';
 import { ISSUER_ANNOTATION, type IssuerRef, renderIssuer } from '../../../domain/pki/cert-manager/issuer.ts';
 import { trustedIn } from '../../../domain/pki/request.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
 
 /** ConfigMaps with key `ca.crt`: the organization's CA, the bundle of all organizations' CAs, and the operator's CA. */
 export const caConfigMaps = [objectNames.organizationCa, objectNames.membersCa, objectNames.operatorCa] as const;

@@ -3,8 +3,8 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Ca } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData } from '../../../domain/pki/secrets.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
 
 /** Created once, never overwritten, and has no owner. The key never leaves the namespace. */
 export function caSecret(scope: OrganizationScope, ca: Ca): Secret {

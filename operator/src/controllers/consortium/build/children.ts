@@ -15,7 +15,7 @@ import { peerService } from '../../../domain/consensus/peer-service.ts';
 import type { Claim } from '../../../domain/directory/claims.ts';
 import { type MemberDirectory, sortDirectory } from '../../../domain/directory/directory.ts';
 import { bundle } from '../../../domain/pki/ca.ts';
-import type { OrganizationScope } from '../../../domain/workload/organization-labels.ts';
+import type { OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 import { mayBeTrusted } from '../decide.ts';
 import { hostedValidators, type Observation } from '../observation.ts';
 import { configurationConfigMap } from '../transitions/config-map.ts';

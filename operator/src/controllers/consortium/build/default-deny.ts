@@ -1,6 +1,6 @@
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
 
 /**
  * Has no owner: if it were garbage-collected with the Consortium, running nodes would be open to the whole cluster.

@@ -1,8 +1,8 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
 
 /** Every block depends on the genesis, so this ConfigMap is created once, is immutable and has no owner. */
 export function genesisConfigMap(scope: OrganizationScope, data: Record<string, string>): ConfigMap {

@@ -1,8 +1,8 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { MEMBERS_KEY, type MemberDirectory, renderDirectory } from '../../../domain/directory/directory.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
 
 export function membersConfigMap(scope: OrganizationScope, directory: MemberDirectory): ConfigMap {
   return manifest(

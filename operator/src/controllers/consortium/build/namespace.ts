@@ -1,6 +1,6 @@
 import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import type { Namespace } from '@quorum-operator/common/kube/manifests.ts';
-import type { OrganizationScope } from '../../../domain/workload/organization-labels.ts';
+import type { OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 
 const POD_SECURITY = ['enforce', 'audit', 'warn'] as const;
 

@@ -1,6 +1,6 @@
 import type { ResourceQuota } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
 
 /** Object counts for dozens of nodes. The platform team can limit CPU and memory with a second ResourceQuota. */
 export function quota(scope: OrganizationScope): ResourceQuota {

@@ -1,7 +1,7 @@
 import { ORGANIZATION_CLUSTER_ROLE } from '@quorum-operator/common/base/names.ts';
 import type { RoleBinding } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
 
 /** Grants the operator its permissions in one namespace. Secrets are never readable cluster-wide. */
 export function roleBinding(

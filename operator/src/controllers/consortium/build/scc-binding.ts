@@ -1,6 +1,6 @@
 import type { RoleBinding } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
 
 /** The chart's ClusterRole that allows the nonroot-v2 SCC. */
 const SCC_CLUSTER_ROLE = 'quorum-operator-scc';

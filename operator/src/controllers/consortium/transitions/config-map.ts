@@ -2,8 +2,8 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import type { ChainConfiguration } from '../../../domain/consensus/forks.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/organization-labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
 
 /** Names a chain configuration by its content, so that a restarted pod gets exactly the one in its template. */
 export function configurationName(consortium: string, { sha256 }: Pick<ChainConfiguration, 'sha256'>): string {

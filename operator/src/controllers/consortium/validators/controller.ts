@@ -22,7 +22,7 @@ import { agreement, findingOf, type VoteOutcome } from '../../../domain/voting/m
 import { type PendingVote, pendingVotes } from '../../../domain/voting/remote-validators.ts';
 import { RemovalLock } from '../../../domain/voting/removal-lock.ts';
 import { queryableNodes } from '../../../domain/voting/voters.ts';
-import { gatewayTarget } from '../../../domain/workload/gateway-target.ts';
+import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
 import { Controller, type Outcome } from '../../../runtime/controller.ts';
 
 /** Requeue delays by state, in seconds. Votes land with each block, while users and other clusters take longer. */

@@ -8,7 +8,7 @@ import {
   policiesDocument,
   policySettings,
 } from '@quorum-operator/common/policies/document.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
 /** Mounted as a directory, so that gateways see changes without a restart. */

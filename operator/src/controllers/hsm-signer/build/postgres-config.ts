@@ -1,7 +1,7 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { DATABASE, DATABASE_USER } from '../../../domain/gateway/signer.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
 export const postgresPaths = {

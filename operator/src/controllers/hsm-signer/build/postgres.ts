@@ -2,12 +2,12 @@ import { objectNames, ports, uids } from '@quorum-operator/common/base/names.ts'
 import type { Container, NetworkPolicy, Service, StatefulSet, Volume } from '@quorum-operator/common/kube/manifests.ts';
 import { DATABASE_USER } from '../../../domain/gateway/signer.ts';
 import { postgresPolicySpec } from '../../../domain/network/signer-policy.ts';
-import { podAffinity } from '../../../domain/workload/affinity.ts';
-import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
-import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
-import { REPORT_ERRORS } from '../../../domain/workload/log-error.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/security.ts';
+import { shortHash, stableJson } from '../../../domain/workload/children/hash.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { REPORT_ERRORS } from '../../../domain/workload/pod-status/log-error.ts';
+import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
+import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
+import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
 import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
 import { postgresFiles, postgresPaths } from './postgres-config.ts';
 

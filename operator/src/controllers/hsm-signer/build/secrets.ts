@@ -3,7 +3,7 @@ import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData } from '../../../domain/pki/secrets.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 import { PIN_KEYS } from '../readings.ts';
 

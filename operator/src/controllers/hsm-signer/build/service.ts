@@ -1,6 +1,6 @@
 import { GATEWAY, labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 
 /** Selects all ready signing gateways, so that no client depends on one node. */

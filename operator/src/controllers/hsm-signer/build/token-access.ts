@@ -1,7 +1,7 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { NetworkPolicy, Role, RoleBinding, ServiceAccount } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { type PolicyRule, peersOfHost, policySpec } from '../../../domain/workload/network-policy.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { type PolicyRule, peersOfHost, policySpec } from '../../../domain/workload/networking/network-policy.ts';
 import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
 import type { ApiServerAddress } from '../observation.ts';
 

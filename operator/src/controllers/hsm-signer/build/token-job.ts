@@ -4,11 +4,11 @@ import { EXIT_LOGINS_NOT_SEPARATED, EXIT_PIN_REFUSED } from '@quorum-operator/co
 import type { ConfigMap, Container, EnvVar, Job, Volume } from '@quorum-operator/common/kube/manifests.ts';
 import { type ModulePlan, moduleFile, moduleMounts, moduleVolumes } from '../../../domain/gateway/module.ts';
 import { jobInitContainers } from '../../../domain/gateway/module-containers.ts';
-import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
-import { stableJson } from '../../../domain/workload/hash.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { containerResources } from '../../../domain/workload/resources.ts';
-import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/security.ts';
+import { stableJson } from '../../../domain/workload/children/hash.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
+import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
+import { containerResources } from '../../../domain/workload/sizing/resources.ts';
 import { type SignerFrame, signerLabels } from '../frame.ts';
 import { GENERATION_ANNOTATION, PIN_RECORD_ANNOTATION, PIN_VERSION_ANNOTATION } from '../observation.ts';
 

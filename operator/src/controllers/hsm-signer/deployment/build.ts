@@ -41,12 +41,12 @@ import {
 } from '../../../domain/gateway/volumes.ts';
 import { type SignerAccessInputs, signerPolicySpec } from '../../../domain/network/signer-policy.ts';
 import { tesseraStatesFile } from '../../../domain/tessera/network-states.ts';
-import { podAffinity } from '../../../domain/workload/affinity.ts';
-import { stableJson } from '../../../domain/workload/hash.ts';
-import { base64Values, manifest } from '../../../domain/workload/manifest.ts';
-import type { Requirements } from '../../../domain/workload/resources.ts';
-import { podDefaults } from '../../../domain/workload/security.ts';
-import { sidecarContainer } from '../../../domain/workload/sidecar.ts';
+import { stableJson } from '../../../domain/workload/children/hash.ts';
+import { base64Values, manifest } from '../../../domain/workload/children/manifest.ts';
+import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
+import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
+import { sidecarContainer } from '../../../domain/workload/pod-template/sidecar.ts';
+import type { Requirements } from '../../../domain/workload/sizing/resources.ts';
 import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
 
 /** The gateway exits within 29 s. It keeps serving after SIGTERM until its endpoint is removed, so it needs no preStop hook. */

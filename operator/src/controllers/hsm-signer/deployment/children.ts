@@ -10,10 +10,10 @@ import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/type
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { GATEWAY_CONFIG_LABEL } from '../../../domain/gateway/config.ts';
 import { type EnsuredCertificate, ensureCertificate } from '../../../domain/pki/certificate.ts';
-import { withPodSettings } from '../../../domain/workload/pod-settings.ts';
-import { withRunningResources } from '../../../domain/workload/running-resources.ts';
-import { SIGNER_SCRAPE_NAME } from '../../../domain/workload/scrape.ts';
-import { serviceNames } from '../../../domain/workload/service-names.ts';
+import { serviceNames } from '../../../domain/workload/networking/service-names.ts';
+import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
+import { SIGNER_SCRAPE_NAME } from '../../../domain/workload/pod-template/scrape.ts';
+import { withRunningResources } from '../../../domain/workload/sizing/running-resources.ts';
 import { frameOf, type SignerFrame, signerLabels } from '../frame.ts';
 import type { DeploymentObservation, SignerObservation } from '../observation.ts';
 import {

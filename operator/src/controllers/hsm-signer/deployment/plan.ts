@@ -1,7 +1,7 @@
 import { externalListeners } from '../../../domain/gateway/external-listener.ts';
 import { configuredIssuers } from '../../../domain/gateway/issuers.ts';
 import { gatewaySigner, signerVolumesFor } from '../../../domain/gateway/signer.ts';
-import { regionsOf } from '../../../domain/workload/affinity.ts';
+import { regionsOf } from '../../../domain/workload/pod-template/affinity.ts';
 import type { SignerObservation } from '../observation.ts';
 import type { DeploymentPlan } from './build.ts';
 

@@ -1,12 +1,12 @@
 import { uids } from '@quorum-operator/common/base/names.ts';
 import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { ADOPTION_SCRIPT, adoptionPaths } from '../../../domain/chain-data/script.ts';
-import { gethScript } from '../../../domain/workload/geth-script.ts';
-import { shortHash } from '../../../domain/workload/hash.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { frameLabels, type NodeFrame } from '../../../domain/workload/node-frame.ts';
-import { containerResources } from '../../../domain/workload/resources.ts';
-import { podDefaults } from '../../../domain/workload/security.ts';
+import { shortHash } from '../../../domain/workload/children/hash.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { frameLabels, type NodeFrame } from '../../../domain/workload/children/node-frame.ts';
+import { gethScript } from '../../../domain/workload/pod-template/geth-script.ts';
+import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
+import { containerResources } from '../../../domain/workload/sizing/resources.ts';
 
 export interface AdoptionPlan {
   readonly image: string;

@@ -1,7 +1,7 @@
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import type { PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { claimLabels, type NodeFrame } from '../../../domain/workload/node-frame.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { claimLabels, type NodeFrame } from '../../../domain/workload/children/node-frame.ts';
 
 /** A signer's embedded database holds users, nonces and the audit log, so its PVC has no owner. */
 export function databaseClaim(frame: NodeFrame, name: string, storageClassName?: string): PersistentVolumeClaim {

@@ -1,6 +1,6 @@
 import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/children/node-frame.ts';
 
 /** Blocks a drain until the node holds the rollout lock for an eviction, which sets `open`. */
 export function disruptionBudget(frame: NodeFrame, open = false): PodDisruptionBudget {

@@ -1,10 +1,10 @@
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
-import { normalizeCidrs } from '../../../domain/workload/cidr.ts';
-import { type ServiceSettings, withSettings } from '../../../domain/workload/external-service.ts';
-import { serviceSelector } from '../../../domain/workload/labels.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { frameLabels, type NodeFrame } from '../../../domain/workload/node-frame.ts';
+import { serviceSelector } from '../../../domain/workload/children/labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { frameLabels, type NodeFrame } from '../../../domain/workload/children/node-frame.ts';
+import { normalizeCidrs } from '../../../domain/workload/networking/cidr.ts';
+import { type ServiceSettings, withSettings } from '../../../domain/workload/networking/external-service.ts';
 
 /**
  * `externalTrafficPolicy: Local` preserves the peer's source address, which the NetworkPolicy matches against remote

@@ -2,11 +2,11 @@ import { ports, uids } from '@quorum-operator/common/base/names.ts';
 import { COMPRESSED_GENESIS_KEY } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import type { Container, EnvVar, ResourceRequirements, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import { TESSERA_TLS_VOLUME } from '../../../domain/tessera/node-link.ts';
-import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
-import { REPORT_ERRORS } from '../../../domain/workload/log-error.ts';
-import { containerResources, type Environment } from '../../../domain/workload/resources.ts';
-import { containerSecurityContext } from '../../../domain/workload/security.ts';
-import { watchedCommand } from '../../../domain/workload/stall-watchdog.ts';
+import { REPORT_ERRORS } from '../../../domain/workload/pod-status/log-error.ts';
+import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
+import { containerSecurityContext } from '../../../domain/workload/pod-template/security.ts';
+import { watchedCommand } from '../../../domain/workload/pod-template/stall-watchdog.ts';
+import { containerResources, type Environment } from '../../../domain/workload/sizing/resources.ts';
 import { type GethFlagOptions, gethFlags, gethPaths } from './geth-flags.ts';
 import { type PermissionPlan, permissionCommands, permissionVariables } from './permission-files.ts';
 

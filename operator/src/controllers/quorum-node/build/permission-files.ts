@@ -1,6 +1,6 @@
 import type { PermissionConfig } from '@quorum-operator/common/api/permissioning.ts';
 import type { EnvVar } from '@quorum-operator/common/kube/manifests.ts';
-import { stableJson } from '../../../domain/workload/hash.ts';
+import { stableJson } from '../../../domain/workload/children/hash.ts';
 import { gethPaths } from './geth-flags.ts';
 
 /** Key of ConfigMap `<node>-peers`, and the file's name in the data directory. */

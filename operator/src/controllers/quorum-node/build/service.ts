@@ -1,9 +1,9 @@
 import { GATEWAY, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
-import { serviceSelector } from '../../../domain/workload/labels.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { frameLabels, type NodeFrame } from '../../../domain/workload/node-frame.ts';
-import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
+import { serviceSelector } from '../../../domain/workload/children/labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { frameLabels, type NodeFrame } from '../../../domain/workload/children/node-frame.ts';
+import { scrapeAnnotations } from '../../../domain/workload/pod-template/scrape.ts';
 
 /** Includes unready pods: while geth is down, the gateway forwards to the organization's other nodes. */
 export function gatewayService(frame: NodeFrame): Service {

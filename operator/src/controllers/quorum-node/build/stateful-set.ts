@@ -26,12 +26,17 @@ import {
 } from '../../../domain/gateway/volumes.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../../domain/pki/annotations.ts';
 import { TESSERA_TLS_VOLUME } from '../../../domain/tessera/node-link.ts';
-import { podAffinity } from '../../../domain/workload/affinity.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { claimLabels, frameLabels, frameSelector, type NodeFrame } from '../../../domain/workload/node-frame.ts';
-import type { Requirements } from '../../../domain/workload/resources.ts';
-import { podDefaults } from '../../../domain/workload/security.ts';
-import { sidecarContainer } from '../../../domain/workload/sidecar.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import {
+  claimLabels,
+  frameLabels,
+  frameSelector,
+  type NodeFrame,
+} from '../../../domain/workload/children/node-frame.ts';
+import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
+import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
+import { sidecarContainer } from '../../../domain/workload/pod-template/sidecar.ts';
+import type { Requirements } from '../../../domain/workload/sizing/resources.ts';
 import { dataCopy, type GethPlan, genesisInit, gethContainer } from './geth-containers.ts';
 import type { PermissionPlan } from './permission-files.ts';
 

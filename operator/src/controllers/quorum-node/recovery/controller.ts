@@ -17,8 +17,8 @@ import { ConsortiumLock, type LockHolder } from '../../../domain/rollout/consort
 import { restartNeedsBlocks } from '../../../domain/rollout/contract-changes.ts';
 import { gethStartedAt, nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import { spansClusters } from '../../../domain/rollout/stop-turns.ts';
-import { gatewayTarget } from '../../../domain/workload/gateway-target.ts';
-import { podName, podRevision } from '../../../domain/workload/pod.ts';
+import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
+import { podName, podRevision } from '../../../domain/workload/pod-status/pod.ts';
 import { getCondition, setCondition } from '../../../runtime/conditions.ts';
 import { Controller, type Outcome } from '../../../runtime/controller.ts';
 import { rejectionOf } from '../../../runtime/rejection.ts';

@@ -25,7 +25,7 @@ import {
   testConsortium,
   testMember,
 } from '../../../../test/workload/operator-testing.ts';
-import { shortHash } from '../../../domain/workload/hash.ts';
+import { shortHash } from '../../../domain/workload/children/hash.ts';
 import { getCondition } from '../../../runtime/conditions.ts';
 import { quorumNodeController } from '../controller.ts';
 

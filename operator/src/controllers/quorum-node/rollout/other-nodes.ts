@@ -6,7 +6,7 @@ import type { ControllerDeps } from '../../../domain/deps.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
 import { gethStartedAt, nodesOf, onlyGatewayCrashes } from '../../../domain/rollout/other-nodes.ts';
 import type { OtherNode } from '../../../domain/rollout/rules.ts';
-import { podIsReady, podName, podRevision } from '../../../domain/workload/pod.ts';
+import { podIsReady, podName, podRevision } from '../../../domain/workload/pod-status/pod.ts';
 import { getCondition, isTrue } from '../../../runtime/conditions.ts';
 import { APPLIED } from '../../../runtime/rejected-status.ts';
 import type { NodeObservation } from '../observation.ts';

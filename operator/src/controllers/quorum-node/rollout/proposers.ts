@@ -9,7 +9,7 @@ import { ranForWholeWindow } from '../../../domain/rollout/pace.ts';
 import type { SealsObservation, Turn } from '../../../domain/rollout/rules.ts';
 import { readSeals, type Seals, sealWindow, silenceCounts, silentValidators } from '../../../domain/rollout/seals.ts';
 import { turnOf } from '../../../domain/rollout/stop-turns.ts';
-import { gatewayTarget } from '../../../domain/workload/gateway-target.ts';
+import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
 import { isFresh } from '../health.ts';
 import type { NodeObservation } from '../observation.ts';
 

@@ -9,8 +9,8 @@ import { type Rollout, type SuccessorInput, successor } from '../../../domain/ro
 import { proposalsIn, silenceCounts } from '../../../domain/rollout/seals.ts';
 import { tesseraOf } from '../../../domain/tessera/node-link.ts';
 import { podsOf } from '../../../domain/tessera/pod-state.ts';
-import { gatewayTarget } from '../../../domain/workload/gateway-target.ts';
-import { podIsReady, podProblem, readySince } from '../../../domain/workload/pod.ts';
+import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
+import { podIsReady, podProblem, readySince } from '../../../domain/workload/pod-status/pod.ts';
 import { isFresh } from '../health.ts';
 import type { NodeObservation } from '../observation.ts';
 

@@ -16,8 +16,8 @@ import {
   rollout,
   tesseraRestartingMessage,
 } from '../../../domain/rollout/rules.ts';
-import { applyBudget, isBudgetOpen } from '../../../domain/workload/disruption-budget.ts';
-import { podIsReady, podName, podRevision } from '../../../domain/workload/pod.ts';
+import { applyBudget, isBudgetOpen } from '../../../domain/workload/disruption/disruption-budget.ts';
+import { podIsReady, podName, podRevision } from '../../../domain/workload/pod-status/pod.ts';
 import { disruptionBudget } from '../build/disruption-budget.ts';
 import { isFresh } from '../health.ts';
 import { type NodeObservation, waitsForTurn } from '../observation.ts';

@@ -8,8 +8,8 @@ import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
 import { nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import { BlockNotFoundError, block, hex } from '../../../domain/rollout/seals.ts';
-import { gatewayTarget } from '../../../domain/workload/gateway-target.ts';
-import { podIsReady, podName } from '../../../domain/workload/pod.ts';
+import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
+import { podIsReady, podName } from '../../../domain/workload/pod-status/pod.ts';
 import type { LastStop, NodeObservation } from '../observation.ts';
 
 type Stop = Pick<LastStop, 'time' | 'exitCode' | 'graceful' | 'message'>;

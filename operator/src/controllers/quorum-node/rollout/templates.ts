@@ -2,7 +2,7 @@ import type { PodTemplateSpec } from '@quorum-operator/common/kube/manifests.ts'
 import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { failedBefore, type Rollout } from '../../../domain/rollout/rules.ts';
-import { podIsReady } from '../../../domain/workload/pod.ts';
+import { podIsReady } from '../../../domain/workload/pod-status/pod.ts';
 import { applyWorkload } from '../children.ts';
 import { isFresh } from '../health.ts';
 import type { KeptTemplate, NodeObservation } from '../observation.ts';

@@ -4,8 +4,8 @@ import type { TesseraSidecarConfigInput } from '@quorum-operator/common/contract
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { trustStore } from '../../../domain/pki/trust-store.ts';
 import { frameLabels, type TesseraFrame } from '../../../domain/tessera/frame.ts';
-import { shortHash, stableJson } from '../../../domain/workload/hash.ts';
-import { base64Values, manifest } from '../../../domain/workload/manifest.ts';
+import { shortHash, stableJson } from '../../../domain/workload/children/hash.ts';
+import { base64Values, manifest } from '../../../domain/workload/children/manifest.ts';
 import { logFiles } from './logging.ts';
 import { keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths, tesseraSidecarPaths } from './paths.ts';
 import {

@@ -3,11 +3,11 @@ import type { Container, EnvVar, Probe, VolumeMount } from '@quorum-operator/com
 import type { TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { JVM_OPTIONS, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
 import { VAULT_FOLDER, vaultKinds } from '../../../domain/tessera/vaults.ts';
-import { hardenedCommand } from '../../../domain/workload/hardened-command.ts';
-import { REPORT_ERRORS } from '../../../domain/workload/log-error.ts';
-import { containerResources } from '../../../domain/workload/resources.ts';
-import { containerSecurityContext } from '../../../domain/workload/security.ts';
-import { initSidecarContainer, sidecarContainer } from '../../../domain/workload/sidecar.ts';
+import { REPORT_ERRORS } from '../../../domain/workload/pod-status/log-error.ts';
+import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
+import { containerSecurityContext } from '../../../domain/workload/pod-template/security.ts';
+import { initSidecarContainer, sidecarContainer } from '../../../domain/workload/pod-template/sidecar.ts';
+import { containerResources } from '../../../domain/workload/sizing/resources.ts';
 import { KEYS_FILE } from './config.ts';
 import { logOptions } from './logging.ts';
 import { keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths, tesseraSidecarPaths } from './paths.ts';

@@ -1,6 +1,6 @@
 import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
 import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/tessera/frame.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
 
 /**
  * Builds the PodDisruptionBudget. GoQuorum exits during a long Tessera outage, so a single pod can be evicted only

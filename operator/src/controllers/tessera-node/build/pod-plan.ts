@@ -1,7 +1,7 @@
 import type { VaultKey } from '@quorum-operator/common/api/tessera-vault.ts';
 import type { ResourceRequirements } from '@quorum-operator/common/kube/manifests.ts';
-import type { DatabasePods } from '../../../domain/workload/database-pods.ts';
-import type { Requirements } from '../../../domain/workload/resources.ts';
+import type { DatabasePods } from '../../../domain/workload/networking/database-pods.ts';
+import type { Requirements } from '../../../domain/workload/sizing/resources.ts';
 import type { HostAlias } from '../observation.ts';
 import type { PayloadAccess } from '../payloads.ts';
 

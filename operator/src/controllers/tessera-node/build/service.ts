@@ -1,10 +1,10 @@
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { frameLabels, type TesseraFrame } from '../../../domain/tessera/frame.ts';
-import { normalizeCidrs } from '../../../domain/workload/cidr.ts';
-import { serviceSelector } from '../../../domain/workload/labels.ts';
-import { manifest } from '../../../domain/workload/manifest.ts';
-import { scrapeAnnotations } from '../../../domain/workload/scrape.ts';
+import { serviceSelector } from '../../../domain/workload/children/labels.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
+import { normalizeCidrs } from '../../../domain/workload/networking/cidr.ts';
+import { scrapeAnnotations } from '../../../domain/workload/pod-template/scrape.ts';
 
 interface ExternalServiceOptions {
   readonly type: 'LoadBalancer' | 'NodePort' | 'Address';

@@ -2,7 +2,7 @@ import { objectNames, TESSERA_SIDECAR } from '@quorum-operator/common/base/names
 import type { Volume } from '@quorum-operator/common/kube/manifests.ts';
 import type { TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { vaultKinds } from '../../../domain/tessera/vaults.ts';
-import { SECRET_MODE } from '../../../domain/workload/security.ts';
+import { SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
 import { KEYS_FILE } from './config.ts';
 import type { TesseraPodPlan } from './pod-plan.ts';
 

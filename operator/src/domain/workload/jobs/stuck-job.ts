@@ -1,8 +1,8 @@
 import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
 import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { podProblem } from './pod.ts';
-import { hasOtherSettings } from './pod-settings.ts';
-import { stallOf } from './stall-watchdog.ts';
+import { podProblem } from '../pod-status/pod.ts';
+import { hasOtherSettings } from '../pod-template/pod-settings.ts';
+import { stallOf } from '../pod-template/stall-watchdog.ts';
 
 function podsOf(job: Job, pods: readonly Pod[]): Pod[] {
   return pods.filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === job.metadata.uid));

@@ -1,7 +1,7 @@
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { serviceNames } from '../networking/service-names.ts';
+import type { Environment } from '../sizing/resources.ts';
 import { childLabels, selectorLabels } from './labels.ts';
-import type { Environment } from './resources.ts';
-import { serviceNames } from './service-names.ts';
 
 /** The fields of a QuorumNode that all of its children's builders share. */
 export interface NodeFrame {

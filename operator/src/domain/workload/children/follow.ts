@@ -1,7 +1,7 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
-import type { ControllerDeps } from '../deps.ts';
+import type { ControllerDeps } from '../../deps.ts';
 
 /**
  * Starts the informers of an organization's namespace once the Consortium has prepared it. After that, an object that

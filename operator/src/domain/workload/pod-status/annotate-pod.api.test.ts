@@ -4,7 +4,7 @@ import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
 import { expect, it } from 'vitest';
-import { mutatePods, withMirror } from '../../../test/kube/mutating-webhook.ts';
+import { mutatePods, withMirror } from '../../../../test/kube/mutating-webhook.ts';
 import { annotatePod } from './annotate-pod.ts';
 
 it('annotates a pod only if a registry rewrite leaves its images as they are', async () => {

@@ -5,9 +5,9 @@
  */
 import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
-import { getCondition } from '../../runtime/conditions.ts';
-import { controllerOf } from '../../runtime/ownership.ts';
-import { rejectionReasons } from '../../runtime/rejection.ts';
+import { getCondition } from '../../../runtime/conditions.ts';
+import { controllerOf } from '../../../runtime/ownership.ts';
+import { rejectionReasons } from '../../../runtime/rejection.ts';
 
 const KIND_OF_PROGRAM: Readonly<Record<string, string>> = {
   goquorum: 'QuorumNode',

@@ -1,6 +1,6 @@
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
-import { setCondition } from '../../runtime/conditions.ts';
+import { setCondition } from '../../../runtime/conditions.ts';
 
 export const serviceReasons = {
   /** `spec.exposure.loadBalancerClass` differs from the class of the existing Service. */

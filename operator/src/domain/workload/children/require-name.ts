@@ -18,11 +18,11 @@ import {
   keyString,
   type ResourceType,
 } from '@quorum-operator/common/kube/types.ts';
-import { controllerOf, NameConflictError } from '../../runtime/ownership.ts';
-import type { ControllerDeps } from '../deps.ts';
+import { controllerOf, NameConflictError } from '../../../runtime/ownership.ts';
+import type { ControllerDeps } from '../../deps.ts';
+import { podName } from '../pod-status/pod.ts';
 import { followNamespace } from './follow.ts';
 import { type NameHolder, nameHolder } from './name-holder.ts';
-import { podName } from './pod.ts';
 
 type Resource = QuorumNode | TesseraNode | HsmSigner;
 type NameDeps = Pick<ControllerDeps, 'client' | 'informers'>;

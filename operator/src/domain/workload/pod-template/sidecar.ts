@@ -1,9 +1,9 @@
 import { type GATEWAY, ports, type TESSERA_SIDECAR, uids } from '@quorum-operator/common/base/names.ts';
 import type { Container, EnvVar, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
+import { REPORT_ERRORS } from '../pod-status/log-error.ts';
+import { containerResources, type Environment, type Requirements } from '../sizing/resources.ts';
 import { hardenedCommand } from './hardened-command.ts';
-import { REPORT_ERRORS } from './log-error.ts';
-import { containerResources, type Environment, type Requirements } from './resources.ts';
 import { containerSecurityContext } from './security.ts';
 
 export interface SidecarOptions {

@@ -1,8 +1,8 @@
 import { type DnsStatus, dnsFailure, dnsFailureIn } from '@quorum-operator/common/contracts/dns.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
-import type { DnsRule } from '../../base/config.ts';
-import type { NewCondition, Verdict } from '../../runtime/conditions.ts';
+import type { DnsRule } from '../../../base/config.ts';
+import type { NewCondition, Verdict } from '../../../runtime/conditions.ts';
 
 export const dnsReasons = {
   DnsAnswers: 'DnsAnswers',

@@ -1,8 +1,8 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Affinity, PodAffinityTerm } from '@quorum-operator/common/kube/manifests.ts';
-import type { DatabasePods } from './database-pods.ts';
-import type { Environment } from './resources.ts';
+import type { DatabasePods } from '../networking/database-pods.ts';
+import type { Environment } from '../sizing/resources.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 

@@ -4,8 +4,8 @@ import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
 import { GROUP, labels } from '@quorum-operator/common/base/names.ts';
 import type { Deployment, Job, Pod, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { shortHash, stableJson } from './hash.ts';
-import { podRevision } from './pod.ts';
+import { shortHash, stableJson } from '../children/hash.ts';
+import { podRevision } from '../pod-status/pod.ts';
 
 /** A proxy in the pod could reach geth on loopback, and would hide the addresses that NetworkPolicies match. */
 const NO_SERVICE_MESH = {

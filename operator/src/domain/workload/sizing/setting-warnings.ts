@@ -6,8 +6,8 @@
 import { MAX_BODY_COST } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Deployment, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
-import { getCondition } from '../../runtime/conditions.ts';
-import { type Status, warningConditions } from '../../runtime/warnings.ts';
+import { getCondition } from '../../../runtime/conditions.ts';
+import { type Status, warningConditions } from '../../../runtime/warnings.ts';
 import type { Requirements } from './resources.ts';
 import { missingDefaults } from './running-resources.ts';
 

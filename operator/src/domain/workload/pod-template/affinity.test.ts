@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { observe, postgresReading, tesseraNode } from '../../../test/tessera-node/testing.ts';
-import { tesseraStatefulSet } from '../../controllers/tessera-node/build/stateful-set.ts';
-import { frameOf, planOf, podPlanOf } from '../../controllers/tessera-node/plan.ts';
+import { observe, postgresReading, tesseraNode } from '../../../../test/tessera-node/testing.ts';
+import { tesseraStatefulSet } from '../../../controllers/tessera-node/build/stateful-set.ts';
+import { frameOf, planOf, podPlanOf } from '../../../controllers/tessera-node/plan.ts';
 
 const ofCluster = {
   topologyKey: 'kubernetes.io/hostname',

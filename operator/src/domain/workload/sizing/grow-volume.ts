@@ -3,8 +3,8 @@ import type { PersistentVolumeClaim } from '@quorum-operator/common/kube/manifes
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import { PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { quote, rejectionOf } from '../../runtime/rejection.ts';
-import type { ControllerDeps } from '../deps.ts';
+import { quote, rejectionOf } from '../../../runtime/rejection.ts';
+import type { ControllerDeps } from '../../deps.ts';
 
 /** A volume that can never be expanded still works, so it does not block condition Ready. */
 const CANNOT_GROW = /must support resize/;

@@ -5,15 +5,15 @@ import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
 import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, test } from 'vitest';
-import { consortium } from '../../../test/consortium/testing.ts';
-import { pod as nodePod, observe, quorumNode } from '../../../test/quorum-node/testing.ts';
-import { nodeStatefulSet } from '../../controllers/quorum-node/build/stateful-set.ts';
-import { frameOf, podPlanOf } from '../../controllers/quorum-node/plan.ts';
-import { templateKey } from '../../controllers/quorum-node/rollout/roll-back.ts';
-import { backupPodSettings } from '../backup/pod-settings.ts';
-import type { ControllerDeps } from '../deps.ts';
+import { consortium } from '../../../../test/consortium/testing.ts';
+import { pod as nodePod, observe, quorumNode } from '../../../../test/quorum-node/testing.ts';
+import { nodeStatefulSet } from '../../../controllers/quorum-node/build/stateful-set.ts';
+import { frameOf, podPlanOf } from '../../../controllers/quorum-node/plan.ts';
+import { templateKey } from '../../../controllers/quorum-node/rollout/roll-back.ts';
+import { backupPodSettings } from '../../backup/pod-settings.ts';
+import type { ControllerDeps } from '../../deps.ts';
+import { isStuckWithOldSettings, jobProblem } from '../jobs/stuck-job.ts';
 import { mergePodSettings, withPodSettings, withRunningOptOuts } from './pod-settings.ts';
-import { isStuckWithOldSettings, jobProblem } from './stuck-job.ts';
 
 const spread = (topologyKey: string, maxSkew = 1) => ({
   topologyKey,
@@ -139,7 +139,7 @@ describe('a pod template', () => {
 });
 
 test('every use of a pod builder applies the pod settings', () => {
-  const source = join(import.meta.dirname, '..', '..');
+  const source = join(import.meta.dirname, '..', '..', '..');
   const files = globSync('**/*.ts', { cwd: source })
     .filter((file) => !file.endsWith('.test.ts'))
     .map((file) => readFileSync(join(source, file), 'utf8'));

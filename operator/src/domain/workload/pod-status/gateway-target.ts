@@ -1,8 +1,8 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { ControllerDeps } from '../deps.ts';
-import type { GatewayTarget } from '../gateway-client/client.ts';
+import type { ControllerDeps } from '../../deps.ts';
+import type { GatewayTarget } from '../../gateway-client/client.ts';
 import { podName } from './pod.ts';
 
 type Informers = Pick<ControllerDeps['informers'], 'of'>;

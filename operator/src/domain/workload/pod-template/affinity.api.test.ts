@@ -15,11 +15,11 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { observe } from '../../../test/quorum-node/testing.ts';
-import { nodeStatefulSet } from '../../controllers/quorum-node/build/stateful-set.ts';
-import { frameOf, podPlanOf } from '../../controllers/quorum-node/plan.ts';
+import { observe } from '../../../../test/quorum-node/testing.ts';
+import { nodeStatefulSet } from '../../../controllers/quorum-node/build/stateful-set.ts';
+import { frameOf, podPlanOf } from '../../../controllers/quorum-node/plan.ts';
+import type { Environment } from '../sizing/resources.ts';
 import { withPodSettings } from './pod-settings.ts';
-import type { Environment } from './resources.ts';
 
 const ZONE = 'topology.kubernetes.io/zone';
 const PERSISTENTVOLUMES: ResourceType = { ...NODES, kind: 'PersistentVolume', plural: 'persistentvolumes' };

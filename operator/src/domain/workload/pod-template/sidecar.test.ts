@@ -1,7 +1,7 @@
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { expect, test } from 'vitest';
-import { crashOf } from './crash.ts';
+import { crashOf } from '../pod-status/crash.ts';
 import { sidecarContainer } from './sidecar.ts';
 
 test.each([

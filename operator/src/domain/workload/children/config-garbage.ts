@@ -1,6 +1,6 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { CONTROLLERREVISIONS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { ControllerDeps } from '../deps.ts';
+import type { ControllerDeps } from '../../deps.ts';
 
 /**
  * Deletes the hash-named configuration Secrets that no template, pod or ControllerRevision refers to.

@@ -1,8 +1,8 @@
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { expect, it } from 'vitest';
-import { quorumNode } from '../../../test/quorum-node/testing.ts';
-import type { EventNote } from '../../runtime/events.ts';
-import type { ControllerDeps } from '../deps.ts';
+import { quorumNode } from '../../../../test/quorum-node/testing.ts';
+import type { EventNote } from '../../../runtime/events.ts';
+import type { ControllerDeps } from '../../deps.ts';
 import { growVolume } from './grow-volume.ts';
 
 const SMALL = { spec: { resources: { requests: { storage: '10Gi' } } } };

@@ -1,6 +1,6 @@
 import { FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
 import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
-import { removalOfAdditions } from '../../runtime/additions.ts';
+import { removalOfAdditions } from '../../../runtime/additions.ts';
 import { crashMessage } from './crash.ts';
 
 export function podName(statefulSet: string): string {
