@@ -25,7 +25,7 @@ import { gatewayService } from '@quorum-operator/operator/controllers/quorum-nod
 import { nodeStatefulSet } from '@quorum-operator/operator/controllers/quorum-node/build/stateful-set.ts';
 import { tesseraStatefulSet } from '@quorum-operator/operator/controllers/tessera-node/build/stateful-set.ts';
 import { nodeNetworkPolicy } from '@quorum-operator/operator/domain/network/node-policy.ts';
-import type { NodeFrame } from '@quorum-operator/operator/domain/workload/children/node-frame.ts';
+import type { NodeParent } from '@quorum-operator/operator/domain/workload/children/node-parent.ts';
 import { budgetAsApplied } from '@quorum-operator/operator/domain/workload/disruption/disruption-budget.ts';
 import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-template/pod-settings.ts';
 import { withRequestedImages } from '@quorum-operator/operator/domain/workload/pod-template/requested-images.ts';
@@ -78,7 +78,7 @@ export function statusReadersBinding(namespace: string): RoleBinding {
   };
 }
 
-function frameOf({ namespace }: SamplePlan, suffix: string): Omit<NodeFrame, 'role'> {
+function parentOf({ namespace }: SamplePlan, suffix: string): Omit<NodeParent, 'role'> {
   const name = `${PREFIX}-${suffix}`;
   return {
     name,
@@ -91,7 +91,7 @@ function frameOf({ namespace }: SamplePlan, suffix: string): Omit<NodeFrame, 'ro
 }
 
 function organization(plan: SamplePlan): BuiltIn[] {
-  const scope = frameOf(plan, 'organization');
+  const scope = parentOf(plan, 'organization');
   const { config } = plan;
   const fixedNames = [
     roleBinding(scope, config),
@@ -110,11 +110,11 @@ function organization(plan: SamplePlan): BuiltIn[] {
 }
 
 function validator(plan: SamplePlan): BuiltIn[] {
-  const frame: NodeFrame = { ...frameOf(plan, 'node'), role: 'Validator' };
+  const parent: NodeParent = { ...parentOf(plan, 'node'), role: 'Validator' };
   const { image, config, storageClass } = plan;
   return [
-    gatewayService(frame),
-    nodeNetworkPolicy(frame, {
+    gatewayService(parent),
+    nodeNetworkPolicy(parent, {
       operatorNamespace: config.namespace,
       rpcClients: [],
       remote: { cidrs: [], peers: [] },
@@ -122,15 +122,15 @@ function validator(plan: SamplePlan): BuiltIn[] {
       tesseras: [],
       hsm: [],
     }),
-    budgetAsApplied(disruptionBudget(frame), config),
-    databaseClaim(frame, frame.name, storageClass),
-    nodeStatefulSet(frame, {
+    budgetAsApplied(disruptionBudget(parent), config),
+    databaseClaim(parent, parent.name, storageClass),
+    nodeStatefulSet(parent, {
       images: { geth: image, sidecar: image },
       chainId: 83210,
       gasLimit: '60000000',
       genesisSha256: HASH,
       verbosity: 3,
-      gatewayConfigSecret: frame.name,
+      gatewayConfigSecret: parent.name,
       storage: { size: '10Gi', storageClassName: storageClass },
       regions: [],
     }),
@@ -138,13 +138,13 @@ function validator(plan: SamplePlan): BuiltIn[] {
 }
 
 function tessera(plan: SamplePlan): StatefulSet {
-  const frame = { ...frameOf(plan, 'tessera'), clusterDomain: plan.config.clusterDomain };
-  return tesseraStatefulSet(frame, {
+  const parent = { ...parentOf(plan, 'tessera'), clusterDomain: plan.config.clusterDomain };
+  return tesseraStatefulSet(parent, {
     images: { tessera: plan.image, sidecar: plan.image },
     replicas: 1,
-    configSecret: frame.name,
+    configSecret: parent.name,
     configFiles: [],
-    keys: [{ name: 'main', secretName: frame.name, file: 'privateKey' }],
+    keys: [{ name: 'main', secretName: parent.name, file: 'privateKey' }],
     vaults: [],
     certificateFingerprint: HASH,
     trusts: HASH,
@@ -154,8 +154,8 @@ function tessera(plan: SamplePlan): StatefulSet {
 }
 
 function signer(plan: SamplePlan): BuiltIn[] {
-  const frame = frameOf(plan, 'signer');
-  const { name } = frame;
+  const parent = parentOf(plan, 'signer');
+  const { name } = parent;
   const { image } = plan;
   const module = {
     image,
@@ -177,9 +177,9 @@ function signer(plan: SamplePlan): BuiltIn[] {
   };
   const volumes = { module, tokenSecret: name, pinSecret: name, policiesConfigMap: name };
   return [
-    tokenConfigMap(frame, token),
-    tokenJob(frame, token),
-    signerDeployment(frame, { sidecarImage: image, volumes, regions: [] }, name),
+    tokenConfigMap(parent, token),
+    tokenJob(parent, token),
+    signerDeployment(parent, { sidecarImage: image, volumes, regions: [] }, name),
   ];
 }
 

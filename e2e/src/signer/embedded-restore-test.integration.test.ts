@@ -9,7 +9,7 @@ import { backupJob } from '@quorum-operator/operator/controllers/backup/build/jo
 import type { BackupObservation } from '@quorum-operator/operator/controllers/backup/observation.ts';
 import { planOf } from '@quorum-operator/operator/controllers/backup/plan.ts';
 import { backupPaths } from '@quorum-operator/operator/domain/backup/destination.ts';
-import { frameOf } from '@quorum-operator/operator/domain/backup/frame.ts';
+import { parentOf } from '@quorum-operator/operator/domain/backup/parent.ts';
 import { evaluateDatabase, unpackDatabases } from '@quorum-operator/signer-sidecar/domain/backup/embedded.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -43,7 +43,7 @@ const observation = {
   jobs: [],
 } as unknown as BackupObservation;
 const job = (observed: BackupObservation) =>
-  backupJob(frameOf(observed.backup), planOf(observed, 'nightly-1', '2026-03-10T12:00:00Z')).spec.template.spec;
+  backupJob(parentOf(observed.backup), planOf(observed, 'nightly-1', '2026-03-10T12:00:00Z')).spec.template.spec;
 
 it('the Job prefers amd64 nodes only if it runs the official Tessera image', () => {
   const operator = { ...observation.operator, defaultTesseraImage: 'docker.io/quorumengineering/tessera:24.4.2' };

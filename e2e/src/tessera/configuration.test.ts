@@ -4,14 +4,14 @@ import {
   MEMBERS_PASSWORD,
   tesseraConfig,
 } from '@quorum-operator/operator/controllers/tessera-node/build/tessera-config.ts';
-import { frameOf, planOf } from '@quorum-operator/operator/controllers/tessera-node/plan.ts';
+import { parentOf, planOf } from '@quorum-operator/operator/controllers/tessera-node/plan.ts';
 import { observe } from '@quorum-operator/operator/test/tessera-node/testing.ts';
 import { expect, test } from 'vitest';
 import { parseConfig } from '../../fixtures/tessera/config.ts';
 import { readTrustStore } from '../../fixtures/tessera/key-store.ts';
 
 test('the stand-in refuses a misspelt field in the generated configuration', () => {
-  const config = { ...tesseraConfig(frameOf(observe()), planOf(observe())), disablePeerDiscover: true };
+  const config = { ...tesseraConfig(parentOf(observe()), planOf(observe())), disablePeerDiscover: true };
   expect(() => parseConfig(JSON.stringify(config))).toThrow(/disablePeerDiscover/);
 });
 
@@ -19,7 +19,7 @@ test('the truststore holds both member CAs when they have the same name', async 
   const newCa = () => createCa({ commonName: 'CA', now: new Date(), days: 1 });
   const cas = [(await newCa()).certificatePem, (await newCa()).certificatePem];
   const observation = observe({ caBundles: { ...observe().caBundles, members: cas.join('') } });
-  const store = Buffer.from(configSecret(frameOf(observation), planOf(observation)).data!['members.jks']!, 'base64');
+  const store = Buffer.from(configSecret(parentOf(observation), planOf(observation)).data!['members.jks']!, 'base64');
   const trusted = readTrustStore(store, MEMBERS_PASSWORD);
   expect(trusted.map((pem) => pem.trim())).toEqual(cas.map((pem) => pem.trim()));
 });

@@ -16,7 +16,7 @@ import { tesseraContainer } from '@quorum-operator/operator/controllers/tessera-
 import { THIRD_PARTY_SOCKET, tesseraPaths } from '@quorum-operator/operator/controllers/tessera-node/build/paths.ts';
 import type { TesseraPodPlan } from '@quorum-operator/operator/controllers/tessera-node/build/pod-plan.ts';
 import type { TesseraPlan } from '@quorum-operator/operator/controllers/tessera-node/build/tessera-config.ts';
-import { hostNames, peerUrl, type TesseraFrame } from '@quorum-operator/operator/domain/tessera/frame.ts';
+import { hostNames, peerUrl, type TesseraParent } from '@quorum-operator/operator/domain/tessera/parent.ts';
 import { encryptProperty } from '@quorum-operator/signer-sidecar/domain/unsealing/jasypt.ts';
 import {
   localTessera,
@@ -36,7 +36,7 @@ const base64 = (text = '') => Buffer.from(text, 'base64url').toString('base64');
 export class GeneratedTessera {
   readonly folder = mkdtempSync(join(tmpdir(), 'tessera-generated-'));
   readonly publicKey: string;
-  readonly #frame: TesseraFrame;
+  readonly #parent: TesseraParent;
   readonly #command: readonly string[];
   readonly #ports = { p2p: 0, q2t: 0 };
   #ca!: Ca;
@@ -53,7 +53,7 @@ export class GeneratedTessera {
     const namespace = `demo-${organization}`;
     const name = `${organization}-tessera`;
     const owner = { apiVersion: 'v1', kind: 'TesseraNode', metadata: { name, namespace, uid: 'u' } };
-    this.#frame = {
+    this.#parent = {
       owner,
       name,
       namespace,
@@ -116,7 +116,7 @@ export class GeneratedTessera {
   }
 
   introductions(others: readonly GeneratedTessera[]): Introductions {
-    const peers = others.map((other) => ({ name: other.#frame.name, url: other.#peerUrl }));
+    const peers = others.map((other) => ({ name: other.#parent.name, url: other.#peerUrl }));
     const cas = others.map((other) => other.#ca.certificatePem);
     const clientFor = (url: string) =>
       peerTessera(
@@ -149,7 +149,12 @@ export class GeneratedTessera {
     // All CAs have the same name, as two organizations' own CAs might.
     this.#ca = await createCa({ commonName: 'CA', now, days: 1 });
     this.#nodesCa = await createCa({ commonName: 'nodes', now, days: 1 });
-    const subject = { commonName: this.#frame.name, dnsNames: [...hostNames(this.#frame), 'localhost'], now, days: 1 };
+    const subject = {
+      commonName: this.#parent.name,
+      dnsNames: [...hostNames(this.#parent), 'localhost'],
+      now,
+      days: 1,
+    };
     const own = await issueCertificate({
       ...subject,
       ca: this.#ca,
@@ -167,14 +172,14 @@ export class GeneratedTessera {
   #configure(all: readonly GeneratedTessera[]): void {
     const others = all.filter((other) => other !== this);
     const plan: TesseraPlan = {
-      peers: others.map((other) => ({ name: other.#frame.name, url: peerUrl(other.#frame) })),
+      peers: others.map((other) => ({ name: other.#parent.name, url: peerUrl(other.#parent) })),
       keys: [{ name: KEY, publicKey: this.publicKey, source: 'secretRef', secretName: 'key' }],
       database: { kind: 'embedded' },
       memberCas: all.map((one) => one.#ca.certificatePem),
       nodesCa: this.#nodesCa.certificatePem,
       privacyEnhancements: true,
     };
-    const secret = configSecret(this.#frame, plan);
+    const secret = configSecret(this.#parent, plan);
     for (const [file, content] of Object.entries(secret.data!)) {
       this.#write(`config/${file}`, Buffer.from(content, 'base64'));
     }
@@ -196,7 +201,7 @@ export class GeneratedTessera {
       .replace(THIRD_PARTY_SOCKET, this.socket);
     for (const [inPod, path] of Object.entries(paths)) here = here.replaceAll(`"${inPod}/`, `"${this.folder}/${path}/`);
     for (const one of all) {
-      for (const host of hostNames(one.#frame)) {
+      for (const host of hostNames(one.#parent)) {
         here = here
           .replaceAll(`//${host}:${ports.tesseraPeer}`, `//localhost:${one.#ports.p2p}`)
           .replaceAll(`//${host}:${ports.tesseraQ2T}`, `//localhost:${one.#ports.q2t}`);
@@ -214,7 +219,7 @@ export class GeneratedTessera {
       vaults: [],
       password: { secretName: 'password', key: 'password' },
     } as Partial<TesseraPodPlan> as TesseraPodPlan;
-    const { env, command } = tesseraContainer(this.#frame, pod);
+    const { env, command } = tesseraContainer(this.#parent, pod);
     const [, , script = '', program = ''] = command!;
     this.#script = script.replace(THIRD_PARTY_SOCKET, this.socket).replace(`exec ${program} `, 'exec ');
     this.#env = {

@@ -15,15 +15,15 @@ import { nodeNetworkPolicy } from '../domain/network/node-policy.ts';
 import { selectorOf, selects } from '../domain/network/selector.ts';
 import { signerPolicySpec } from '../domain/network/signer-policy.ts';
 import { tesseraAccess, tesseraNetworkPolicy } from '../domain/network/tessera-policy.ts';
-import type { TesseraFrame } from '../domain/tessera/frame.ts';
-import type { NodeFrame } from '../domain/workload/children/node-frame.ts';
+import type { TesseraParent } from '../domain/tessera/parent.ts';
+import type { NodeParent } from '../domain/workload/children/node-parent.ts';
 import { NAMESPACE_NAME, policySpec } from '../domain/workload/networking/network-policy.ts';
 import type { BackupObservation } from './backup/observation.ts';
 import { planOf } from './backup/plan.ts';
 import { allowDns } from './consortium/build/allow-dns.ts';
 import { postgresService } from './hsm-signer/build/postgres.ts';
 import { signerOpsService, signerService } from './hsm-signer/build/service.ts';
-import { frameOf } from './hsm-signer/frame.ts';
+import { parentOf } from './hsm-signer/parent.ts';
 import { externalPeerService } from './quorum-node/build/external-service.ts';
 import { gatewayService } from './quorum-node/build/service.ts';
 import { externalTesseraService, tesseraService } from './tessera-node/build/service.ts';
@@ -34,12 +34,12 @@ const ALPHA = 'demo-alpha';
 const operator = { namespace: 'quorum-system' };
 const hsm = signer({ placement: 'Deployment', database: { provision: {} } }, knownStatus);
 
-function frame(name: string, organization = 'alpha', namespace = `demo-${organization}`): NodeFrame & TesseraFrame {
+function parent(name: string, organization = 'alpha', namespace = `demo-${organization}`): NodeParent & TesseraParent {
   const fixed = { consortium: 'demo', environment: 'Development', role: 'Member', clusterDomain: 'local' } as const;
   return { ...fixed, owner: hsm, name, namespace, organization };
 }
 
-function nodeServices(node: NodeFrame): Service[] {
+function nodeServices(node: NodeParent): Service[] {
   const exposure = { type: 'NodePort', hosts: ['a.example'], sourceRanges: ['192.0.2.0/24'] };
   const owner = quorumNode({ organization: node.organization, rpc: { exposure } }, { name: node.name });
   const external = externalGatewayService(
@@ -54,7 +54,7 @@ function nodeServices(node: NodeFrame): Service[] {
   ];
 }
 
-function tesseraServices(tessera: TesseraFrame): Service[] {
+function tesseraServices(tessera: TesseraParent): Service[] {
   const exposed = { ...tessera, external: { host: 'tessera.example', port: 443 } };
   return [tesseraService(tessera), externalTesseraService(exposed, { type: 'Address', sources: [] })];
 }
@@ -64,11 +64,11 @@ function foreignService(namespace: string, name: string, port: number, selector:
   return { apiVersion: 'v1', kind: 'Service', metadata: { namespace, name }, spec };
 }
 
-const SEGMENTED = frame('segmented', 'alpha', 'demo-alpha-tessera');
+const SEGMENTED = parent('segmented', 'alpha', 'demo-alpha-tessera');
 const SERVICES: readonly Service[] = [
-  ...[frame('node'), frame('bravo-node', 'bravo')].flatMap(nodeServices),
-  ...[frame('tessera'), SEGMENTED, frame('bravo-tessera', 'bravo')].flatMap(tesseraServices),
-  ...[signerService, signerOpsService, postgresService].map((build) => build(frameOf(hsm))),
+  ...[parent('node'), parent('bravo-node', 'bravo')].flatMap(nodeServices),
+  ...[parent('tessera'), SEGMENTED, parent('bravo-tessera', 'bravo')].flatMap(tesseraServices),
+  ...[signerService, signerOpsService, postgresService].map((build) => build(parentOf(hsm))),
   foreignService(ALPHA, 'payloads-rw', 5432, { 'cnpg.io/cluster': 'payloads', 'cnpg.io/instanceRole': 'primary' }),
   foreignService('databases', 'postgres', 5432, { app: 'postgres' }),
   foreignService('secrets', 'vault', 8200, { app: 'vault' }),
@@ -94,8 +94,8 @@ function allowedServices({ egress = [] }: Spec, from: string): string[] {
   });
 }
 
-function ofNode(tessera: TesseraFrame): Spec {
-  return nodeNetworkPolicy(frame('node'), {
+function ofNode(tessera: TesseraParent): Spec {
+  return nodeNetworkPolicy(parent('node'), {
     operatorNamespace: operator.namespace,
     rpcClients: [],
     remote: { cidrs: [], peers: [] },
@@ -119,7 +119,7 @@ const EXTERNAL = withSpec({
   ],
 });
 
-function ofTessera(own: TesseraFrame, tessera: typeof EMBEDDED): Spec {
+function ofTessera(own: TesseraParent, tessera: typeof EMBEDDED): Spec {
   const access = tesseraAccess({ tessera, operator, organizationNamespace: ALPHA, databasePort: ports.postgres });
   return tesseraNetworkPolicy(own, access).spec;
 }
@@ -152,9 +152,9 @@ const TESSERA_PEERS = ['tessera', 'segmented', 'bravo-tessera'].flatMap((name) =
 const SIGNING = ['node:8443', 'alpha-signer-postgres:5432'];
 
 it.each([
-  ['a node', ofNode(frame('tessera')), ALPHA, [...NODE_PEERS, ...SIGNING, 'tessera:9101']],
+  ['a node', ofNode(parent('tessera')), ALPHA, [...NODE_PEERS, ...SIGNING, 'tessera:9101']],
   ['a node with Tessera in another namespace', ofNode(SEGMENTED), ALPHA, [...NODE_PEERS, ...SIGNING, 'segmented:9101']],
-  ['Tessera', ofTessera(frame('tessera'), CLOUDNATIVEPG), ALPHA, [...TESSERA_PEERS, 'payloads-rw:5432']],
+  ['Tessera', ofTessera(parent('tessera'), CLOUDNATIVEPG), ALPHA, [...TESSERA_PEERS, 'payloads-rw:5432']],
   [
     'Tessera in its own namespace',
     ofTessera(SEGMENTED, EXTERNAL),
@@ -163,13 +163,13 @@ it.each([
   ],
   ['a signer Deployment', signerPolicySpec({ signer: hsm, operator }), ALPHA, SIGNING],
   ['a backup', ofBackup(), ALPHA, ['tessera:9443', 'payloads-rw:5432', 'postgres:5432', 's3:9000']],
-  ['a namespace', allowDns(frame('')).spec, ALPHA, ['kube-dns:53']],
+  ['a namespace', allowDns(parent('')).spec, ALPHA, ['kube-dns:53']],
 ])('on EKS, the policy of %s allows the cluster IPs that it needs and no other', (_, spec, from, expected) => {
   expect(allowedServices(spec, from).sort()).toEqual(expected.toSorted());
 });
 
 it("Tessera and backups reach a signer's ops port at pod addresses", () => {
-  expect(signerOpsService(frameOf(hsm)).spec?.clusterIP).toBe('None');
+  expect(signerOpsService(parentOf(hsm)).spec?.clusterIP).toBe('None');
 });
 
 it.each([
@@ -185,7 +185,7 @@ it.each([
     'quorum-operator.io/organization': 'alpha',
     'quorum-operator.io/component': component,
   });
-  for (const { spec } of build({ ...frame('one'), signer: 'added-since' })) {
+  for (const { spec } of build({ ...parent('one'), signer: 'added-since' })) {
     expect(released('one')).toMatchObject(spec!.selector!);
     expect(released('another')).not.toMatchObject(spec!.selector!);
   }

@@ -42,7 +42,7 @@ export function withPolicies(observed: Observations, leftover = false): Observat
   const consortium = observed.consortium.declared;
   for (const subject of [...observed.nodes, ...observed.tesseras, ...observed.signers]) {
     const { name, namespace, organization } = subject;
-    const frame = {
+    const parent = {
       owner: subject.declared,
       name,
       namespace,
@@ -51,14 +51,14 @@ export function withPolicies(observed: Observations, leftover = false): Observat
       environment: 'Development',
     } as const;
     const policy = (named: string, spec: NetworkPolicy['spec']): NetworkPolicy => ({
-      ...allowDns(frame),
+      ...allowDns(parent),
       metadata: { name: named, namespace },
       spec,
     });
     const apply = (component: PodAccessObservation['component'], spec: NetworkPolicy['spec']): void => {
       const rules = [8443, 9443].map((port) => ({ port, peers: [podsIn('demo-charlie')] }));
       const extra = leftover && name === 'delta-validator' ? [policy('leftover', policySpec({}, rules, []))] : [];
-      const policies = [policy(name, spec), allowDns(frame), allowMonitoring(frame, 'monitoring'), ...extra];
+      const policies = [policy(name, spec), allowDns(parent), allowMonitoring(parent, 'monitoring'), ...extra];
       const allowed = allowedConnections(
         { namespace, labels: spec.podSelector?.matchLabels ?? {}, ports: [] },
         policies,
@@ -78,12 +78,12 @@ export function withPolicies(observed: Observations, leftover = false): Observat
         organizationNamespace: namespace,
         databasePort: 5432,
       });
-      apply('tessera', tesseraNetworkPolicy({ ...frame, clusterDomain: 'cluster.local' }, access).spec);
+      apply('tessera', tesseraNetworkPolicy({ ...parent, clusterDomain: 'cluster.local' }, access).spec);
     } else {
       const signer = observed.signers.find((one) => one.namespace === namespace);
       const tesseras = observed.tesseras.filter((one) => one.namespace === namespace);
       const access = nodeAccess({ node: subject.declared, operator, consortium, signer: signer?.declared }, tesseras);
-      apply('node', nodeNetworkPolicy({ ...frame, role: 'Validator', signer: signer?.name }, access).spec);
+      apply('node', nodeNetworkPolicy({ ...parent, role: 'Validator', signer: signer?.name }, access).spec);
     }
   }
   return observed;

@@ -28,7 +28,7 @@ import {
   testConsortium,
   testMember,
 } from '../../../test/workload/operator-testing.ts';
-import { backupSelector } from '../../domain/backup/frame.ts';
+import { backupSelector } from '../../domain/backup/parent.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { observeDestination } from '../checklist/observe/destination-checks.ts';

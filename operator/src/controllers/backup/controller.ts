@@ -11,7 +11,7 @@ import { certificateUri } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { CONFIGMAPS, JOBS, NETWORKPOLICIES, PODS, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
-import { backupLabels, backupSelector, frameOf } from '../../domain/backup/frame.ts';
+import { backupLabels, backupSelector, parentOf } from '../../domain/backup/parent.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import { retentionEvent } from '../../domain/backup/retention.ts';
 import { backupServiceAccount } from '../../domain/backup/service-account.ts';
@@ -215,19 +215,19 @@ async function ensureOwnCertificate(
 ): Promise<Finding | undefined> {
   if (!needsClientCertificate(observation)) return undefined;
   const { backup, consortium } = observation;
-  const frame = frameOf(backup);
+  const parent = parentOf(backup);
   const organization = organizationOf(backup, consortium);
   try {
     await ensureCertificate(deps, {
-      namespace: frame.namespace,
+      namespace: parent.namespace,
       // A dedicated Tessera namespace has no CA.
       ...(consortium && organization ? { caNamespace: namespaceOf(consortium, organization) } : {}),
-      secretName: backupTlsName(frame.name),
-      commonName: frame.name,
-      uris: [certificateUri(frame.consortium, frame.organization, 'backup', frame.name)],
+      secretName: backupTlsName(parent.name),
+      commonName: parent.name,
+      uris: [certificateUri(parent.consortium, parent.organization, 'backup', parent.name)],
       usages: ['client'],
-      labels: backupLabels(frame),
-      owner: frame.owner,
+      labels: backupLabels(parent),
+      owner: parent.owner,
     });
   } catch (error) {
     if (!(error instanceof CaMissingError)) throw error;
@@ -242,12 +242,12 @@ async function createJob(
   plan: BackupPlan,
   createdAt: string,
 ): Promise<JobObservation> {
-  const frame = frameOf(backup);
-  const policy = backupNetworkPolicy(frame, plan);
+  const parent = parentOf(backup);
+  const policy = backupNetworkPolicy(parent, plan);
   const live = deps.informers.of(NETWORKPOLICIES).get(keyOf(policy));
   await deps.applier.apply(NETWORKPOLICIES, policy, live ?? null);
-  await deps.applier.createOnly(CONFIGMAPS, backupConfigMap(frame, plan), null);
-  const job = await deps.client.create(JOBS, withPodSettings(backupJob(frame, plan), backupPodSettings(deps, backup)));
+  await deps.applier.createOnly(CONFIGMAPS, backupConfigMap(parent, plan), null);
+  const job = await deps.client.create(JOBS, withPodSettings(backupJob(parent, plan), backupPodSettings(deps, backup)));
   return {
     name: job.metadata.name,
     uid: job.metadata.uid!,

@@ -11,7 +11,7 @@ import type { Container, Secret } from '@quorum-operator/common/kube/manifests.t
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { testConsortium } from '../../../test/workload/operator-testing.ts';
-import { frameOf } from '../../domain/backup/frame.ts';
+import { parentOf } from '../../domain/backup/parent.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { backupJob } from './build/job.ts';
 import { backupName, decide, findings, nextBackupName } from './decide.ts';
@@ -288,7 +288,7 @@ describe('the backup Job', () => {
       })),
     });
     const plan = planOf(observed, 'nightly-1', '2026-03-10T12:00:00Z');
-    return { plan, job: backupJob(frameOf(observed.backup), plan) };
+    return { plan, job: backupJob(parentOf(observed.backup), plan) };
   };
 
   it("backs up a resource without Velero's restore label", () => {
@@ -376,7 +376,7 @@ describe('the backup Job', () => {
     });
     const plan = planOf(observed, 'nightly-1', '2026-03-10T12:00:00Z');
     expect(backupConfigSchema.parse(plan.config).chain).toMatchObject({ node: 'm', block: 12 });
-    const { initContainers = [], containers } = backupJob(frameOf(observed.backup), plan).spec.template.spec;
+    const { initContainers = [], containers } = backupJob(parentOf(observed.backup), plan).spec.template.spec;
     const containersMounting = (volume: string) =>
       [...initContainers, ...containers]
         .filter(({ volumeMounts }) => volumeMounts!.some(({ name }) => name === volume))

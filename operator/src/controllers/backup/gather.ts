@@ -11,7 +11,7 @@ import { CONFIGMAPS, JOBS, PERSISTENTVOLUMECLAIMS, PODS, SECRETS } from '@quorum
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { DESTINATION_CHECK_COMPONENT } from '../../domain/backup/destination-check-job.ts';
 import { lastDestinationObservation } from '../../domain/backup/destination-checks.ts';
-import { backupSelector } from '../../domain/backup/frame.ts';
+import { backupSelector } from '../../domain/backup/parent.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { isAccepted, standing } from '../../domain/directory/accepted.ts';

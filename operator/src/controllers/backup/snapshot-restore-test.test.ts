@@ -1,7 +1,7 @@
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
-import type { BackupFrame } from '../../domain/backup/frame.ts';
+import type { BackupParent } from '../../domain/backup/parent.ts';
 import { restoreTestName, snapshotRestoreTestJob } from './build/snapshot-restore-test.ts';
 import type { BackupObservation, ChainCopy, VolumeSnapshot } from './observation.ts';
 import { evaluateSnapshot, testSnapshot } from './snapshot-restore-test.ts';
@@ -45,8 +45,8 @@ describe('a snapshot that the storage driver cannot restore', () => {
   };
 
   function resultAt(minutes: number, size: string, status: object = pod.status) {
-    const frame = partial<BackupFrame>({ name: 'nightly', environment: 'Development', owner: observation.backup });
-    const { spec } = snapshotRestoreTestJob(frame, { snapshot: 's', chain: partial<ChainCopy>({}), size });
+    const parent = partial<BackupParent>({ name: 'nightly', environment: 'Development', owner: observation.backup });
+    const { spec } = snapshotRestoreTestJob(parent, { snapshot: 's', chain: partial<ChainCopy>({}), size });
     expect(spec.activeDeadlineSeconds).toBeUndefined();
     const job = { metadata: { name: restoreTestName('s'), creationTimestamp: new Date(0).toISOString() }, spec };
     const deps = {

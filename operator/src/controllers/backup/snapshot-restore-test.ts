@@ -6,7 +6,7 @@ import type { ContainerStatus, Job, Pod } from '@quorum-operator/common/kube/man
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import { JOBS, PERSISTENTVOLUMECLAIMS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { frameOf } from '../../domain/backup/frame.ts';
+import { parentOf } from '../../domain/backup/parent.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import { type DataReport, parseReport } from '../../domain/chain-data/report.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -55,7 +55,10 @@ export async function testSnapshot(
   const finding: Finding = waiting('children', reasons.SnapshotNotReady, message);
   if (!job) {
     const plan = await planOf(deps, observation, snapshot, node);
-    const restoreTest = withPodSettings(snapshotRestoreTestJob(frameOf(backup), plan), backupPodSettings(deps, backup));
+    const restoreTest = withPodSettings(
+      snapshotRestoreTestJob(parentOf(backup), plan),
+      backupPodSettings(deps, backup),
+    );
     await deps.client.create(JOBS, restoreTest).catch((error: unknown) => {
       // The Job may have just been created and not be cached yet.
       if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;

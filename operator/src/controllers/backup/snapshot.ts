@@ -3,7 +3,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
-import { backupLabels, backupSelector, frameOf } from '../../domain/backup/frame.ts';
+import { backupLabels, backupSelector, parentOf } from '../../domain/backup/parent.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { waiting } from '../../runtime/finding.ts';
@@ -104,7 +104,7 @@ function snapshotOf(backup: QuorumBackup, name: string, node: QuorumNode): Volum
     metadata: {
       name,
       namespace: backup.metadata.namespace!,
-      labels: backupLabels(frameOf(backup)),
+      labels: backupLabels(parentOf(backup)),
       annotations: {
         [MADE_FOR_ANNOTATION]: createdFor(backup),
         [BLOCK_ANNOTATION]: String(node.status?.lastBlock?.number ?? 0),

@@ -8,7 +8,7 @@ import {
   type MemberTessera,
   sortDirectory,
 } from '../../domain/directory/directory.ts';
-import { knownUrl } from '../../domain/tessera/frame.ts';
+import { knownUrl } from '../../domain/tessera/parent.ts';
 import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
 
 type Organization = Consortium['spec']['organizations'][number];

@@ -3,7 +3,7 @@ import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { expect, test } from 'vitest';
 import { apiServerAddresses } from './api-server.ts';
 import { tokenNetworkPolicy } from './build/token-access.ts';
-import type { SignerFrame } from './frame.ts';
+import type { SignerParent } from './parent.ts';
 
 /** Fake API server that responds to discovery of cilium.io with the given HTTP status. */
 function cluster(code: number): KubeClient {
@@ -18,9 +18,9 @@ function cluster(code: number): KubeClient {
   } as unknown as KubeClient;
 }
 
-const frame = { name: 's', namespace: 'n', consortium: 'c', organization: 'o' } as SignerFrame;
+const parent = { name: 's', namespace: 'n', consortium: 'c', organization: 'o' } as SignerParent;
 const egress = async (code: number) =>
-  tokenNetworkPolicy(frame, await apiServerAddresses(cluster(code)), []).spec!.egress;
+  tokenNetworkPolicy(parent, await apiServerAddresses(cluster(code)), []).spec!.egress;
 const byAddress = [
   { to: [{ ipBlock: { cidr: 'fd00::2/128' } }], ports: [{ port: 6443, protocol: 'TCP' }] },
   { to: [{ ipBlock: { cidr: '10.96.0.1/32' } }], ports: [{ port: 443, protocol: 'TCP' }] },

@@ -36,8 +36,8 @@ import { signerOpsService, signerService } from './build/service.ts';
 import { tokenNetworkPolicy, tokenRole, tokenRoleBinding, tokenServiceAccount } from './build/token-access.ts';
 import { type TokenPlan, tokenConfigMap, tokenJob } from './build/token-job.ts';
 import { fingerprintKeySecret } from './database-password.ts';
-import { frameOf, type SignerFrame, signerLabels } from './frame.ts';
 import { desiredKeys, type SignerObservation, tokenKnown } from './observation.ts';
+import { parentOf, type SignerParent, signerLabels } from './parent.ts';
 import { pinVersion, pinVersionKeyName, pinVersionKeySecret } from './pin-version.ts';
 import { policiesProblem } from './policies.ts';
 import { expectedSerials, replacementConfig } from './replacement.ts';
@@ -59,24 +59,24 @@ function cached<T extends KubeObject>(
 }
 
 export async function applyBaseObjects(deps: ChildDeps, observation: SignerObservation): Promise<void> {
-  const frame = frameOf(observation.signer);
-  await apply(deps, SERVICES, signerService(frame));
-  await apply(deps, SERVICES, signerOpsService(frame));
+  const parent = parentOf(observation.signer);
+  await apply(deps, SERVICES, signerService(parent));
+  await apply(deps, SERVICES, signerOpsService(parent));
   // Keep the last valid policies. Gateways reject invalid ones, so a restarted gateway would have none.
   if (policiesProblem(observation.signer) === undefined) {
-    await apply(deps, CONFIGMAPS, policiesConfigMap(frame, observation.signer.spec));
+    await apply(deps, CONFIGMAPS, policiesConfigMap(parent, observation.signer.spec));
   }
 }
 
 /** Creates the empty token Secret. Also generates PINs, unless the user supplies them or a token is already known. */
 export async function createSecrets(deps: ChildDeps, observation: SignerObservation): Promise<void> {
-  const frame = frameOf(observation.signer);
+  const parent = parentOf(observation.signer);
   const { pin, signer, token } = observation;
   if (pin.kind === 'absent' && !signer.spec.token.pinSecretRef && isSoftHsm(signer) && !tokenKnown(observation)) {
-    await deps.applier.createOnly(SECRETS, pinSecret(frame), null);
+    await deps.applier.createOnly(SECRETS, pinSecret(parent), null);
   }
   if (token.kind !== 'absent' && token.kind !== 'empty') return;
-  const desired = tokenSecret(frame);
+  const desired = tokenSecret(parent);
   const { object } = await deps.applier.createOnly(SECRETS, desired, token.kind === 'absent' ? null : undefined);
   // A user may supply a token or an empty Secret. The Job must not write into a Secret with other content.
   const conflict = object.data && nameConflict(desired, object);
@@ -84,20 +84,20 @@ export async function createSecrets(deps: ChildDeps, observation: SignerObservat
 }
 
 export async function createTokenJob(deps: ChildDeps, observation: SignerObservation): Promise<void> {
-  const frame = frameOf(observation.signer);
+  const parent = parentOf(observation.signer);
   const plan = tokenPlan(observation);
   await createSecrets(deps, observation);
   await Promise.all([
-    apply(deps, SERVICEACCOUNTS, tokenServiceAccount(frame)),
-    apply(deps, ROLES, tokenRole(frame)),
-    apply(deps, NETWORKPOLICIES, tokenNetworkPolicy(frame, observation.apiServer, plan.module.egress)),
-    apply(deps, CONFIGMAPS, tokenConfigMap(frame, plan)),
+    apply(deps, SERVICEACCOUNTS, tokenServiceAccount(parent)),
+    apply(deps, ROLES, tokenRole(parent)),
+    apply(deps, NETWORKPOLICIES, tokenNetworkPolicy(parent, observation.apiServer, plan.module.egress)),
+    apply(deps, CONFIGMAPS, tokenConfigMap(parent, plan)),
   ]);
   // Last, so that a user's ServiceAccount of that name gets no permissions. Without `bind`, the Role must exist too.
-  await apply(deps, ROLEBINDINGS, tokenRoleBinding(frame));
-  const pins = observation.job ? {} : await recordPins(deps, frame, plan.pinSecret);
+  await apply(deps, ROLEBINDINGS, tokenRoleBinding(parent));
+  const pins = observation.job ? {} : await recordPins(deps, parent, plan.pinSecret);
   const job = withPodSettings(
-    tokenJob(frame, { ...plan, ...pins }),
+    tokenJob(parent, { ...plan, ...pins }),
     deps.config.podDefaults,
     observation.signer.spec.pod,
   );
@@ -106,11 +106,11 @@ export async function createTokenJob(deps: ChildDeps, observation: SignerObserva
 
 async function recordPins(
   deps: ChildDeps,
-  frame: SignerFrame,
+  parent: SignerParent,
   name: string,
 ): Promise<Pick<TokenPlan, 'pinVersion' | 'pinRecord'>> {
-  const { object: key } = await deps.applier.createOnly(SECRETS, pinVersionKeySecret(frame));
-  const pins = await deps.client.get(SECRETS, { namespace: frame.namespace, name });
+  const { object: key } = await deps.applier.createOnly(SECRETS, pinVersionKeySecret(parent));
+  const pins = await deps.client.get(SECRETS, { namespace: parent.namespace, name });
   const { version, record } = pins ? pinVersion(pins, key) : {};
   return { pinVersion: version, pinRecord: record };
 }
@@ -143,7 +143,7 @@ export async function deleteJob(deps: ChildDeps, job: Job): Promise<void> {
 export async function removeTokenJob(deps: ChildDeps, observation: SignerObservation, job: Job): Promise<void> {
   const { name, namespace } = observation.signer.metadata;
   const key: Key = { namespace: namespace!, name: objectNames.token(name) };
-  const sibling = tokenRole(frameOf(observation.signer));
+  const sibling = tokenRole(parentOf(observation.signer));
   const remove = (type: ResourceType) => deps.applier.remove(type, key.name, sibling, deps.informers.of(type).get(key));
   await remove(ROLEBINDINGS);
   await Promise.all([ROLES, SERVICEACCOUNTS, NETWORKPOLICIES, CONFIGMAPS].map(remove));
@@ -153,11 +153,11 @@ export async function removeTokenJob(deps: ChildDeps, observation: SignerObserva
 
 export async function applyDatabase(deps: ChildDeps, observation: SignerObservation): Promise<EnsuredCertificate[]> {
   const { provision, postgres } = observation.signer.spec.database;
-  const frame = frameOf(observation.signer);
-  const [client, server] = [clientCertificate(frame), serverCertificate(frame, deps.config.clusterDomain)];
+  const parent = parentOf(observation.signer);
+  const [client, server] = [clientCertificate(parent), serverCertificate(parent, deps.config.clusterDomain)];
   if (postgres?.passwordSecretRef) {
-    const live = cached(deps, SECRETS, frame.namespace, objectNames.fingerprintKey(frame.name));
-    await deps.applier.createOnly(SECRETS, fingerprintKeySecret(frame), live);
+    const live = cached(deps, SECRETS, parent.namespace, objectNames.fingerprintKey(parent.name));
+    await deps.applier.createOnly(SECRETS, fingerprintKeySecret(parent), live);
   }
   if (!provision) {
     const issued = postgres?.certificate && !postgres.certificate.secretRef;
@@ -169,52 +169,52 @@ export async function applyDatabase(deps: ChildDeps, observation: SignerObservat
     return certificates.filter((certificate) => certificate !== undefined);
   }
   const certificates = await Promise.all([
-    ensureCertificate(deps, { ...client, commonName: databaseCommonName(frame.name) }),
-    ensureCertificate(deps, { ...server, commonName: objectNames.postgres(frame.name) }),
+    ensureCertificate(deps, { ...client, commonName: databaseCommonName(parent.name) }),
+    ensureCertificate(deps, { ...server, commonName: objectNames.postgres(parent.name) }),
   ]);
-  await applyPostgres(deps, observation, frame);
+  await applyPostgres(deps, observation, parent);
   return certificates;
 }
 
-function clientCertificate(frame: SignerFrame): Omit<CertificateRequest, 'commonName'> {
+function clientCertificate(parent: SignerParent): Omit<CertificateRequest, 'commonName'> {
   return {
-    namespace: frame.namespace,
-    secretName: objectNames.databaseTls(frame.name),
-    uris: [certificateUri(frame.consortium, frame.organization, 'signer', frame.name)],
+    namespace: parent.namespace,
+    secretName: objectNames.databaseTls(parent.name),
+    uris: [certificateUri(parent.consortium, parent.organization, 'signer', parent.name)],
     usages: ['client'],
-    labels: signerLabels(frame, 'postgres'),
-    owner: frame.owner,
+    labels: signerLabels(parent, 'postgres'),
+    owner: parent.owner,
   };
 }
 
-function serverCertificate(frame: SignerFrame, clusterDomain: string): Omit<CertificateRequest, 'commonName'> {
+function serverCertificate(parent: SignerParent, clusterDomain: string): Omit<CertificateRequest, 'commonName'> {
   return {
-    namespace: frame.namespace,
-    secretName: objectNames.postgresTls(frame.name),
-    dnsNames: serviceNames(objectNames.postgres(frame.name), frame.namespace, clusterDomain),
-    uris: [certificateUri(frame.consortium, frame.organization, 'postgres', frame.name)],
+    namespace: parent.namespace,
+    secretName: objectNames.postgresTls(parent.name),
+    dnsNames: serviceNames(objectNames.postgres(parent.name), parent.namespace, clusterDomain),
+    uris: [certificateUri(parent.consortium, parent.organization, 'postgres', parent.name)],
     usages: ['server'],
-    labels: signerLabels(frame, 'postgres'),
-    owner: frame.owner,
+    labels: signerLabels(parent, 'postgres'),
+    owner: parent.owner,
   };
 }
 
-async function applyPostgres(deps: ChildDeps, observation: SignerObservation, frame: SignerFrame): Promise<void> {
+async function applyPostgres(deps: ChildDeps, observation: SignerObservation, parent: SignerParent): Promise<void> {
   const live = observation.postgres?.statefulSet;
   const plan = postgresPlan(observation, live);
   await Promise.all([
-    apply(deps, SERVICES, postgresService(frame)),
-    apply(deps, NETWORKPOLICIES, postgresNetworkPolicy(frame)),
-    apply(deps, CONFIGMAPS, postgresConfigMap(frame)),
+    apply(deps, SERVICES, postgresService(parent)),
+    apply(deps, NETWORKPOLICIES, postgresNetworkPolicy(parent)),
+    apply(deps, CONFIGMAPS, postgresConfigMap(parent)),
   ]);
   const server = withPodSettings(
-    postgresStatefulSet(frame, plan),
+    postgresStatefulSet(parent, plan),
     deps.config.podDefaults,
     observation.signer.spec.pod,
   );
   await apply(deps, STATEFULSETS, withRunningOptOuts(server, live, observation.postgres?.pod));
   const { size } = observation.signer.spec.database.provision!.storage;
-  const claim = `data-${podName(objectNames.postgres(frame.name))}`;
+  const claim = `data-${podName(objectNames.postgres(parent.name))}`;
   if (size !== plan.storage.size) await growVolume(deps, observation.signer, claim, size);
   await replaceOutdatedPod(deps, observation);
 }

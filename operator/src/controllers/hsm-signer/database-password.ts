@@ -4,8 +4,8 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { type Finding, reasons } from '../../domain/reasons/hsm-signer.ts';
 import { manifest } from '../../domain/workload/children/manifest.ts';
-import { type SignerFrame, signerLabels } from './frame.ts';
 import type { SignerObservation } from './observation.ts';
+import { type SignerParent, signerLabels } from './parent.ts';
 
 type PasswordReading = NonNullable<SignerObservation['databasePassword']>;
 
@@ -32,15 +32,15 @@ export function databasePasswordProvided({ signer, databasePassword }: SignerObs
  * a client certificate, its private key serves instead. The database password cannot, because the database
  * administrator may know it. Losing this Secret loses only the fingerprints.
  */
-export function fingerprintKeySecret(frame: SignerFrame): Secret {
+export function fingerprintKeySecret(parent: SignerParent): Secret {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Secret',
-      name: objectNames.fingerprintKey(frame.name),
-      namespace: frame.namespace,
-      labels: signerLabels(frame, 'postgres'),
-      owner: frame.owner,
+      name: objectNames.fingerprintKey(parent.name),
+      namespace: parent.namespace,
+      labels: signerLabels(parent, 'postgres'),
+      owner: parent.owner,
     },
     { type: 'Opaque', data: secretData({ key: randomBytes(32).toString('base64url') }) },
   );

@@ -17,9 +17,9 @@ import { modulePlan } from '../../domain/gateway/module.ts';
 import { gatewaySigner } from '../../domain/gateway/signer.ts';
 import { tokenConfig } from './build/token-job.ts';
 import { decide, tokenStep } from './decide.ts';
-import { frameOf } from './frame.ts';
 import { importRefusal } from './imported-keys.ts';
 import { desiredKeys, type SignerObservation } from './observation.ts';
+import { parentOf } from './parent.ts';
 import { status } from './status.ts';
 
 const now = new Date('2026-01-01T00:00:30Z');
@@ -55,7 +55,7 @@ it("the token Job's configuration marks only the imported key", () => {
   const declared = signer({ keys: [generated, imported('owner', OWNER)] });
   const tokens = { token: { label: 'accounts' }, service: { label: 'service' } };
   const plan = { ...tokens, sidecarImage: 'sidecar:1', module: modulePlan(declared, 'softhsm:1'), pinSecret: 'pins' };
-  expect(tokenConfig(frameOf(declared), { ...plan, keys: desiredKeys(declared) }).account.keys).toStrictEqual([
+  expect(tokenConfig(parentOf(declared), { ...plan, keys: desiredKeys(declared) }).account.keys).toStrictEqual([
     { name: 'default', label: 'default' },
     { name: 'owner', label: 'owner', imported: { address: OWNER } },
   ]);

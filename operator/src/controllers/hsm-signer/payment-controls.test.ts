@@ -4,7 +4,7 @@ import { parsePolicies } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
 import { policiesConfigMap } from './build/policies.ts';
-import { frameOf } from './frame.ts';
+import { parentOf } from './parent.ts';
 import { paymentWarnings, withFreeze } from './payment-controls.ts';
 import { type GatewayPolicies, policiesCondition, policyStatus } from './policies.ts';
 
@@ -56,7 +56,7 @@ const gateway = (controls?: object): GatewayPolicies => ({
 
 test('writes settings to the ConfigMap only if they differ from the defaults, and hashes them', () => {
   const written = (spec: Record<string, unknown>) =>
-    policiesConfigMap(frameOf(signer(spec)), signer(spec).spec).data!['policies.json']!;
+    policiesConfigMap(parentOf(signer(spec)), signer(spec).spec).data!['policies.json']!;
   expect(written({ policyDefault: 'Allow', audit: { recordPrivateTransfers: false } })).toBe(
     '{"policies":[],"version":1}\n',
   );

@@ -5,19 +5,19 @@ import type { Job, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { type ContentVersion, contentVersion } from '../../domain/workload/children/content-version.ts';
 import { manifest } from '../../domain/workload/children/manifest.ts';
-import { type SignerFrame, signerLabels } from './frame.ts';
 import { PIN_RECORD_ANNOTATION } from './observation.ts';
+import { type SignerParent, signerLabels } from './parent.ts';
 import { PIN_KEYS } from './readings.ts';
 
 /** Admission keeps client pods from mounting a Secret whose name ends in -keys. */
 export const pinVersionKeyName = (signer: string): string => `${signer}-pin-version-keys`;
 
 /** Builds the Secret that keys the token Job's record of its PINs. No pod mounts it, and it is deleted with the Job. */
-export function pinVersionKeySecret(frame: SignerFrame): Secret {
-  const { namespace, owner } = frame;
-  const labels = signerLabels(frame, 'signer-token');
+export function pinVersionKeySecret(parent: SignerParent): Secret {
+  const { namespace, owner } = parent;
+  const labels = signerLabels(parent, 'signer-token');
   return manifest(
-    { apiVersion: 'v1', kind: 'Secret', name: pinVersionKeyName(frame.name), namespace, labels, owner },
+    { apiVersion: 'v1', kind: 'Secret', name: pinVersionKeyName(parent.name), namespace, labels, owner },
     { type: 'Opaque', data: secretData({ key: randomBytes(32).toString('base64url') }) },
   );
 }

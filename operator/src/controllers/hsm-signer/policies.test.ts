@@ -2,7 +2,7 @@ import { parseAccounts, parsePolicies, policiesHash } from '@quorum-operator/com
 import { describe, expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
 import { policiesConfigMap } from './build/policies.ts';
-import { frameOf } from './frame.ts';
+import { parentOf } from './parent.ts';
 import { policiesCondition, policiesProblem, policyStatus } from './policies.ts';
 
 const policies = [{ name: 'payments', roles: ['payer'], maxValuePerDay: '1000', timeZone: 'Europe/Berlin' }];
@@ -11,7 +11,7 @@ const hash = policiesHash(declared.spec.policies);
 const other = policiesHash([]);
 
 test('the ConfigMap holds the policies with defaults, in the format that the gateway reads', () => {
-  const { metadata, data } = policiesConfigMap(frameOf(declared), declared.spec);
+  const { metadata, data } = policiesConfigMap(parentOf(declared), declared.spec);
   expect(metadata.name).toBe('alpha-signer-policies');
   expect(parsePolicies(data!['policies.json']!).policies).toEqual(declared.spec.policies);
   expect(policiesHash(parsePolicies(data!['policies.json']!).policies)).toBe(hash);
@@ -19,7 +19,7 @@ test('the ConfigMap holds the policies with defaults, in the format that the gat
 
 test('the ConfigMap lists the active and the retired accounts beside the policies', () => {
   const rotated = signer({ keys: [{ name: 'default', retired: true }, { name: 'second' }] });
-  const { data } = policiesConfigMap(frameOf(rotated), rotated.spec);
+  const { data } = policiesConfigMap(parentOf(rotated), rotated.spec);
   expect(parseAccounts(data!['accounts.json']!)).toEqual({ active: ['second'], retired: ['default'] });
 });
 

@@ -21,10 +21,10 @@ import { custodyEvents, tokenEvents } from './custody-events.ts';
 import { decide, type TokenStep, tokenStep } from './decide.ts';
 import { applyDeployment, applySignerPolicy } from './deployment/children.ts';
 import { canCreatePods } from './deployment/decide.ts';
-import { frameOf, signerLabels } from './frame.ts';
 import type { GatewayPolicyWatch } from './gateway-policies.ts';
 import { gather } from './gather.ts';
 import type { DeploymentObservation, SignerObservation } from './observation.ts';
+import { parentOf, signerLabels } from './parent.ts';
 import { applyDeletionPolicy, embeddedDatabaseNodes, recordKeys, volumesOf } from './retained.ts';
 import { status, tokenStatus, verdict } from './status.ts';
 
@@ -62,7 +62,7 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayP
   let renewSeconds = Number.POSITIVE_INFINITY;
   if (!blocked(findings, 'children')) {
     // First, so that a new pod finds its certificate.
-    const exposure = await applyExposure(deps, signer, signerLabels(frameOf(signer), 'signer'));
+    const exposure = await applyExposure(deps, signer, signerLabels(parentOf(signer), 'signer'));
     const [, database, pods] = await Promise.all([
       rejections.attempt(() => takeTokenStep(deps, observation, step)),
       rejections.attempt(() => withCertificates(findings, 'database', () => applyDatabase(deps, observation))),

@@ -9,8 +9,8 @@ import { gatewayConfig } from '../../domain/gateway/config.ts';
 import { gatewaySigner } from '../../domain/gateway/signer.ts';
 import { custodyEvents, tokenEvents } from './custody-events.ts';
 import { decide, tokenStep } from './decide.ts';
-import { frameOf } from './frame.ts';
 import { GENERATION_ANNOTATION, type SignerObservation } from './observation.ts';
+import { parentOf } from './parent.ts';
 import { expectedSerials, replacementConfig } from './replacement.ts';
 import { status, tokenStatus } from './status.ts';
 
@@ -71,7 +71,7 @@ function gatewayOf({ observed, after }: ReturnType<typeof reconciled>) {
   const chain = { chainId: 2, genesisSha256: 'g', configHash: 'c' };
   const plan = { chain, issuers: [], cors: [], limits, signer: gatewaySigner({ ...observed.signer, status: after }) };
   return parseGatewayConfig(
-    gatewayConfig({ ...frameOf(observed.signer), role: 'Member' } as never, plan as never),
+    gatewayConfig({ ...parentOf(observed.signer), role: 'Member' } as never, plan as never),
     'test',
   ).signer!;
 }

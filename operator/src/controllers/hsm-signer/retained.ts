@@ -16,8 +16,8 @@ import type { Volumes } from '../../domain/retention/restored-volumes.ts';
 import { type ObjectHead, ownedKeys, terminatingClaims } from '../../domain/retention/risks.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { keysOfToken, remnantProblem } from './decide-remnants.ts';
-import { frameOf, signerLabels } from './frame.ts';
 import { jobNeeded, type SignerObservation, tokenKnown } from './observation.ts';
+import { parentOf, signerLabels } from './parent.ts';
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers'>;
 
@@ -108,7 +108,7 @@ export async function recordKeys(
   const others = retained.created.filter(({ metadata }) => metadata.name !== objectNames.token(signer.metadata.name));
   const objects = [...retained.claims, ...others];
   if (retained.needsRecord) {
-    const record = databaseRecord(signer, signerLabels(frameOf(signer), 'signer-token'));
+    const record = databaseRecord(signer, signerLabels(parentOf(signer), 'signer-token'));
     objects.push((await deps.applier.createOnly(CONFIGMAPS, record, null)).object);
   }
   await recordUsedKeys(deps, signer, objects, keysOfToken(token.file));

@@ -7,7 +7,7 @@ import { CaMissingError } from '../../domain/pki/certificate.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import { removeOldConfigurations } from '../../domain/workload/children/config-garbage.ts';
 import { shortHash } from '../../domain/workload/children/hash.ts';
-import { frameLabels } from '../../domain/workload/children/node-frame.ts';
+import { nodeLabels } from '../../domain/workload/children/node-parent.ts';
 import { annotatePod } from '../../domain/workload/pod-status/annotate-pod.ts';
 import { waiting } from '../../runtime/finding.ts';
 import type { Rejections } from '../../runtime/rejections.ts';
@@ -23,7 +23,7 @@ import {
 } from './children.ts';
 import { decide, type Finding } from './decide.ts';
 import { type NodeObservation, orphansChildren } from './observation.ts';
-import { frameOf } from './plan.ts';
+import { parentOf } from './plan.ts';
 import { matchesRemnants, recordAddress } from './retention.ts';
 
 /** Pod annotation that is updated to make the kubelet refresh the mounted peer lists immediately. */
@@ -51,7 +51,7 @@ export async function applyChildren(deps: ApplyDeps, before: Assessment, rolledB
   await rejections.attempt(() => applyBaseResources(deps, keyed.observation));
   const certified = await withCertificates(deps, keyed, keepsTemplate(keyed) || keyed.observation.kept !== undefined);
   const { findings } = certified;
-  const exposure = await applyExposure(deps, keyed.observation.node, frameLabels(frameOf(keyed.observation)));
+  const exposure = await applyExposure(deps, keyed.observation.node, nodeLabels(parentOf(keyed.observation)));
   const observation = withExposure(certified.observation, exposure);
   if (await rejections.attempt(() => applyPeers(deps, observation))) await refreshPeerMount(deps, observation);
   await rejections.attempt(() => recordAddress(deps, observation));

@@ -25,7 +25,7 @@ import { tesseraStatesFile } from '../../domain/tessera/network-states.ts';
 import { isSameTessera, type TesseraRef, tesseraOf } from '../../domain/tessera/node-link.ts';
 import { nodesCaName } from '../../domain/tessera/secrets.ts';
 import { stableJson } from '../../domain/workload/children/hash.ts';
-import { frameLabels, gatewayNames, type NodeFrame } from '../../domain/workload/children/node-frame.ts';
+import { gatewayNames, type NodeParent, nodeLabels } from '../../domain/workload/children/node-parent.ts';
 import { applyBudget } from '../../domain/workload/disruption/disruption-budget.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { withAgentOptOuts, withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
@@ -41,7 +41,7 @@ import { gatewayService } from './build/service.ts';
 import { GENERATION_ANNOTATION, IMAGES_ANNOTATION, nodeStatefulSet } from './build/stateful-set.ts';
 import { exposedByService } from './exposure.ts';
 import { isDeclaredValidator, type KeptTemplate, type NodeObservation, podSettingsOf } from './observation.ts';
-import { accessOf, embeddedDatabaseClaim, frameOf, gatewayPlanOf, podPlanOf } from './plan.ts';
+import { accessOf, embeddedDatabaseClaim, gatewayPlanOf, parentOf, podPlanOf } from './plan.ts';
 import { certificateSecretOf, deployedTesseras, tesserasInUse } from './tessera-connection.ts';
 
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
@@ -54,26 +54,26 @@ function apply<T extends KubeObject>(deps: ChildDeps, type: ResourceType<T>, man
 
 /** A node gets these objects even while it cannot start. */
 export async function applyBaseResources(deps: ChildDeps, observation: NodeObservation): Promise<void> {
-  const frame = frameOf(observation);
-  const { name, namespace, consortium, organization } = frame;
+  const parent = parentOf(observation);
+  const { name, namespace, consortium, organization } = parent;
   await Promise.all([
     apply(deps, SERVICES, peerService({ node: name, namespace, consortium, organization })),
-    apply(deps, SERVICES, gatewayService(frame)),
-    apply(deps, NETWORKPOLICIES, nodeNetworkPolicy(frame, accessOf(observation))),
-    applyBudget(deps, disruptionBudget(frame, observation.evictable)),
+    apply(deps, SERVICES, gatewayService(parent)),
+    apply(deps, NETWORKPOLICIES, nodeNetworkPolicy(parent, accessOf(observation))),
+    applyBudget(deps, disruptionBudget(parent, observation.evictable)),
     applyExternalService(deps, observation),
   ]);
 }
 
 async function applyExternalService(deps: ChildDeps, observation: NodeObservation): Promise<void> {
-  const frame = frameOf(observation);
+  const parent = parentOf(observation);
   const type = observation.node.spec.exposure?.type;
   if (exposedByService(type)) {
     await apply(
       deps,
       SERVICES,
       externalPeerService(
-        frame,
+        parent,
         type,
         accessOf(observation).remote.cidrs,
         observation.node.spec.exposure,
@@ -84,7 +84,7 @@ async function applyExternalService(deps: ChildDeps, observation: NodeObservatio
   }
   const { externalService } = observation;
   if (!externalService) return;
-  await deps.applier.remove(SERVICES, externalService.metadata.name, gatewayService(frame), externalService);
+  await deps.applier.remove(SERVICES, externalService.metadata.name, gatewayService(parent), externalService);
 }
 
 /** Returns the identity if a key was created. The Consortium controller creates the keys of declared validators. */
@@ -94,7 +94,7 @@ export async function createNodeKey(deps: ChildDeps, observation: NodeObservatio
   if (identity || observation.keyProblem || node.status?.address || node.spec.adopt || isDeclaredValidator(observation))
     return undefined;
   const key = generateNodeKey();
-  const { name, namespace, consortium, organization } = frameOf(observation);
+  const { name, namespace, consortium, organization } = parentOf(observation);
   const { created } = await deps.applier.createOnly(
     SECRETS,
     nodeKeySecret({ node: name, namespace, consortium, organization }, key),
@@ -109,19 +109,19 @@ export async function ensureCertificates(
   observation: NodeObservation,
   keepsTemplate: boolean,
 ): Promise<EnsuredCertificate[]> {
-  const frame = frameOf(observation);
-  const { name, namespace, consortium, organization } = frame;
+  const parent = parentOf(observation);
+  const { name, namespace, consortium, organization } = parent;
   const common = {
     namespace,
     commonName: name,
     uris: [certificateUri(consortium, organization, 'node', name)],
-    labels: frameLabels(frame),
-    owner: frame.owner,
+    labels: nodeLabels(parent),
+    owner: parent.owner,
   };
   const gateway = ensureCertificate(deps, {
     ...common,
     secretName: objectNames.tls(name),
-    dnsNames: gatewayNames(frame, deps.config.clusterDomain),
+    dnsNames: gatewayNames(parent, deps.config.clusterDomain),
     usages: ['server', 'client'],
   });
   const deployed = deployedTesseras(observation);
@@ -193,7 +193,7 @@ export function tesseraFiles({
 export async function applyPeers(deps: ChildDeps, observation: NodeObservation): Promise<boolean> {
   const { directory, identity, pod } = observation;
   if (!directory || !identity) return false;
-  const lists = peersConfigMap(frameOf(observation), directory, identity.publicKey, observation.gateways, {
+  const lists = peersConfigMap(parentOf(observation), directory, identity.publicKey, observation.gateways, {
     ...tesseraFiles(observation),
     ...bansFile(observation),
   });
@@ -206,10 +206,10 @@ export async function applyPeers(deps: ChildDeps, observation: NodeObservation):
 }
 
 export async function applyWorkload(deps: ChildDeps, observation: NodeObservation): Promise<StatefulSet> {
-  const frame = frameOf(observation);
+  const parent = parentOf(observation);
   const { statefulSet } = observation;
-  if (statefulSet && (await isOfLaterSpec(deps, statefulSet, frame.owner))) return statefulSet;
-  const config = gatewayConfigSecret(frame, gatewayPlanOf(observation));
+  if (statefulSet && (await isOfLaterSpec(deps, statefulSet, parent.owner))) return statefulSet;
+  const config = gatewayConfigSecret(parent, gatewayPlanOf(observation));
   const { name, namespace } = config.metadata;
   // The Secret is immutable and named by its content, so an existing one is already correct.
   await deps.applier.createOnly(
@@ -218,10 +218,10 @@ export async function applyWorkload(deps: ChildDeps, observation: NodeObservatio
     deps.informers.of(SECRETS).get({ name, namespace: namespace! }) ?? null,
   );
   const plan = podPlanOf(observation, name);
-  if (plan.signer?.embeddedDatabaseClaim) await createDatabaseClaim(deps, frame, plan.storage.storageClassName);
+  if (plan.signer?.embeddedDatabaseClaim) await createDatabaseClaim(deps, parent, plan.storage.storageClassName);
   const template = claimTemplate(observation.statefulSet);
   const built = withPodSettings(
-    nodeStatefulSet(frame, { ...plan, storage: template ?? plan.storage }),
+    nodeStatefulSet(parent, { ...plan, storage: template ?? plan.storage }),
     podSettingsOf(observation),
   );
   const newest = withRunningResources(withRequestedImages(built), statefulSet, {
@@ -235,7 +235,7 @@ export async function applyWorkload(deps: ChildDeps, observation: NodeObservatio
   const { object } = await apply(deps, STATEFULSETS, kept ? withKept(newest, kept) : newest);
   const { adopt, storage } = observation.node.spec;
   if (template && template.size !== storage.size && adopt?.mode !== 'InPlace')
-    await growVolume(deps, observation.node, `data-${podName(frame.name)}`, storage.size);
+    await growVolume(deps, observation.node, `data-${podName(parent.name)}`, storage.size);
   return object;
 }
 
@@ -255,8 +255,8 @@ async function isOfLaterSpec(deps: ChildDeps, { metadata }: StatefulSet, node: K
   return now?.metadata.uid === node.metadata.uid && (now?.metadata.generation ?? 0) >= builtFrom;
 }
 
-async function createDatabaseClaim(deps: ChildDeps, frame: NodeFrame, storageClassName?: string): Promise<void> {
-  const claim = databaseClaim(frame, embeddedDatabaseClaim(frame.name), storageClassName);
+async function createDatabaseClaim(deps: ChildDeps, parent: NodeParent, storageClassName?: string): Promise<void> {
+  const claim = databaseClaim(parent, embeddedDatabaseClaim(parent.name), storageClassName);
   const { name, namespace } = claim.metadata;
   const live = deps.informers.of(PERSISTENTVOLUMECLAIMS).get({ name, namespace: namespace! });
   await deps.applier.createOnly(PERSISTENTVOLUMECLAIMS, claim, live ?? null);

@@ -7,7 +7,7 @@ import { nodeNetworkPolicy } from '../../domain/network/node-policy.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { podsIn } from '../../domain/workload/networking/network-policy.ts';
 import { nodeStatefulSet } from './build/stateful-set.ts';
-import { accessOf, frameOf, gatewayPlanOf, podPlanOf } from './plan.ts';
+import { accessOf, gatewayPlanOf, parentOf, podPlanOf } from './plan.ts';
 
 const direct = { type: 'LoadBalancer', hosts: ['a.example'], sourceRanges: ['203.0.113.9/24'] };
 const proxied = {
@@ -21,12 +21,12 @@ function build(ofNode?: object, ofSigner?: object, placement = 'Sidecar') {
     node: quorumNode({ signerRef: { name: 'alpha-signer' }, rpc: { exposure: ofNode } }),
     signer: hsmSigner({ placement, rpc: { exposure: ofSigner } }),
   });
-  const frame = frameOf(observation);
-  const secret = gatewayConfigSecret(frame, gatewayPlanOf(observation));
+  const parent = parentOf(observation);
+  const secret = gatewayConfigSecret(parent, gatewayPlanOf(observation));
   return {
     external: gatewayConfigSchema.parse(JSON.parse(secretText(secret, 'door.json')!)).external,
-    pod: nodeStatefulSet(frame, podPlanOf(observation, secret.metadata.name)).spec.template.spec,
-    ingress: nodeNetworkPolicy(frame, accessOf(observation)).spec.ingress!,
+    pod: nodeStatefulSet(parent, podPlanOf(observation, secret.metadata.name)).spec.template.spec,
+    ingress: nodeNetworkPolicy(parent, accessOf(observation)).spec.ingress!,
   };
 }
 

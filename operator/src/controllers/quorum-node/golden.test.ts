@@ -29,7 +29,7 @@ import { nodeStatefulSet } from './build/stateful-set.ts';
 import { decide } from './decide.ts';
 import { exposedByService } from './exposure.ts';
 import type { NodeObservation } from './observation.ts';
-import { accessOf, embeddedDatabaseClaim, frameOf, gatewayPlanOf, podPlanOf } from './plan.ts';
+import { accessOf, embeddedDatabaseClaim, gatewayPlanOf, parentOf, podPlanOf } from './plan.ts';
 
 const issuers: NodeObservation['issuers'] = [
   {
@@ -156,21 +156,21 @@ const fixtures: Record<string, NodeObservation> = {
 };
 
 function manifests(observation: NodeObservation): BuiltIn[] {
-  const frame = frameOf(observation);
+  const parent = parentOf(observation);
   const exposure = observation.node.spec.exposure?.type;
-  const { name: node, namespace, consortium, organization } = frame;
-  const config = gatewayConfigSecret(frame, gatewayPlanOf(observation));
+  const { name: node, namespace, consortium, organization } = parent;
+  const config = gatewayConfigSecret(parent, gatewayPlanOf(observation));
   const plan = podPlanOf(observation, config.metadata.name);
   return [
     peerService({ node, namespace, consortium, organization }),
-    gatewayService(frame),
-    ...(exposedByService(exposure) ? [externalPeerService(frame, exposure, accessOf(observation).remote.cidrs)] : []),
-    nodeNetworkPolicy(frame, accessOf(observation)),
-    disruptionBudget(frame),
-    peersConfigMap(frame, observation.directory!, identities.alpha.publicKey),
+    gatewayService(parent),
+    ...(exposedByService(exposure) ? [externalPeerService(parent, exposure, accessOf(observation).remote.cidrs)] : []),
+    nodeNetworkPolicy(parent, accessOf(observation)),
+    disruptionBudget(parent),
+    peersConfigMap(parent, observation.directory!, identities.alpha.publicKey),
     config,
-    ...(plan.signer?.embeddedDatabaseClaim ? [databaseClaim(frame, embeddedDatabaseClaim(node))] : []),
-    nodeStatefulSet(frame, plan),
+    ...(plan.signer?.embeddedDatabaseClaim ? [databaseClaim(parent, embeddedDatabaseClaim(node))] : []),
+    nodeStatefulSet(parent, plan),
   ];
 }
 
@@ -195,7 +195,7 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
   });
 
   it('gets a gateway configuration that the schema accepts unchanged', () => {
-    const secret = gatewayConfigSecret(frameOf(observation), gatewayPlanOf(observation));
+    const secret = gatewayConfigSecret(parentOf(observation), gatewayPlanOf(observation));
     const text = Buffer.from(secret.data!['door.json']!, 'base64').toString('utf8');
     expect(gatewayConfigSchema.parse(JSON.parse(text))).toEqual(JSON.parse(text));
   });
@@ -215,7 +215,7 @@ describe.each(Object.entries(fixtures))('%s', (name, observation) => {
 
 describe("the name of the gateway's configuration Secret", () => {
   const name = (observation: NodeObservation) =>
-    gatewayConfigSecret(frameOf(observation), gatewayPlanOf(observation)).metadata.name;
+    gatewayConfigSecret(parentOf(observation), gatewayPlanOf(observation)).metadata.name;
 
   it('gives the same name for the same configuration', () => expect(name(observe())).toBe(name(observe())));
 
@@ -247,7 +247,7 @@ it('mounts a database password only in the gateway, from an optional Secret, wit
   const observation = observe({ node, signer: hsmSigner({ database: { postgres } }) });
   expect(decide(observation)).toEqual([]);
   const { volumes, initContainers, containers } = podSpecOf(observation);
-  const config = gatewayConfigSecret(frameOf(observation), gatewayPlanOf(observation)).data!['door.json']!;
+  const config = gatewayConfigSecret(parentOf(observation), gatewayPlanOf(observation)).data!['door.json']!;
   const { database } = gatewayConfigSchema.parse(JSON.parse(Buffer.from(config, 'base64').toString())).signer!;
   const secretsAt = (file: string) =>
     [...initContainers!, ...containers].flatMap(({ name, volumeMounts }) =>

@@ -16,7 +16,7 @@ import { lostPermissions } from './adoption/decide.ts';
 import { nodeStatefulSet } from './build/stateful-set.ts';
 import { decide } from './decide.ts';
 import type { NodeObservation } from './observation.ts';
-import { frameOf, gatewayPlanOf, podPlanOf } from './plan.ts';
+import { gatewayPlanOf, parentOf, podPlanOf } from './plan.ts';
 import { status, verdict } from './status.ts';
 
 const declared = demoConsortium({ permissionConfig: PERMISSION_CONFIG });
@@ -28,7 +28,7 @@ const statusOf = (observation: NodeObservation) => status(observation, verdictOf
 const reasonsOf = (observation: NodeObservation) =>
   ['Ready', 'PermissioningActive'].map((type) => getCondition(statusOf(observation).conditions, type)?.reason);
 const podOf = (observation: NodeObservation) =>
-  nodeStatefulSet(frameOf(observation), podPlanOf(observation, 'config')).spec.template.spec!;
+  nodeStatefulSet(parentOf(observation), podPlanOf(observation, 'config')).spec.template.spec!;
 
 describe('the pod', () => {
   it.each([
@@ -40,7 +40,7 @@ describe('the pod', () => {
     const { initContainers, containers } = podOf(observation);
     expect(JSON.parse(initContainers!.at(-1)!.env!.at(-1)!.value!)).toEqual(PERMISSION_CONFIG);
     expect(containers[0]!.args!.join(' ')).toMatch(/--http\.api \S+,quorumPermission /);
-    expect(gatewayConfig(frameOf(observation), gatewayPlanOf(observation)).permissioning?.declared).toBe(true);
+    expect(gatewayConfig(parentOf(observation), gatewayPlanOf(observation)).permissioning?.declared).toBe(true);
   });
 
   it('hides a dollar sign from the kubelet', () => {

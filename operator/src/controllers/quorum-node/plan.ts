@@ -6,7 +6,7 @@ import { gatewaySigner, inPodSigner, signerVolumesFor } from '../../domain/gatew
 import type { SignerVolumes } from '../../domain/gateway/volumes.ts';
 import { type NodeAccess, nodeAccess } from '../../domain/network/node-policy.ts';
 import { tesseraOf } from '../../domain/tessera/node-link.ts';
-import type { NodeFrame } from '../../domain/workload/children/node-frame.ts';
+import type { NodeParent } from '../../domain/workload/children/node-parent.ts';
 import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
 import type { PodPlan } from './build/stateful-set.ts';
 import { externalEndpoint } from './exposure.ts';
@@ -16,7 +16,7 @@ import { certificateSecretOf, tesseraEndpointOf, tesserasInUse } from './tessera
 
 export const embeddedDatabaseClaim = (node: string) => `${node}-signer-database`;
 
-export function frameOf(observation: Pick<NodeObservation, 'node' | 'signer'>): NodeFrame {
+export function parentOf(observation: Pick<NodeObservation, 'node' | 'signer'>): NodeParent {
   const { node } = observation;
   return {
     owner: node,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { hsmSigner, observe, quorumNode } from '../../../test/quorum-node/testing.ts';
 import { gatewayConfigSecret } from '../../domain/gateway/config.ts';
 import { nodeStatefulSet } from './build/stateful-set.ts';
-import { frameOf, gatewayPlanOf, podPlanOf } from './plan.ts';
+import { gatewayPlanOf, parentOf, podPlanOf } from './plan.ts';
 
 const policies = [{ name: 'payments', everyone: true, maxValuePerDay: '1000' }];
 
@@ -12,8 +12,8 @@ function template(spec: Record<string, unknown>): string {
     node: quorumNode({ role: 'Member', signerRef: { name: 'alpha-signer' } }, { name: 'alpha-member' }),
     signer: hsmSigner(spec),
   });
-  const secret = gatewayConfigSecret(frameOf(observation), gatewayPlanOf(observation));
-  return JSON.stringify([secret, nodeStatefulSet(frameOf(observation), podPlanOf(observation, secret.metadata.name))]);
+  const secret = gatewayConfigSecret(parentOf(observation), gatewayPlanOf(observation));
+  return JSON.stringify([secret, nodeStatefulSet(parentOf(observation), podPlanOf(observation, secret.metadata.name))]);
 }
 
 test('a change of signing policies leaves the pod template unchanged', () => {

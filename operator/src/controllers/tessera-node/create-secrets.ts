@@ -10,7 +10,7 @@ import { needsGenerating } from './decide-keys.ts';
 import { type NewKey, rotationRequest, rotationsDue } from './lineage.ts';
 import { nodesCaCommonName } from './nodes-ca.ts';
 import type { TesseraObservation } from './observation.ts';
-import { frameOf } from './plan.ts';
+import { parentOf } from './plan.ts';
 
 type CreateDeps = Pick<ControllerDeps, 'applier' | 'now'>;
 
@@ -22,7 +22,7 @@ export interface CreatedSecrets {
 
 /** Creates the keys, the embedded database's password and the nodes' CA: each once, never in place of a lost key. */
 export async function createSecrets(deps: CreateDeps, observation: TesseraObservation): Promise<CreatedSecrets> {
-  const frame = frameOf(observation);
+  const parent = parentOf(observation);
   const { database, caBundles, nodesCa } = observation;
   let any = false;
   for (const key of observation.keys) {
@@ -33,13 +33,13 @@ export async function createSecrets(deps: CreateDeps, observation: TesseraObserv
   }
   if (database.kind === 'embedded' && !database.hasPassword) {
     const password = randomBytes(24).toString('base64url');
-    await deps.applier.createOnly(SECRETS, databasePasswordSecret(frame, password));
+    await deps.applier.createOnly(SECRETS, databasePasswordSecret(parent, password));
     any = true;
   }
   if (!caBundles.nodes && !nodesCa) {
     const commonName = nodesCaCommonName(observation.tessera);
     const ca = await createCa({ commonName, now: deps.now(), days: CA_DAYS });
-    await deps.applier.createOnly(SECRETS, nodesCaSecret(frame, ca));
+    await deps.applier.createOnly(SECRETS, nodesCaSecret(parent, ca));
     any = true;
   }
   const rotated = [];
@@ -56,9 +56,9 @@ export async function createSecrets(deps: CreateDeps, observation: TesseraObserv
  */
 async function createKey(deps: CreateDeps, observation: TesseraObservation, of: NewKey): Promise<boolean> {
   const { tessera, signers } = observation;
-  const frame = frameOf(observation);
+  const parent = parentOf(observation);
   const spec = tessera.spec.keys.find(({ name }) => name === of.lineage)!;
-  const base = baseSecretName(frame.name, spec)!;
+  const base = baseSecretName(parent.name, spec)!;
   const { lineage, generation, request } = of;
   const options = {
     secretName: generationName(base, generation),
@@ -71,7 +71,9 @@ async function createKey(deps: CreateDeps, observation: TesseraObservation, of: 
   const key = generateTesseraKey();
   try {
     const secret =
-      signer?.kind === 'ok' ? sealedKeySecret(frame, options, key, signer.sealingKey) : keySecret(frame, options, key);
+      signer?.kind === 'ok'
+        ? sealedKeySecret(parent, options, key, signer.sealingKey)
+        : keySecret(parent, options, key);
     return (await deps.applier.createOnly(SECRETS, secret)).created;
   } finally {
     key.privateKey.fill(0);

@@ -5,7 +5,7 @@ import { disruptionBudget } from './build/disruption-budget.ts';
 import { surgeSince } from './build/stateful-set.ts';
 import { drain } from './drain.ts';
 import type { TesseraObservation } from './observation.ts';
-import { frameOf } from './plan.ts';
+import { parentOf } from './plan.ts';
 
 /** Requeue delay for a TesseraNode that has or awaits an eviction turn. */
 export const TURN_POLL_SECONDS = 3;
@@ -52,7 +52,7 @@ export class EvictionTurns {
     const turn = this.#turns.get(id);
     const open = turn ? this.#continue(id, turn, observation) : this.#begin(id, observation);
     const stranded = surgeSince(statefulSet) ? 1 : 0;
-    return disruptionBudget(frameOf(observation), tessera.spec.replicas, open, stranded);
+    return disruptionBudget(parentOf(observation), tessera.spec.replicas, open, stranded);
   }
 
   /** Whether the TesseraNode has or awaits a turn. No watch event marks the start or the end of one. */

@@ -3,13 +3,13 @@ import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { demoConsortium, externalService } from '../../../test/quorum-node/testing.ts';
 import { observe, tesseraNode } from '../../../test/tessera-node/testing.ts';
-import { certificateNames, knownUrl } from '../../domain/tessera/frame.ts';
+import { certificateNames, knownUrl } from '../../domain/tessera/parent.ts';
 import { tesseraConfig } from './build/tessera-config.ts';
 import { decide } from './decide.ts';
 import { inClusterAliases } from './exposure.ts';
 import { externalServiceOf } from './external-service.ts';
 import type { TesseraObservation } from './observation.ts';
-import { frameOf, planOf } from './plan.ts';
+import { parentOf, planOf } from './plan.ts';
 import { status, verdict } from './status.ts';
 
 const exposed = (exposure: object, service?: ReturnType<typeof externalService>, change = {}) =>
@@ -42,9 +42,9 @@ describe('the URL of a Tessera', () => {
       { dnsNames: hosts, ipAddresses: ['2001:db8::7'] },
     ],
   ])('%s is the same in the configuration, the certificate and the status', (_, of, url, names) => {
-    const [p2p] = tesseraConfig(frameOf(of), planOf(of)).serverConfigs;
+    const [p2p] = tesseraConfig(parentOf(of), planOf(of)).serverConfigs;
     expect(`${p2p!.serverAddress}/`).toBe(url);
-    expect(certificateNames(frameOf(of))).toEqual(names);
+    expect(certificateNames(parentOf(of))).toEqual(names);
     expect(statusOf(of).url).toBe(url);
   });
 
@@ -119,6 +119,6 @@ it('the URL, the certificate and the configuration use a custom cluster domain',
   const of = observe({ operator: { ...observe().operator, clusterDomain: 'corp.example' } });
   const host = 'alpha-tessera.demo-alpha.svc.corp.example';
   expect(knownUrl(of.tessera, 'corp.example')).toBe(`https://${host}:9000/`);
-  expect(certificateNames(frameOf(of)).dnsNames).toEqual(['alpha-tessera.demo-alpha.svc', host]);
-  expect(tesseraConfig(frameOf(of), planOf(of)).serverConfigs[0]?.serverAddress).toBe(`https://${host}:9000`);
+  expect(certificateNames(parentOf(of)).dnsNames).toEqual(['alpha-tessera.demo-alpha.svc', host]);
+  expect(tesseraConfig(parentOf(of), planOf(of)).serverConfigs[0]?.serverAddress).toBe(`https://${host}:9000`);
 });

@@ -3,7 +3,7 @@ import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
-import { peerUrl } from '../../domain/tessera/frame.ts';
+import { peerUrl } from '../../domain/tessera/parent.ts';
 import { type ExternalEndpoint, endpointOf } from '../../domain/workload/networking/exposure.ts';
 import type { HostAlias, TesseraObservation } from './observation.ts';
 

@@ -4,7 +4,7 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import { withSettings } from '../../domain/workload/networking/external-service.ts';
 import { externalTesseraService, tesseraService } from './build/service.ts';
 import type { TesseraObservation } from './observation.ts';
-import { accessOf, frameOf } from './plan.ts';
+import { accessOf, parentOf } from './plan.ts';
 
 export async function applyExternalService(
   deps: Pick<ControllerDeps, 'applier'>,
@@ -20,7 +20,7 @@ export async function applyExternalService(
   await deps.applier.remove(
     SERVICES,
     externalService.metadata.name,
-    tesseraService(frameOf(observation)),
+    tesseraService(parentOf(observation)),
     externalService,
   );
 }
@@ -30,7 +30,7 @@ export function externalServiceOf(observation: TesseraObservation): Service | un
   const type = tessera.spec.exposure?.type ?? 'None';
   if (type === 'None') return undefined;
   const allocated = externalService?.spec?.type === 'NodePort' ? externalService.spec.ports?.[0]?.nodePort : undefined;
-  const service = externalTesseraService(frameOf(observation), {
+  const service = externalTesseraService(parentOf(observation), {
     type,
     nodePort: type === 'NodePort' ? allocated : undefined,
     // In-cluster peers also use the load balancer's address, and kube-proxy would block them. The NetworkPolicy still

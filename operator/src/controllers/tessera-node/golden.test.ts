@@ -26,7 +26,7 @@ import { tesseraConfigSchema } from './config-schema.ts';
 import { decide } from './decide.ts';
 import { externalServiceOf } from './external-service.ts';
 import type { TesseraObservation } from './observation.ts';
-import { accessOf, frameOf, planOf, podPlanOf } from './plan.ts';
+import { accessOf, parentOf, planOf, podPlanOf } from './plan.ts';
 
 const DIGEST = `sha256:${'a'.repeat(64)}`;
 const second = { name: 'next', secretRef: { name: 'alpha-tessera-key-2' } };
@@ -192,24 +192,24 @@ const fixtures: Record<string, TesseraObservation> = {
 };
 
 function built(observation: TesseraObservation) {
-  const frame = frameOf(observation);
+  const parent = parentOf(observation);
   const start = planOf(observation);
-  const config = configSecret(frame, start);
+  const config = configSecret(parent, start);
   const files = { name: config.metadata.name, files: tesseraFiles(config) };
   return {
-    service: tesseraService(frame),
+    service: tesseraService(parent),
     externalService: externalServiceOf(observation),
-    policy: tesseraNetworkPolicy(frame, accessOf(observation)),
-    budget: disruptionBudget(frame, observation.tessera.spec.replicas),
+    policy: tesseraNetworkPolicy(parent, accessOf(observation)),
+    budget: disruptionBudget(parent, observation.tessera.spec.replicas),
     config,
-    statefulSet: tesseraStatefulSet(frame, podPlanOf(observation, start, files, 'f'.repeat(64))),
+    statefulSet: tesseraStatefulSet(parent, podPlanOf(observation, start, files, 'f'.repeat(64))),
   };
 }
 
 const manifests = (observation: TesseraObservation) =>
   Object.values(built(observation)).filter((object) => object !== undefined);
 
-const configOf = (observation: TesseraObservation) => tesseraConfig(frameOf(observation), planOf(observation));
+const configOf = (observation: TesseraObservation) => tesseraConfig(parentOf(observation), planOf(observation));
 const podOf = (observation: TesseraObservation) => built(observation).statefulSet.spec.template.spec;
 const fixture = (name: string) => fixtures[name]!;
 
@@ -233,11 +233,11 @@ describe.each(Object.entries(fixtures))('fixture %s', (name, observation) => {
   });
 
   it('has valid configurations for the Tessera sidecar and the keys container', () => {
-    const [frame, plan] = [frameOf(observation), planOf(observation)];
-    expect(tesseraSidecarConfigSchema.parse(tesseraSidecarConfig(frame, plan))).toEqual(
-      tesseraSidecarConfig(frame, plan),
+    const [parent, plan] = [parentOf(observation), planOf(observation)];
+    expect(tesseraSidecarConfigSchema.parse(tesseraSidecarConfig(parent, plan))).toEqual(
+      tesseraSidecarConfig(parent, plan),
     );
-    expect(tesseraKeysConfigSchema.parse(keysConfig(frame, plan))).toMatchObject(keysConfig(frame, plan));
+    expect(tesseraKeysConfigSchema.parse(keysConfig(parent, plan))).toMatchObject(keysConfig(parent, plan));
   });
 
   it('mounts key Secrets only in the keys container, and keeps decrypted keys in memory', () => {
@@ -333,11 +333,11 @@ describe('the Tessera configuration', () => {
         ),
       }));
       const observation = observe({ directory: { ...directory!, organizations } });
-      return configSecret(frameOf(observation), planOf(observation));
+      return configSecret(parentOf(observation), planOf(observation));
     };
     const moved = 'https://tm.bravo.example:9443/';
     const secrets = [secretWith((url) => [url]), secretWith(() => [moved]), secretWith((url) => [url, moved])];
-    expect(secrets[0]).toEqual(configSecret(frameOf(observe()), planOf(observe())));
+    expect(secrets[0]).toEqual(configSecret(parentOf(observe()), planOf(observe())));
     expect(new Set(secrets.map(({ metadata }) => metadata.name)).size).toBe(3);
     expect(new Set(secrets.map(({ data }) => data!['config.json']!)).size).toBe(3);
   });
@@ -359,7 +359,7 @@ describe('the Tessera configuration', () => {
     const observation = observe({
       database: postgresReading({ authentication: { kind: 'certificate', issued: true, credentials } }),
     });
-    const secret = configSecret(frameOf(observation), planOf(observation));
+    const secret = configSecret(parentOf(observation), planOf(observation));
     expect(configOf(observation).jdbc.url).toContain('sslmode=verify-full');
     expect(Buffer.from(secret.data!['database.pk8']!, 'base64')).toEqual(
       privateKey.export({ format: 'der', type: 'pkcs8' }),

@@ -12,7 +12,7 @@ import { rotationProblem } from './decide-keys.ts';
 import { keysAtStart, keysInUse, rotationsDue, secondsUntilRotation } from './lineage.ts';
 import type { TesseraObservation } from './observation.ts';
 import { payloadAnnotations } from './payloads.ts';
-import { frameOf } from './plan.ts';
+import { parentOf } from './plan.ts';
 
 const now = new Date('2026-03-01T12:00:00Z');
 const sealed = { name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } };
@@ -176,14 +176,14 @@ it("a key's name encodes its entry and generation, and the suffix is reserved", 
 });
 
 describe('the Secret of a generated key', () => {
-  const frame = frameOf(observe());
+  const parent = parentOf(observe());
   const options = { secretName: 's', name: 'default-g2', lineage: 'default', request: 'now' };
 
   it('holds only ciphertext when sealed, which the sealing key decrypts', () => {
     const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 3072 });
     const key = generateTesseraKey();
     const pem = publicKey.export({ format: 'pem', type: 'spki' }).toString();
-    const secret = sealedKeySecret(frame, options, key, pem);
+    const secret = sealedKeySecret(parent, options, key, pem);
     expect(secret.immutable).toBe(true);
     expect(secret.metadata.ownerReferences).toBeUndefined();
     const text = Buffer.from(secret.data!['default-g2.json']!, 'base64').toString();
@@ -200,7 +200,7 @@ describe('the Secret of a generated key', () => {
   });
 
   it("builds an immutable Secret that records an unsealed key's entry and rotation request", () => {
-    expect(keySecret(frame, options, generateTesseraKey())).toMatchObject({
+    expect(keySecret(parent, options, generateTesseraKey())).toMatchObject({
       immutable: true,
       metadata: {
         annotations: { 'quorum-operator.io/rotated-for': 'now' },

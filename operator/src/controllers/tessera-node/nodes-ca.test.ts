@@ -16,7 +16,7 @@ import { secretText } from '../../domain/pki/secrets.ts';
 import { nodesCaSecret } from '../../domain/tessera/secrets.ts';
 import { decide } from './decide.ts';
 import { readNodesCa, rotateNodesCa } from './nodes-ca.ts';
-import { frameOf } from './plan.ts';
+import { parentOf } from './plan.ts';
 import { configSecretNameOf } from './rollout.ts';
 import { status } from './status.ts';
 
@@ -163,7 +163,7 @@ async function network(): Promise<Network> {
     now: all.time,
     days: TEN_YEARS,
   });
-  all.store(nodesCaSecret(frameOf(observe()), ca));
+  all.store(nodesCaSecret(parentOf(observe()), ca));
   await all.reconcileTessera();
   all.restartTessera();
   await all.restartNode();
@@ -234,7 +234,7 @@ describe("the nodes' CA of a Tessera", () => {
     const all = await network();
     const days = TEN_YEARS;
     const another = await createCa({ commonName: 'demo/alpha/alpha-tessera nodes', now: all.time, days });
-    all.store(nodesCaSecret(frameOf(observe()), another));
+    all.store(nodesCaSecret(parentOf(observe()), another));
     await all.reconcileTessera();
     expect(await all.reconcileTessera()).toMatch(
       /^AuthorityRotating: Secret demo-alpha\/alpha-tessera-nodes-ca.*deleted.*restart.* Pod demo-alpha\/alpha-tessera-0/,

@@ -3,9 +3,9 @@ import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import { keyOpeningUrl } from '../../domain/gateway/signer.ts';
 import { type TesseraAccess, tesseraAccess } from '../../domain/network/tessera-policy.ts';
 import { trustedIn } from '../../domain/pki/request.ts';
-import { peerUrl, type TesseraFrame } from '../../domain/tessera/frame.ts';
 import type { KeyInUse } from '../../domain/tessera/gather-keys.ts';
 import { peerName } from '../../domain/tessera/network-states.ts';
+import { peerUrl, type TesseraParent } from '../../domain/tessera/parent.ts';
 import { databasePasswordName } from '../../domain/tessera/secrets.ts';
 import { shortHash } from '../../domain/workload/children/hash.ts';
 import { databasePods } from '../../domain/workload/networking/database-pods.ts';
@@ -28,9 +28,9 @@ import { organizationNamespaceOf } from './organization-namespace.ts';
 import type { PayloadAccess } from './payloads.ts';
 import { peerCas } from './peer-cas.ts';
 
-export function frameOf(
+export function parentOf(
   observation: Pick<TesseraObservation, 'tessera' | 'externalService' | 'operator'>,
-): TesseraFrame {
+): TesseraParent {
   const { tessera } = observation;
   const endpoint = externalEndpoint(observation);
   return {
@@ -61,7 +61,7 @@ export function accessOf(observation: TesseraObservation): TesseraAccess {
  */
 export function peersOf(
   directory: MemberDirectory,
-  own: Pick<TesseraFrame, 'name' | 'namespace' | 'clusterDomain' | 'external'>,
+  own: Pick<TesseraParent, 'name' | 'namespace' | 'clusterDomain' | 'external'>,
 ): { readonly name: string; readonly url: string }[] {
   const others = directory.organizations.flatMap((organization) =>
     organization.tesseras
@@ -78,7 +78,7 @@ export function planOf(observation: TesseraObservation): TesseraPlan {
   if (!directory || !caBundles.members || !caBundles.nodes)
     throw new Error('the member directory or the CAs are unknown');
   return {
-    peers: peersOf(directory, frameOf(observation)),
+    peers: peersOf(directory, parentOf(observation)),
     keys: keysAtStart(observation).map((key) => keyPlan(observation, key)),
     database: databaseOf(observation),
     memberCas: peerCas(observation),

@@ -5,7 +5,7 @@ import { observe } from '../../../test/tessera-node/testing.ts';
 import { tesseraConfig } from './build/tessera-config.ts';
 import { decide } from './decide.ts';
 import type { TesseraObservation } from './observation.ts';
-import { frameOf, planOf } from './plan.ts';
+import { parentOf, planOf } from './plan.ts';
 
 const imported = { import: { configMapRef: { name: 'genesis', namespace: 'default' } } };
 
@@ -21,7 +21,7 @@ it.each([
 ])('privacy enhancements follow %s', (_, genesis, stored, enabled) => {
   const observation = observed(genesis, stored);
   expect(decide(observation)).toEqual([]);
-  expect(tesseraConfig(frameOf(observation), planOf(observation)).features?.enablePrivacyEnhancements).toBe(enabled);
+  expect(tesseraConfig(parentOf(observation), planOf(observation)).features?.enablePrivacyEnhancements).toBe(enabled);
 });
 
 it('Tessera is neither started nor reconfigured before an imported genesis is stored', () => {

@@ -17,7 +17,7 @@ import { reasons } from '../../domain/reasons/tessera-node.ts';
 import { requireRestoredVolumes } from '../../domain/retention/restored-volumes.ts';
 import { riskEvents } from '../../domain/retention/risks.ts';
 import type { PairedStops } from '../../domain/rollout/paired-stops.ts';
-import { certificateNames, frameLabels } from '../../domain/tessera/frame.ts';
+import { certificateNames, tesseraLabels } from '../../domain/tessera/parent.ts';
 import { removeOldConfigurations } from '../../domain/workload/children/config-garbage.ts';
 import { followNamespace } from '../../domain/workload/children/follow.ts';
 import { requireName } from '../../domain/workload/children/require-name.ts';
@@ -47,7 +47,7 @@ import { rotateNodesCa } from './nodes-ca.ts';
 import type { TesseraObservation } from './observation.ts';
 import { organizationNamespaceOf } from './organization-namespace.ts';
 import { readPasswordVersion } from './password-version.ts';
-import { accessOf, frameOf, planOf, podPlanOf } from './plan.ts';
+import { accessOf, parentOf, planOf, podPlanOf } from './plan.ts';
 import { applyDeletionPolicy, dataClaimName, readTerminatingClaim, recordKeys, volumesOf } from './retained.ts';
 import { endsService, type Restart, type Rollout, rollout, rolloutEventMessage, turnIsOver } from './rollout.ts';
 import { status, verdict } from './status.ts';
@@ -164,11 +164,11 @@ export class TesseraNodeReconciler {
   }
 
   async #apply(before: TesseraObservation, foundBefore: Finding[], rejections: Rejections): Promise<Applied> {
-    const frame = frameOf(before);
+    const parent = parentOf(before);
     const baseObjects = Promise.all([
-      this.#applyChild(SERVICES, tesseraService(frame)),
+      this.#applyChild(SERVICES, tesseraService(parent)),
       applyExternalService(this.#deps, before),
-      this.#applyChild(NETWORKPOLICIES, tesseraNetworkPolicy(frame, accessOf(before))),
+      this.#applyChild(NETWORKPOLICIES, tesseraNetworkPolicy(parent, accessOf(before))),
       applyBudget(this.#deps, this.#evictions.budget(before)),
     ]);
     // Certificates are renewed even when one of these is rejected.
@@ -234,20 +234,20 @@ export class TesseraNodeReconciler {
   }
 
   async #ensureCertificates(observation: TesseraObservation): Promise<EnsuredCertificate[]> {
-    const frame = frameOf(observation);
-    const { name, namespace, consortium, organization } = frame;
+    const parent = parentOf(observation);
+    const { name, namespace, consortium, organization } = parent;
     const common = {
       namespace,
       caNamespace: organizationNamespaceOf(observation),
       uris: [certificateUri(consortium, organization, 'tessera', name)],
-      labels: frameLabels(frame),
-      owner: frame.owner,
+      labels: tesseraLabels(parent),
+      owner: parent.owner,
     };
     const own = ensureCertificate(this.#deps, {
       ...common,
       secretName: objectNames.tls(name),
       commonName: name,
-      ...certificateNames(frame),
+      ...certificateNames(parent),
       usages: ['server', 'client'],
       // Tessera reads only RSA keys from PEM, and fails to start with other types.
       keyKind: 'rsa',
@@ -270,9 +270,9 @@ export class TesseraNodeReconciler {
 
   /** Creates the configuration Secret, and returns the StatefulSet that uses it. */
   async #declareWorkload(observation: TesseraObservation, certificate: EnsuredCertificate): Promise<StatefulSet> {
-    const frame = frameOf(observation);
+    const parent = parentOf(observation);
     const start = planOf(observation);
-    const configuration = configSecret(frame, start);
+    const configuration = configSecret(parent, start);
     const { name, namespace } = configuration.metadata;
     const live = this.#deps.informers.of(SECRETS).get({ name, namespace: namespace! });
     await this.#deps.applier.createOnly(SECRETS, configuration, live ?? null);
@@ -285,7 +285,7 @@ export class TesseraNodeReconciler {
     const storage = typeof size === 'string' ? { size, storageClassName: claim?.storageClassName } : plan.storage;
     const { podDefaults } = this.#deps.config;
     const { pod, resources } = observation.tessera.spec;
-    const built = withPodSettings(tesseraStatefulSet(frame, { ...plan, storage, password }), podDefaults, pod);
+    const built = withPodSettings(tesseraStatefulSet(parent, { ...plan, storage, password }), podDefaults, pod);
     return withRunningResources(withRequestedImages(built), observation.statefulSet, { tessera: resources });
   }
 

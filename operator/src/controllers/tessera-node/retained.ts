@@ -10,13 +10,13 @@ import { readHeads, recordUsedKeys } from '../../domain/retention/objects.ts';
 import { wasCreatedFor } from '../../domain/retention/remnants.ts';
 import type { Volumes } from '../../domain/retention/restored-volumes.ts';
 import { type ObjectHead, ownedKeys, terminatingClaims } from '../../domain/retention/risks.ts';
-import { frameLabels } from '../../domain/tessera/frame.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
+import { tesseraLabels } from '../../domain/tessera/parent.ts';
 import { databasePasswordName, tesseraSecrets } from '../../domain/tessera/secrets.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { hasRecordedKeys, remnantProblem } from './decide-remnants.ts';
 import type { TesseraObservation } from './observation.ts';
-import { frameOf } from './plan.ts';
+import { parentOf } from './plan.ts';
 
 type Deps = Pick<ControllerDeps, 'client' | 'informers'>;
 
@@ -79,7 +79,7 @@ export async function recordKeys(
   if (!retained) return;
   const objects = [...retained.claims, ...retained.created];
   if (retained.needsRecord) {
-    const record = databaseRecord(tessera, frameLabels(frameOf(observation)));
+    const record = databaseRecord(tessera, tesseraLabels(parentOf(observation)));
     objects.push((await deps.applier.createOnly(CONFIGMAPS, record, null)).object);
   }
   const used = keys.flatMap((key) => (key.kind === 'ok' ? [[key.name, key.publicKey] as const] : []));

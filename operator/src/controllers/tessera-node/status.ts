@@ -8,9 +8,9 @@ import { certificateStatuses } from '../../domain/pki/status.ts';
 import type { UserCertificate } from '../../domain/pki/user-certificate.ts';
 import { type Reason, reasons } from '../../domain/reasons/tessera-node.ts';
 import { withRisks } from '../../domain/retention/risks.ts';
-import { peerUrl } from '../../domain/tessera/frame.ts';
 import type { KeyInUse } from '../../domain/tessera/gather-keys.ts';
 import { generationOf } from '../../domain/tessera/key-names.ts';
+import { peerUrl } from '../../domain/tessera/parent.ts';
 import { blameDns, type DnsCondition, dnsCondition } from '../../domain/workload/networking/dns.ts';
 import { withClassCondition } from '../../domain/workload/networking/external-service.ts';
 import { type Crash, crashOf } from '../../domain/workload/pod-status/crash.ts';
@@ -43,7 +43,7 @@ import type { Finding } from './finding.ts';
 import { keysInUse } from './lineage.ts';
 import { nodesCaCertificate, nodesCaRecreatedMessage, nodesCaRotationMessage } from './nodes-ca.ts';
 import type { TesseraObservation } from './observation.ts';
-import { frameOf, peersOf } from './plan.ts';
+import { parentOf, peersOf } from './plan.ts';
 import type { Rollout } from './rollout.ts';
 import { startFailure } from './start-failure.ts';
 
@@ -169,7 +169,7 @@ function serving(observation: TesseraObservation): Verdict {
 }
 
 function peerCount(observation: TesseraObservation): number | undefined {
-  return observation.directory && peersOf(observation.directory, frameOf(observation)).length;
+  return observation.directory && peersOf(observation.directory, parentOf(observation)).length;
 }
 
 /** Recorded keys stay in the status, so that a lost key can be detected. */
@@ -224,7 +224,7 @@ function settingWarnings({ tessera, statefulSet }: TesseraObservation): SettingW
 /** Keeps the previous URL while the external address is unknown. */
 function urlOf(observation: TesseraObservation): string | undefined {
   const { kind } = externalEndpoint(observation);
-  return kind === 'known' || kind === 'none' ? peerUrl(frameOf(observation)) : observation.tessera.status?.url;
+  return kind === 'known' || kind === 'none' ? peerUrl(parentOf(observation)) : observation.tessera.status?.url;
 }
 
 function keyFields(observation: TesseraObservation): Pick<TesseraNodeStatus, 'publicKeys' | 'keys'> {

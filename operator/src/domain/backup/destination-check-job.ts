@@ -6,7 +6,7 @@ import { policySpec } from '../workload/networking/network-policy.ts';
 import { hardenedCommand } from '../workload/pod-template/hardened-command.ts';
 import { containerSecurityContext, podDefaults } from '../workload/pod-template/security.ts';
 import { destinationOf } from './destination.ts';
-import { backupLabels, backupSelector, frameOf } from './frame.ts';
+import { backupLabels, backupSelector, parentOf } from './parent.ts';
 import { knownBackups } from './retention.ts';
 
 /** Component label of destination check Jobs. It differs from that of backup Jobs, which are selected by component. */
@@ -20,14 +20,14 @@ export const CHECK_AFTER_ANNOTATION = `${GROUP}/look-after`;
 const DEADLINE_SECONDS = 240;
 
 function checkLabels(backup: QuorumBackup): Record<string, string> {
-  return { ...backupLabels(frameOf(backup)), [labels.component]: DESTINATION_CHECK_COMPONENT };
+  return { ...backupLabels(parentOf(backup)), [labels.component]: DESTINATION_CHECK_COMPONENT };
 }
 
 /** Returns undefined for a volume, which needs no network. */
 export function destinationCheckNetworkPolicy(backup: QuorumBackup): NetworkPolicy | undefined {
   const { egress } = destinationOf(backup);
   if (egress.length === 0) return undefined;
-  const { name, namespace, owner } = frameOf(backup);
+  const { name, namespace, owner } = parentOf(backup);
   const selector = { [labels.instance]: name, [labels.component]: DESTINATION_CHECK_COMPONENT };
   return manifest(
     {
@@ -44,7 +44,7 @@ export function destinationCheckNetworkPolicy(backup: QuorumBackup): NetworkPoli
 
 /** The Job mounts only the destination, read-only, or the bucket's credentials. It reports by termination message. */
 export function destinationCheckJob(backup: QuorumBackup, name: string, image: string, checkFor: string): Job {
-  const { namespace, owner } = frameOf(backup);
+  const { namespace, owner } = parentOf(backup);
   const { config, volumes, serviceAccountName } = destinationOf(backup);
   const own = checkLabels(backup);
   const withBackupPod: PodAffinityTerm = {

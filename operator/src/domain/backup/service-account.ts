@@ -1,7 +1,7 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { ServiceAccount } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../workload/children/manifest.ts';
-import { backupLabels, frameOf } from './frame.ts';
+import { backupLabels, parentOf } from './parent.ts';
 
 /**
  * Returns the ServiceAccount's name, or undefined unless the bucket uses a web identity. Users' trust policies contain
@@ -16,10 +16,10 @@ export function serviceAccountNameOf({ metadata, spec }: QuorumBackup): string |
 export function backupServiceAccount(backup: QuorumBackup): ServiceAccount | undefined {
   const name = serviceAccountNameOf(backup);
   if (name === undefined) return undefined;
-  const frame = frameOf(backup);
-  const { namespace, owner } = frame;
+  const parent = parentOf(backup);
+  const { namespace, owner } = parent;
   return manifest(
-    { apiVersion: 'v1', kind: 'ServiceAccount', name, namespace, labels: backupLabels(frame), owner },
+    { apiVersion: 'v1', kind: 'ServiceAccount', name, namespace, labels: backupLabels(parent), owner },
     { automountServiceAccountToken: false },
   );
 }

@@ -17,7 +17,7 @@ import { userCertificate } from '../pki/user-certificate.ts';
 import { exposureReasons } from '../reasons/exposure.ts';
 import { manifest } from '../workload/children/manifest.ts';
 import { type HostUsers, otherUserOf } from './hosts.ts';
-import type { ExposureFrame } from './service.ts';
+import type { ExposureParent } from './service.ts';
 import type { ExposureReport, ExposureState } from './status.ts';
 import { parseChain, servableCertificate } from './user-secret.ts';
 
@@ -26,14 +26,14 @@ export type ExposureDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informer
 /** The report has a state only if there is a problem. */
 export async function applyCertificate(
   deps: ExposureDeps,
-  frame: ExposureFrame,
+  parent: ExposureParent,
   listener: ExternalListener,
 ): Promise<ExposureReport> {
   const { tlsSecretRef } = listener.exposure;
   try {
     return await (tlsSecretRef
-      ? serveUserSecret(deps, frame, listener, tlsSecretRef.name)
-      : serveIssued(deps, frame, listener));
+      ? serveUserSecret(deps, parent, listener, tlsSecretRef.name)
+      : serveIssued(deps, parent, listener));
   } catch (error) {
     if (!(error instanceof CaMissingError)) throw error;
     return { state: { reason: certificateReasons.CertificateNotReady, message: `${error.message}.` } };
@@ -42,47 +42,49 @@ export async function applyCertificate(
 
 async function serveUserSecret(
   deps: ExposureDeps,
-  frame: ExposureFrame,
+  parent: ExposureParent,
   listener: ExternalListener,
   name: string,
 ): Promise<ExposureReport> {
-  const secret = await deps.client.get(SECRETS, { namespace: frame.namespace, name });
+  const secret = await deps.client.get(SECRETS, { namespace: parent.namespace, name });
   const certificate = servableCertificate(listener, name, secret, deps.now());
-  if (certificate.kind === 'usable') await serve(deps, frame, secret);
-  if (cachedSecret(deps, frame, objectNames.issuedExternalTls(listener.name))) await removeIssued(deps, frame);
+  if (certificate.kind === 'usable') await serve(deps, parent, secret);
+  if (cachedSecret(deps, parent, objectNames.issuedExternalTls(listener.name))) await removeIssued(deps, parent);
   if (certificate.kind === 'usable') return { given: [certificate] };
   const copyName = objectNames.externalTls(listener.name);
-  const kept = [userCertificate(copyName, cachedSecret(deps, frame, copyName))].filter(({ kind }) => kind === 'usable');
+  const kept = [userCertificate(copyName, cachedSecret(deps, parent, copyName))].filter(
+    ({ kind }) => kind === 'usable',
+  );
   const effect = kept.length > 0 ? 'The gateway keeps its previous certificate.' : 'External clients cannot connect.';
-  const message = `Secret ${frame.namespace}/${name} ${certificate.message}. ${effect}`;
+  const message = `Secret ${parent.namespace}/${name} ${certificate.message}. ${effect}`;
   return { given: [certificate, ...kept], state: { reason: certificateReasons.CertificateInvalid, message } };
 }
 
 /** The certificate has no role URI and no client usage, so no workload accepts it as a caller. */
 async function serveIssued(
   deps: ExposureDeps,
-  frame: ExposureFrame,
+  parent: ExposureParent,
   listener: ExternalListener,
 ): Promise<ExposureReport> {
   const secretName = objectNames.issuedExternalTls(listener.name);
   const read = (): Promise<Secret | undefined> =>
-    deps.client.get(SECRETS, { namespace: frame.namespace, name: secretName });
+    deps.client.get(SECRETS, { namespace: parent.namespace, name: secretName });
   const before = await read();
-  const { dnsNames, state } = permittedHosts(deps, frame, listener, before);
+  const { dnsNames, state } = permittedHosts(deps, parent, listener, before);
   if (dnsNames.length === 0) {
-    if (before) await removeIssued(deps, frame);
+    if (before) await removeIssued(deps, parent);
     return { state };
   }
   const commonName = objectNames.externalGatewayService(listener.name);
-  const issued = await ensureCertificate(deps, { ...frame, secretName, commonName, dnsNames, usages: ['server'] });
-  await serve(deps, frame, issued.renewed ? await read() : before);
+  const issued = await ensureCertificate(deps, { ...parent, secretName, commonName, dnsNames, usages: ['server'] });
+  await serve(deps, parent, issued.renewed ? await read() : before);
   return { issued, state };
 }
 
 /** A host stays with the certificate that already has it, so that another resource cannot take a gateway's name away. */
 function permittedHosts(
   { informers, config }: ExposureDeps,
-  { owner }: ExposureFrame,
+  { owner }: ExposureParent,
   { exposure }: ExternalListener,
   issued: Secret | undefined,
 ): { dnsNames: string[]; state?: ExposureState } {
@@ -104,36 +106,36 @@ function permittedHosts(
 }
 
 /** The copy is Opaque, because a CA rotation waits for every kubernetes.io/tls Secret to trust the new CA. */
-async function serve(deps: ExposureDeps, frame: ExposureFrame, source: Secret | undefined): Promise<void> {
+async function serve(deps: ExposureDeps, parent: ExposureParent, source: Secret | undefined): Promise<void> {
   const pair = tlsPair(source);
   if (!pair) return;
-  const name = objectNames.externalTls(frame.owner.metadata.name);
+  const name = objectNames.externalTls(parent.owner.metadata.name);
   const data = secretData({ 'tls.crt': pair.certificatePem, 'tls.key': pair.keyPem });
-  const copy = manifest({ ...frame, apiVersion: 'v1', kind: 'Secret', name }, { type: 'Opaque', data });
-  await deps.applier.apply(SECRETS, copy, cachedSecret(deps, frame, name) ?? null);
+  const copy = manifest({ ...parent, apiVersion: 'v1', kind: 'Secret', name }, { type: 'Opaque', data });
+  await deps.applier.apply(SECRETS, copy, cachedSecret(deps, parent, name) ?? null);
 }
 
 /** Deletes the Certificate first, or cert-manager would recreate its Secret. */
-export async function removeIssued(deps: ExposureDeps, frame: ExposureFrame): Promise<void> {
-  const name = objectNames.issuedExternalTls(frame.owner.metadata.name);
-  const ca = deps.informers.of(CONFIGMAPS).get({ namespace: frame.namespace, name: objectNames.organizationCa });
-  if (ca && issuerOf(ca)) await removeChild(deps, frame, CERTIFICATES, name);
-  await removeChild(deps, frame, SECRETS, name);
+export async function removeIssued(deps: ExposureDeps, parent: ExposureParent): Promise<void> {
+  const name = objectNames.issuedExternalTls(parent.owner.metadata.name);
+  const ca = deps.informers.of(CONFIGMAPS).get({ namespace: parent.namespace, name: objectNames.organizationCa });
+  if (ca && issuerOf(ca)) await removeChild(deps, parent, CERTIFICATES, name);
+  await removeChild(deps, parent, SECRETS, name);
 }
 
 export async function removeChild(
   deps: ExposureDeps,
-  frame: ExposureFrame,
+  parent: ExposureParent,
   type: ResourceType,
   name: string,
 ): Promise<void> {
-  const sibling: KubeObject = manifest({ ...frame, apiVersion: 'v1', kind: 'Secret', name }, {});
+  const sibling: KubeObject = manifest({ ...parent, apiVersion: 'v1', kind: 'Secret', name }, {});
   await deps.applier.remove(type, name, sibling);
 }
 
 export function cachedSecret(
   { informers }: ExposureDeps,
-  { namespace }: ExposureFrame,
+  { namespace }: ExposureParent,
   name: string,
 ): Secret | undefined {
   return informers.of(SECRETS).get({ namespace, name });

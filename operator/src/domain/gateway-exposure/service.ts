@@ -9,7 +9,7 @@ import { withSettings } from '../workload/networking/external-service.ts';
 const HTTPS = 443;
 
 /** Metadata that the Service and the Secrets of an exposure share. */
-export interface ExposureFrame {
+export interface ExposureParent {
   readonly owner: GatewayOwner;
   readonly namespace: string;
   readonly labels: Record<string, string>;
@@ -21,11 +21,11 @@ export function gatewaySelector({ kind, metadata: { name }, spec }: GatewayOwner
   return serviceSelector({ name, consortium: spec.consortiumRef.name, organization: spec.organization }, 'node');
 }
 
-export function externalGatewayService(frame: ExposureFrame, listener: ExternalListener, live?: Service): Service {
+export function externalGatewayService(parent: ExposureParent, listener: ExternalListener, live?: Service): Service {
   const { type, sourceRanges, proxy, port = HTTPS, nodePort } = listener.exposure;
   const isBalanced = type === 'LoadBalancer';
   const service = manifest(
-    { ...frame, apiVersion: 'v1', kind: 'Service', name: objectNames.externalGatewayService(listener.name) },
+    { ...parent, apiVersion: 'v1', kind: 'Service', name: objectNames.externalGatewayService(listener.name) },
     {
       spec: {
         type: type === 'Proxy' ? 'ClusterIP' : type,
@@ -35,7 +35,7 @@ export function externalGatewayService(frame: ExposureFrame, listener: ExternalL
         loadBalancerSourceRanges: isBalanced ? normalizeCidrs([...sourceRanges, ...(proxy?.cidrs ?? [])]) : undefined,
         // While geth is down, a node's gateway forwards to the organization's other nodes.
         publishNotReadyAddresses: listener.kind === 'QuorumNode' || undefined,
-        selector: gatewaySelector(frame.owner),
+        selector: gatewaySelector(parent.owner),
         ports: [
           { name: 'https', port: isBalanced ? port : HTTPS, targetPort: listener.port, nodePort, protocol: 'TCP' },
         ],

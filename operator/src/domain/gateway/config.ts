@@ -6,7 +6,7 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { POLICIES_FILE } from '@quorum-operator/common/policies/document.ts';
 import { shortHash, stableJson } from '../workload/children/hash.ts';
 import { base64Values, manifest } from '../workload/children/manifest.ts';
-import { frameLabels, type NodeFrame } from '../workload/children/node-frame.ts';
+import { type NodeParent, nodeLabels } from '../workload/children/node-parent.ts';
 import { type ExternalListener, listenerConfig } from './external-listener.ts';
 import { daemonProcesses, type ModuleSettings, moduleFile } from './module.ts';
 import { GATEWAYS_KEY, MEMBERS_KEY } from './peers.ts';
@@ -97,14 +97,14 @@ export interface GatewayPlan {
 const SERVICE_SESSIONS = 2;
 
 /** Builds the content of door.json. It refers to PINs, tokens and keys only by file path. */
-export function gatewayConfig(frame: NodeFrame, plan: GatewayPlan): GatewayConfigInput {
+export function gatewayConfig(parent: NodeParent, plan: GatewayPlan): GatewayConfigInput {
   return {
     node: {
-      name: frame.name,
-      namespace: frame.namespace,
-      organization: frame.organization,
-      consortium: frame.consortium,
-      role: frame.role,
+      name: parent.name,
+      namespace: parent.namespace,
+      organization: parent.organization,
+      consortium: parent.consortium,
+      role: parent.role,
     },
     chain: plan.chain,
     listen: { door: { port: ports.gateway }, ops: { port: ports.ops }, probes: { port: ports.probes } },
@@ -240,16 +240,16 @@ export function gatewayConfigName(gateway: string, config: GatewayConfigInput): 
  * The Secret is immutable. A new configuration gets a new name and so changes the pod template. A running pod's
  * configuration never changes, and the rollout restarts pods in a safe order.
  */
-export function gatewayConfigSecret(frame: NodeFrame, plan: GatewayPlan): Secret {
-  const config = gatewayConfig(frame, plan);
+export function gatewayConfigSecret(parent: NodeParent, plan: GatewayPlan): Secret {
+  const config = gatewayConfig(parent, plan);
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Secret',
-      name: gatewayConfigName(frame.name, config),
-      namespace: frame.namespace,
-      labels: { ...frameLabels(frame), [GATEWAY_CONFIG_LABEL]: GATEWAY },
-      owner: frame.owner,
+      name: gatewayConfigName(parent.name, config),
+      namespace: parent.namespace,
+      labels: { ...nodeLabels(parent), [GATEWAY_CONFIG_LABEL]: GATEWAY },
+      owner: parent.owner,
     },
     { type: 'Opaque', immutable: true, data: base64Values({ [`${GATEWAY}.json`]: stableJson(config) }) },
   );

@@ -5,7 +5,7 @@ import { allNodes, type MemberDirectory } from '../directory/directory.ts';
 import { permissionedNodes, staticNodes } from '../directory/static-nodes.ts';
 import { stableJson } from '../workload/children/hash.ts';
 import { manifest } from '../workload/children/manifest.ts';
-import { frameLabels, type NodeFrame } from '../workload/children/node-frame.ts';
+import { type NodeParent, nodeLabels } from '../workload/children/node-parent.ts';
 
 export const GATEWAYS_KEY = `${GATEWAY}s.json`;
 
@@ -39,7 +39,7 @@ const membersOf = new WeakMap<MemberDirectory, string>();
 
 /** Mounted as a directory, so that geth and the gateway see changed peer lists without a restart. */
 export function peersConfigMap(
-  frame: NodeFrame,
+  parent: NodeParent,
   directory: MemberDirectory,
   publicKey: string,
   gateways: readonly OtherGateway[] = [],
@@ -49,10 +49,10 @@ export function peersConfigMap(
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      name: objectNames.peers(frame.name),
-      namespace: frame.namespace,
-      labels: frameLabels(frame),
-      owner: frame.owner,
+      name: objectNames.peers(parent.name),
+      namespace: parent.namespace,
+      labels: nodeLabels(parent),
+      owner: parent.owner,
     },
     {
       data: {

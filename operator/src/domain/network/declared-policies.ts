@@ -9,7 +9,7 @@ import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import type { OperatorConfig } from '../../base/config.ts';
 import { inPodSigner } from '../gateway/signer.ts';
 import { tesseraOf } from '../tessera/node-link.ts';
-import type { NodeFrame } from '../workload/children/node-frame.ts';
+import type { NodeParent } from '../workload/children/node-parent.ts';
 import { addressRange, podsIn } from '../workload/networking/network-policy.ts';
 import {
   type AllowedConnection,
@@ -82,7 +82,7 @@ function namespaceRules({ operator: { monitoringNamespace, dnsRules } }: Declara
 function resourceRules({ resource, consortium, signer, operator }: Declarations): PolicySpec[] {
   const { name, namespace = '' } = resource.metadata;
   const { organization, environment } = resource.spec;
-  const frame: Omit<NodeFrame, 'role'> = {
+  const parent: Omit<NodeParent, 'role'> = {
     owner: resource,
     name,
     namespace,
@@ -95,7 +95,7 @@ function resourceRules({ resource, consortium, signer, operator }: Declarations)
       const tessera = tesseraOf(resource);
       const access = nodeAccess({ node: resource, consortium, signer, operator }, tessera ? [tessera] : []);
       const signs = inPodSigner({ node: resource, signer });
-      return [nodeNetworkPolicy({ ...frame, role: resource.spec.role, signer: signs }, access).spec];
+      return [nodeNetworkPolicy({ ...parent, role: resource.spec.role, signer: signs }, access).spec];
     }
     case 'TesseraNode': {
       const member = organizationOf(resource, consortium);
@@ -107,7 +107,7 @@ function resourceRules({ resource, consortium, signer, operator }: Declarations)
         organizationNamespace: member ? namespaceOf(consortium, member) : namespace,
         databasePort: embedded ? undefined : (postgres?.port ?? ports.postgres),
       });
-      return [tesseraNetworkPolicy({ ...frame, clusterDomain: operator.clusterDomain }, access).spec];
+      return [tesseraNetworkPolicy({ ...parent, clusterDomain: operator.clusterDomain }, access).spec];
     }
     case 'HsmSigner':
       return [

@@ -11,7 +11,7 @@ import { moduleSettings } from '../gateway/module.ts';
 import { databaseAccess, inPodSigner } from '../gateway/signer.ts';
 import { selectorLabels } from '../workload/children/labels.ts';
 import { manifest } from '../workload/children/manifest.ts';
-import { frameLabels, frameSelector, type NodeFrame } from '../workload/children/node-frame.ts';
+import { type NodeParent, nodeLabels, nodePodSelector } from '../workload/children/node-parent.ts';
 import {
   addressRange,
   consortiumPods,
@@ -47,9 +47,9 @@ export interface NodeAccess {
  * traffic and need no rule. It allows no access to the internet, the API server or other organizations' gateways.
  * Outside the cluster, peer traffic is limited to remote members' address ranges and enodes.
  */
-export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): NetworkPolicy {
+export function nodeNetworkPolicy(parent: NodeParent, access: NodeAccess): NetworkPolicy {
   const own = (component: string) =>
-    podsInOwnNamespace({ [labels.component]: component, [labels.organization]: frame.organization });
+    podsInOwnNamespace({ [labels.component]: component, [labels.organization]: parent.organization });
   const tesseraPeers = [
     own('tessera'),
     ...(access.tesseraNamespace === undefined
@@ -57,27 +57,27 @@ export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): Network
       : [podsIn(access.tesseraNamespace, own('tessera').podSelector?.matchLabels)]),
   ];
   const ownNodes = own('node');
-  const members = consortiumPods(frame.consortium, 'node');
+  const members = consortiumPods(parent.consortium, 'node');
   const remote = access.exposed ? access.remote.cidrs.map(addressRange) : [];
   const clients = access.rpcClients.map((client) => podsIn(client.namespace, client.podLabels));
   return manifest(
     {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'NetworkPolicy',
-      name: frame.name,
-      namespace: frame.namespace,
-      labels: frameLabels(frame),
-      owner: frame.owner,
+      name: parent.name,
+      namespace: parent.namespace,
+      labels: nodeLabels(parent),
+      owner: parent.owner,
     },
     {
       spec: policySpec(
-        frameSelector(frame),
+        nodePodSelector(parent),
         [
           { port: ports.gateway, peers: [...clients, ownNodes, own('signer')] },
           // A signing gateway unseals keys for its organization's Tessera and serves its database to backups.
           {
             port: ports.ops,
-            peers: [operatorPods(access.operatorNamespace), ...(frame.signer ? [...tesseraPeers, own('backup')] : [])],
+            peers: [operatorPods(access.operatorNamespace), ...(parent.signer ? [...tesseraPeers, own('backup')] : [])],
           },
           { port: ports.peer, peers: [members, ...remote] },
           ...(access.external ?? []).map(listenerRule),
@@ -86,7 +86,7 @@ export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): Network
           { port: ports.peer, peers: [members] },
           ...remotePeers(access.remote),
           { port: ports.gateway, peers: [ownNodes] },
-          { port: ports.tesseraQ2T, peers: access.tesseras.map((tessera) => tesseraPods(frame, tessera)) },
+          { port: ports.tesseraQ2T, peers: access.tesseras.map((tessera) => tesseraPods(parent, tessera)) },
           ...(access.database ? [{ port: access.database.port, peers: access.database.peers }] : []),
           ...access.hsm,
         ],
@@ -95,9 +95,9 @@ export function nodeNetworkPolicy(frame: NodeFrame, access: NodeAccess): Network
   );
 }
 
-function tesseraPods(frame: NodeFrame, { name, namespace }: NodeAccess['tesseras'][number]): PolicyPeer {
+function tesseraPods(parent: NodeParent, { name, namespace }: NodeAccess['tesseras'][number]): PolicyPeer {
   const podLabels = selectorLabels({ instance: name, component: 'tessera' });
-  return namespace === frame.namespace ? podsInOwnNamespace(podLabels) : podsIn(namespace, podLabels);
+  return namespace === parent.namespace ? podsInOwnNamespace(podLabels) : podsIn(namespace, podLabels);
 }
 
 interface NodeAccessInputs {

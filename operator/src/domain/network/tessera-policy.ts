@@ -3,7 +3,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import { labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
-import { frameLabels, frameSelector, isExposed, type TesseraFrame } from '../tessera/frame.ts';
+import { isExposed, type TesseraParent, tesseraLabels, tesseraSelector } from '../tessera/parent.ts';
 import { vaultKinds } from '../tessera/vaults.ts';
 import { manifest } from '../workload/children/manifest.ts';
 import { databasePeers } from '../workload/networking/database-pods.ts';
@@ -39,23 +39,30 @@ export interface TesseraAccess {
  * the database or backup Jobs, the gateways that unseal keys, and the vault. The Consortium's namespace policy allows
  * DNS. NTP is not needed, because pods use the host's clock.
  */
-export function tesseraNetworkPolicy(frame: TesseraFrame, access: TesseraAccess): NetworkPolicy {
-  const { name, namespace, owner } = frame;
-  const tesseraPods = consortiumPods(frame.consortium, 'tessera');
+export function tesseraNetworkPolicy(parent: TesseraParent, access: TesseraAccess): NetworkPolicy {
+  const { name, namespace, owner } = parent;
+  const tesseraPods = consortiumPods(parent.consortium, 'tessera');
   const remote = access.exposed ? access.remote.cidrs.map(addressRange) : [];
   const inOrganizationNamespace = (podLabels: Record<string, string>) =>
     access.organizationNamespace === namespace
       ? podsInOwnNamespace(podLabels)
       : podsIn(access.organizationNamespace, podLabels);
-  const ownNodes = inOrganizationNamespace({ [labels.component]: 'node', [labels.organization]: frame.organization });
+  const ownNodes = inOrganizationNamespace({ [labels.component]: 'node', [labels.organization]: parent.organization });
   // Backup Jobs read an embedded database through the Tessera sidecar.
-  const backups = podsInOwnNamespace({ [labels.component]: 'backup', [labels.organization]: frame.organization });
+  const backups = podsInOwnNamespace({ [labels.component]: 'backup', [labels.organization]: parent.organization });
   const gateways = access.signers.map((signer) => inOrganizationNamespace({ [labels.signer]: signer }));
   return manifest(
-    { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', name, namespace, labels: frameLabels(frame), owner },
+    {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      name,
+      namespace,
+      labels: tesseraLabels(parent),
+      owner,
+    },
     {
       spec: policySpec(
-        frameSelector(frame),
+        tesseraSelector(parent),
         [
           { port: ports.tesseraPeer, peers: [tesseraPods, ...remote] },
           { port: ports.tesseraQ2T, peers: [ownNodes] },

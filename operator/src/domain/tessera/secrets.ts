@@ -4,9 +4,9 @@ import { type SealedKey, sealKey } from '@quorum-operator/common/formats/sealed-
 import type { Ca } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { base64Values, manifest } from '../workload/children/manifest.ts';
-import { frameLabels, type TesseraFrame, type TesseraIdentity } from './frame.ts';
 import { baseSecretName, KEY_LABEL, ROTATED_FOR_ANNOTATION } from './key-names.ts';
 import type { TesseraKey } from './keys.ts';
+import { type TesseraIdentity, type TesseraParent, tesseraLabels } from './parent.ts';
 
 export interface KeySecretOptions {
   readonly secretName: string;
@@ -17,15 +17,15 @@ export interface KeySecretOptions {
 }
 
 /** Key Secrets are immutable and have no owner unless `deletionPolicy` is Delete, because old payloads need them. */
-function keySecretOf(frame: TesseraIdentity, options: KeySecretOptions, texts: Record<string, string>): Secret {
+function keySecretOf(parent: TesseraIdentity, options: KeySecretOptions, texts: Record<string, string>): Secret {
   const { secretName: name, lineage, request } = options;
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Secret',
       name,
-      namespace: frame.namespace,
-      labels: { ...frameLabels(frame), [KEY_LABEL]: lineage },
+      namespace: parent.namespace,
+      labels: { ...tesseraLabels(parent), [KEY_LABEL]: lineage },
       annotations: { ...NO_PRUNE_MARKS, ...(request === undefined ? {} : { [ROTATED_FOR_ANNOTATION]: request }) },
     },
     { type: 'Opaque', immutable: true, data: base64Values(texts) },
@@ -33,9 +33,9 @@ function keySecretOf(frame: TesseraIdentity, options: KeySecretOptions, texts: R
 }
 
 /** Holds an unencrypted generated key (Development only). */
-export function keySecret(frame: TesseraFrame, options: KeySecretOptions, key: TesseraKey): Secret {
+export function keySecret(parent: TesseraParent, options: KeySecretOptions, key: TesseraKey): Secret {
   const privateKey = key.privateKey.toString('base64');
-  return keySecretOf(frame, options, { privateKey, publicKey: key.publicKey });
+  return keySecretOf(parent, options, { privateKey, publicKey: key.publicKey });
 }
 
 /**
@@ -43,15 +43,15 @@ export function keySecret(frame: TesseraFrame, options: KeySecretOptions, key: T
  * @param sealingKey public sealing key of the organization's service token, in PEM format
  */
 export function sealedKeySecret(
-  frame: TesseraIdentity,
+  parent: TesseraIdentity,
   options: KeySecretOptions,
   key: TesseraKey,
   sealingKey: string,
 ): Secret {
-  const { organization, name: tesseraNode } = frame;
+  const { organization, name: tesseraNode } = parent;
   const owner = { organization, tesseraNode, name: options.name, publicKey: key.publicKey };
   const sealed: SealedKey = sealKey(owner, key.privateKey, sealingKey);
-  return keySecretOf(frame, options, { [`${options.name}.json`]: JSON.stringify(sealed) });
+  return keySecretOf(parent, options, { [`${options.name}.json`]: JSON.stringify(sealed) });
 }
 
 export const databasePasswordName = (name: string) => `${name}-database`;
@@ -66,14 +66,14 @@ export function tesseraSecrets({ metadata, spec, status }: TesseraNode): string[
 }
 
 /** Created once. Like the embedded database's volume, it outlives the TesseraNode. */
-export function databasePasswordSecret(frame: TesseraFrame, password: string): Secret {
+export function databasePasswordSecret(parent: TesseraParent, password: string): Secret {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Secret',
-      name: databasePasswordName(frame.name),
-      namespace: frame.namespace,
-      labels: frameLabels(frame),
+      name: databasePasswordName(parent.name),
+      namespace: parent.namespace,
+      labels: tesseraLabels(parent),
       annotations: NO_PRUNE_MARKS,
     },
     { type: 'Opaque', data: base64Values({ password }) },
@@ -89,15 +89,15 @@ export const nodesCaName = (name: string) => `${name}-nodes-ca`;
  * databases, signers and other Tesseras. The type is not kubernetes.io/tls, because no workload presents this
  * certificate.
  */
-export function nodesCaSecret(frame: TesseraFrame, ca: Ca): Secret {
-  const { namespace, owner } = frame;
+export function nodesCaSecret(parent: TesseraParent, ca: Ca): Secret {
+  const { namespace, owner } = parent;
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Secret',
-      name: nodesCaName(frame.name),
+      name: nodesCaName(parent.name),
       namespace,
-      labels: frameLabels(frame),
+      labels: tesseraLabels(parent),
       owner,
     },
     { type: 'Opaque', data: base64Values({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem }) },

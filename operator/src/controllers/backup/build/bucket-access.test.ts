@@ -3,7 +3,7 @@ import { destinationSchema } from '@quorum-operator/common/contracts/backup-conf
 import { expect, it } from 'vitest';
 import { destinationOf } from '../../../domain/backup/destination.ts';
 import { destinationCheckJob } from '../../../domain/backup/destination-check-job.ts';
-import { frameOf } from '../../../domain/backup/frame.ts';
+import { parentOf } from '../../../domain/backup/parent.ts';
 import { addressRange, podsIn } from '../../../domain/workload/networking/network-policy.ts';
 import type { BackupObservation } from '../observation.ts';
 import { planOf } from '../plan.ts';
@@ -68,7 +68,7 @@ it('only containers that access the bucket mount the token, not geth or H2', () 
   const backup = backupTo({ webIdentity: { roleArn, audience: 'storage' } });
   const none = { nodes: [], tesseras: [], signers: [], sources: [], jobs: [] };
   const plan = planOf({ backup, operator: { sidecarImage: 's' }, ...none } as unknown as BackupObservation, 'b', 't');
-  const job = backupJob(frameOf(backup), {
+  const job = backupJob(parentOf(backup), {
     ...plan,
     config: { ...plan.config, chain: { directory: '/c', node: 'member', block: 1, trialDirectory: '/t' } },
     chain: { claimName: 'data', image: 'geth' } as NonNullable<typeof plan.chain>,

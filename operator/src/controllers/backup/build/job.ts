@@ -11,7 +11,7 @@ import type {
 } from '@quorum-operator/common/kube/manifests.ts';
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import { backupPaths } from '../../../domain/backup/destination.ts';
-import { type BackupFrame, backupLabels, backupSelector } from '../../../domain/backup/frame.ts';
+import { type BackupParent, backupLabels, backupSelector } from '../../../domain/backup/parent.ts';
 import { JVM_OPTIONS, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
 import { stableJson } from '../../../domain/workload/children/hash.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
@@ -32,13 +32,13 @@ const MEBIBYTE = parseQuantity('1Mi')!;
 /** Shorter than for the other containers, because the node is stopped during the copy. */
 const COPY_STALL_SECONDS = 300;
 
-function manifestHead<Kind extends string>(frame: BackupFrame, apiVersion: string, kind: Kind, name: string) {
-  return { apiVersion, kind, name, namespace: frame.namespace, labels: backupLabels(frame), owner: frame.owner };
+function manifestHead<Kind extends string>(parent: BackupParent, apiVersion: string, kind: Kind, name: string) {
+  return { apiVersion, kind, name, namespace: parent.namespace, labels: backupLabels(parent), owner: parent.owner };
 }
 
 /** Builds the ConfigMap with the Job's configuration and the custom resources to back up. Holds no secrets. */
-export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): ConfigMap {
-  return manifest(manifestHead(frame, 'v1', 'ConfigMap', plan.config.name), {
+export function backupConfigMap(parent: BackupParent, plan: BackupPlan): ConfigMap {
+  return manifest(manifestHead(parent, 'v1', 'ConfigMap', plan.config.name), {
     immutable: true,
     data: {
       'config.json': `${stableJson(plan.config, 2)}\n`,
@@ -48,9 +48,9 @@ export function backupConfigMap(frame: BackupFrame, plan: BackupPlan): ConfigMap
 }
 
 /** Limits the Job's egress to the destination and to the gateways and databases that it reads. */
-export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): NetworkPolicy {
-  return manifest(manifestHead(frame, 'networking.k8s.io/v1', 'NetworkPolicy', `${frame.name}-backup`), {
-    spec: policySpec(backupSelector(frame), [], plan.egress),
+export function backupNetworkPolicy(parent: BackupParent, plan: BackupPlan): NetworkPolicy {
+  return manifest(manifestHead(parent, 'networking.k8s.io/v1', 'NetworkPolicy', `${parent.name}-backup`), {
+    spec: policySpec(backupSelector(parent), [], plan.egress),
   });
 }
 
@@ -61,10 +61,10 @@ export function backupNetworkPolicy(frame: BackupFrame, plan: BackupPlan): Netwo
  * decrypts the stored archive with a key that `write` generates for this restore test and that exists only in the pod's
  * memory.
  */
-export function backupJob(frame: BackupFrame, plan: BackupPlan): Job {
-  const labels = backupLabels(frame);
+export function backupJob(parent: BackupParent, plan: BackupPlan): Job {
+  const labels = backupLabels(parent);
   const nodeAffinity = architecturePreference(plan.embedded.map(({ image }) => image));
-  return manifest(manifestHead(frame, 'batch/v1', 'Job', plan.config.name), {
+  return manifest(manifestHead(parent, 'batch/v1', 'Job', plan.config.name), {
     spec: {
       backoffLimit: 0,
       template: {
@@ -76,9 +76,9 @@ export function backupJob(frame: BackupFrame, plan: BackupPlan): Job {
           shareProcessNamespace: false,
           restartPolicy: 'Never',
           terminationGracePeriodSeconds: 5,
-          initContainers: initContainers(frame, plan),
-          containers: [container(frame, plan, 'prove')],
-          volumes: volumes(frame, plan),
+          initContainers: initContainers(parent, plan),
+          containers: [container(parent, plan, 'prove')],
+          volumes: volumes(parent, plan),
         },
       },
     },
@@ -88,21 +88,21 @@ export function backupJob(frame: BackupFrame, plan: BackupPlan): Job {
 /** The node restarts when this container exits. */
 export const COPY_CONTAINER = 'copy';
 
-function initContainers(frame: BackupFrame, plan: BackupPlan): Container[] {
-  const before = plan.chain ? [copyContainer(frame, plan, plan.chain)] : [];
+function initContainers(parent: BackupParent, plan: BackupPlan): Container[] {
+  const before = plan.chain ? [copyContainer(parent, plan, plan.chain)] : [];
   const openers = [
-    ...(plan.chain ? [headContainer(frame, plan, plan.chain)] : []),
-    ...plan.embedded.map((database, index) => databaseContainer(frame, database, index)),
+    ...(plan.chain ? [headContainer(parent, plan, plan.chain)] : []),
+    ...plan.embedded.map((database, index) => databaseContainer(parent, database, index)),
   ];
   const restoreTest =
-    plan.config.restoreTest && openers.length > 0 ? [container(frame, plan, 'unpack'), ...openers] : [];
-  return [...before, container(frame, plan, 'write'), ...restoreTest];
+    plan.config.restoreTest && openers.length > 0 ? [container(parent, plan, 'unpack'), ...openers] : [];
+  return [...before, container(parent, plan, 'write'), ...restoreTest];
 }
 
 /** Runs with geth's user ID, which owns the files on the node's volume. */
-function copyContainer(frame: BackupFrame, plan: BackupPlan, { folder }: ChainCopy): Container {
+function copyContainer(parent: BackupParent, plan: BackupPlan, { folder }: ChainCopy): Container {
   return {
-    ...container(frame, plan, 'copy'),
+    ...container(parent, plan, 'copy'),
     name: COPY_CONTAINER,
     securityContext: containerSecurityContext(uids.geth),
     volumeMounts: [
@@ -118,7 +118,7 @@ function copyContainer(frame: BackupFrame, plan: BackupPlan, { folder }: ChainCo
  * Builds the container in which the node's geth image opens the unpacked chain data and exports a known block. It
  * always exits with 0: the `prove` container evaluates geth's exit code and reports the failure.
  */
-function headContainer(frame: BackupFrame, { config }: BackupPlan, { image, resources }: ChainCopy): Container {
+function headContainer(parent: BackupParent, { config }: BackupPlan, { image, resources }: ChainCopy): Container {
   const { restoreTest } = backupPaths;
   const { exit, log, block } = restoreTestFiles;
   const geth = `geth --datadir ${restoreTest} --cache 128 export ${restoreTest}/${block} "$BLOCK" "$BLOCK"`;
@@ -126,7 +126,7 @@ function headContainer(frame: BackupFrame, { config }: BackupPlan, { image, reso
   return {
     // The `unpack` container wrote the files as the sidecar's user.
     ...gethScript('head', image, script, { BLOCK: String(config.chain!.block) }, uids.sidecar),
-    resources: containerResources('geth', frame.environment, resources),
+    resources: containerResources('geth', parent.environment, resources),
     volumeMounts: [
       { name: 'trial', mountPath: restoreTest },
       { name: 'geth-tmp', mountPath: '/tmp' },
@@ -142,7 +142,7 @@ const TESSERA_JARS = '/tessera/lib/*';
  * options. It always exits with 0: the `prove` container evaluates the result.
  */
 function databaseContainer(
-  frame: BackupFrame,
+  parent: BackupParent,
   { tessera, image, resources }: BackupPlan['embedded'][number],
   index: number,
 ): Container {
@@ -156,12 +156,12 @@ function databaseContainer(
     command: watchedCommand('/bin/sh', [NO_OTHER_OPTIONS]),
     args: ['-c', `${java} > ${folder}/${restoreTestFiles.log} 2>&1; echo $? > ${folder}/${restoreTestFiles.exit}`],
     securityContext: containerSecurityContext(uids.sidecar),
-    resources: containerResources('tessera', frame.environment, resources),
+    resources: containerResources('tessera', parent.environment, resources),
     volumeMounts: [{ name: 'scratch', mountPath: backupPaths.scratch }],
   };
 }
 
-function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Container {
+function container(parent: BackupParent, plan: BackupPlan, step: BackupStep): Container {
   const verifies = step === 'prove' || step === 'unpack';
   return {
     name: step,
@@ -170,7 +170,7 @@ function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Cont
     command: watchedCommand('/usr/local/bin/node', [], step === 'copy' ? { seconds: COPY_STALL_SECONDS } : {}),
     args: ['/app/main.mjs', `backup-${step}`, '--config', `${backupPaths.config}/config.json`],
     securityContext: containerSecurityContext(uids.sidecar),
-    resources: containerResources('backup', frame.environment, plan.requirements),
+    resources: containerResources('backup', parent.environment, plan.requirements),
     volumeMounts: [
       { name: 'config', mountPath: backupPaths.config, readOnly: true },
       { name: 'proof', mountPath: backupPaths.proof, readOnly: verifies ? true : undefined },
@@ -190,20 +190,20 @@ function container(frame: BackupFrame, plan: BackupPlan, step: BackupStep): Cont
  * Builds the restore test's scratch volume. It is memory-backed to keep decrypted data off disk, so it counts against
  * the container's memory limit.
  */
-function scratch(frame: BackupFrame, plan: BackupPlan): Volume {
-  const { limits } = containerResources('backup', frame.environment, plan.requirements);
+function scratch(parent: BackupParent, plan: BackupPlan): Volume {
+  const { limits } = containerResources('backup', parent.environment, plan.requirements);
   const size = parseQuantity(limits?.memory)! / MEBIBYTE - PROGRAM_MEBIBYTES;
   return { name: 'scratch', emptyDir: { medium: 'Memory', sizeLimit: `${size}Mi` } };
 }
 
-function volumes(frame: BackupFrame, plan: BackupPlan): Volume[] {
+function volumes(parent: BackupParent, plan: BackupPlan): Volume[] {
   return [
     { name: 'config', configMap: { name: plan.config.name, defaultMode: 0o444 } },
     // Holds the restore test's key, in memory only.
     { name: 'proof', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } },
     // Holds the encrypted archive until it is uploaded.
     { name: 'spool', emptyDir: {} },
-    ...(plan.config.restoreTest ? [scratch(frame, plan)] : []),
+    ...(plan.config.restoreTest ? [scratch(parent, plan)] : []),
     ...(plan.chain
       ? [
           { name: 'chain', persistentVolumeClaim: { claimName: plan.chain.claimName, readOnly: true } },

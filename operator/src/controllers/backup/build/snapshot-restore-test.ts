@@ -1,6 +1,6 @@
 import { labels, uids } from '@quorum-operator/common/base/names.ts';
 import type { Job, PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
-import { type BackupFrame, backupLabels } from '../../../domain/backup/frame.ts';
+import { type BackupParent, backupLabels } from '../../../domain/backup/parent.ts';
 import { HASH_OF_BLOCK_0, LAST_BLOCK, NUMBER_PREFIX, REPORT_LINE_FUNCTION } from '../../../domain/chain-data/script.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { gethScript } from '../../../domain/workload/pod-template/geth-script.ts';
@@ -58,10 +58,10 @@ const paths = { data: '/run/trial/data', scratch: '/tmp', report: '/dev/terminat
  * Builds Job `data-<backup>`, in which the node's geth image opens a volume restored from the snapshot. The volume is a
  * generic ephemeral volume, so Kubernetes creates and deletes it with the pod.
  */
-export function snapshotRestoreTestJob(frame: BackupFrame, plan: SnapshotRestoreTestPlan): Job {
+export function snapshotRestoreTestJob(parent: BackupParent, plan: SnapshotRestoreTestPlan): Job {
   const { chain, snapshot, size, storageClassName } = plan;
   const name = restoreTestName(snapshot);
-  const jobLabels = { ...backupLabels(frame), [labels.component]: RESTORE_TEST_COMPONENT };
+  const jobLabels = { ...backupLabels(parent), [labels.component]: RESTORE_TEST_COMPONENT };
   const claim: PersistentVolumeClaim['spec'] = {
     accessModes: ['ReadWriteOnce'],
     ...(storageClassName === undefined ? {} : { storageClassName }),
@@ -69,7 +69,7 @@ export function snapshotRestoreTestJob(frame: BackupFrame, plan: SnapshotRestore
     resources: { requests: { storage: size } },
   };
   return manifest(
-    { apiVersion: 'batch/v1', kind: 'Job', name, namespace: frame.namespace, labels: jobLabels, owner: frame.owner },
+    { apiVersion: 'batch/v1', kind: 'Job', name, namespace: parent.namespace, labels: jobLabels, owner: parent.owner },
     {
       spec: {
         backoffLimit: 0,
@@ -87,7 +87,7 @@ export function snapshotRestoreTestJob(frame: BackupFrame, plan: SnapshotRestore
                   SCRATCH: paths.scratch,
                   REPORT: paths.report,
                 }),
-                resources: containerResources('geth', frame.environment, chain.resources),
+                resources: containerResources('geth', parent.environment, chain.resources),
                 volumeMounts: [
                   { name: VOLUME, mountPath: paths.data, ...(chain.folder ? { subPath: chain.folder } : {}) },
                   { name: 'scratch', mountPath: paths.scratch },

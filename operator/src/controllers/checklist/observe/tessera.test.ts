@@ -7,7 +7,7 @@ import { NOW } from '../../../../test/checklist/testing.ts';
 import { inSegment, observe, PUBLIC_KEY, segmented, tesseraNode } from '../../../../test/tessera-node/testing.ts';
 import { secretData } from '../../../domain/pki/secrets.ts';
 import { tesseraStatefulSet } from '../../tessera-node/build/stateful-set.ts';
-import { frameOf, planOf, podPlanOf } from '../../tessera-node/plan.ts';
+import { parentOf, planOf, podPlanOf } from '../../tessera-node/plan.ts';
 import { observeDatabase } from './database.ts';
 import { podObservation } from './pods.ts';
 import { Readings } from './readings.ts';
@@ -20,7 +20,7 @@ it("observes a Tessera pod's plaintext keys from its volumes", () => {
   const podOf = (keys: ReturnType<typeof observe>['keys'], key: object) => {
     const observation = observe({ keys, tessera: tesseraNode({ keys: [key] }) });
     const plan = podPlanOf(observation, planOf(observation), { name: 'config', files: [] }, 'f');
-    return podObservation(partial<Pod>(tesseraStatefulSet(frameOf(observation), plan).spec.template));
+    return podObservation(partial<Pod>(tesseraStatefulSet(parentOf(observation), plan).spec.template));
   };
   const [plain] = observe().keys;
   const sealed = { ...plain!, source: 'hsmSealed', secretName: 'sealed' } as const;

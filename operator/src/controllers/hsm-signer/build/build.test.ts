@@ -5,7 +5,7 @@ import { signer } from '../../../../test/hsm-signer/fixtures.ts';
 import { goldenText } from '../../../../test/workload/golden.ts';
 import { modulePlan } from '../../../domain/gateway/module.ts';
 import { keyOpeningUrl } from '../../../domain/gateway/signer.ts';
-import { frameOf } from '../frame.ts';
+import { parentOf } from '../parent.ts';
 import { postgresNetworkPolicy, postgresService, postgresStatefulSet } from './postgres.ts';
 import { postgresConfigMap } from './postgres-config.ts';
 import { generatePin, pinSecret, tokenSecret } from './secrets.ts';
@@ -13,7 +13,7 @@ import { signerOpsService, signerService } from './service.ts';
 import { tokenNetworkPolicy, tokenRole, tokenRoleBinding, tokenServiceAccount } from './token-access.ts';
 import { type TokenPlan, tokenConfig, tokenConfigMap, tokenJob } from './token-job.ts';
 
-const frame = frameOf(signer());
+const parent = parentOf(signer());
 const plan: TokenPlan = {
   sidecarImage: 'sidecar:1',
   module: modulePlan(signer(), 'softhsm:1'),
@@ -51,26 +51,26 @@ const database = { image: 'postgres:1', storage: { size: '1Gi' }, regions: [] } 
 
 const manifests: Record<string, KubeObject[]> = {
   token: [
-    pinSecret(frame, () => 'a-pin'),
-    tokenSecret(frame),
-    tokenServiceAccount(frame),
-    tokenRole(frame),
-    tokenRoleBinding(frame),
-    tokenNetworkPolicy(frame, apiServer, []),
-    tokenConfigMap(frame, plan),
-    tokenJob(frame, plan),
+    pinSecret(parent, () => 'a-pin'),
+    tokenSecret(parent),
+    tokenServiceAccount(parent),
+    tokenRole(parent),
+    tokenRoleBinding(parent),
+    tokenNetworkPolicy(parent, apiServer, []),
+    tokenConfigMap(parent, plan),
+    tokenJob(parent, plan),
   ],
   'token-of-a-device': [
-    tokenNetworkPolicy(frame, apiServer, vendor.module.egress),
-    tokenConfigMap(frame, vendor),
-    tokenJob(frame, vendor),
+    tokenNetworkPolicy(parent, apiServer, vendor.module.egress),
+    tokenConfigMap(parent, vendor),
+    tokenJob(parent, vendor),
   ],
-  service: [signerService(frame), signerOpsService(frame)],
+  service: [signerService(parent), signerOpsService(parent)],
   postgres: [
-    postgresService(frame),
-    postgresNetworkPolicy(frame),
-    postgresConfigMap(frame),
-    postgresStatefulSet(frame, database),
+    postgresService(parent),
+    postgresNetworkPolicy(parent),
+    postgresConfigMap(parent),
+    postgresStatefulSet(parent, database),
   ],
 };
 
@@ -79,7 +79,7 @@ it.each(Object.entries(manifests))('%s: the manifests match the golden file', as
 });
 
 it("the token Job's configuration matches its schema", () => {
-  for (const each of [plan, vendor]) expect(() => tokenConfigSchema.parse(tokenConfig(frame, each))).not.toThrow();
+  for (const each of [plan, vendor]) expect(() => tokenConfigSchema.parse(tokenConfig(parent, each))).not.toThrow();
 });
 
 it('generated PINs are unique and have 32 base64url characters', () => {
@@ -89,20 +89,20 @@ it('generated PINs are unique and have 32 base64url characters', () => {
 });
 
 it('PIN and token Secrets have an owner only with deletionPolicy Delete', () => {
-  expect(pinSecret(frame).metadata.ownerReferences).toBeUndefined();
-  expect(tokenSecret(frame).metadata.ownerReferences).toBeUndefined();
-  const destroyed = frameOf(signer({ deletionPolicy: 'Delete' }));
+  expect(pinSecret(parent).metadata.ownerReferences).toBeUndefined();
+  expect(tokenSecret(parent).metadata.ownerReferences).toBeUndefined();
+  const destroyed = parentOf(signer({ deletionPolicy: 'Delete' }));
   expect(pinSecret(destroyed).metadata.ownerReferences?.[0]?.uid).toBe('uid-of-signer');
 });
 
 it('token Job and Postgres pods lack the label that selects signing gateways', () => {
-  for (const object of [tokenJob(frame, plan), postgresStatefulSet(frame, database)]) {
+  for (const object of [tokenJob(parent, plan), postgresStatefulSet(parent, database)]) {
     expect(Object.keys(object.spec.template.metadata!.labels!)).not.toContain('quorum-operator.io/signer');
   }
 });
 
 it("the database is scheduled only in the organization's allowed regions", () => {
-  const spec = (regions: string[]) => postgresStatefulSet(frame, { ...database, regions }).spec.template.spec;
+  const spec = (regions: string[]) => postgresStatefulSet(parent, { ...database, regions }).spec.template.spec;
   expect(spec([])).not.toHaveProperty('affinity');
   const terms = spec(['eu-2', 'eu-1']).affinity!.nodeAffinity!.requiredDuringSchedulingIgnoredDuringExecution;
   expect(terms!.nodeSelectorTerms).toEqual([
@@ -111,16 +111,16 @@ it("the database is scheduled only in the organization's allowed regions", () =>
 });
 
 it("the database is in directory data of its PVC, as in 0.1.0, and outside the official images' VOLUME", () => {
-  const { volumeMounts } = postgresStatefulSet(frame, database).spec.template.spec.containers[0]!;
+  const { volumeMounts } = postgresStatefulSet(parent, database).spec.template.spec.containers[0]!;
   const claim = volumeMounts!.find(({ name }) => name === 'data')!;
   expect(claim).not.toHaveProperty('subPath');
-  expect(postgresConfigMap(frame).data!['start.sh']).toContain(`\ndata=${claim.mountPath}/data\n`);
+  expect(postgresConfigMap(parent).data!['start.sh']).toContain(`\ndata=${claim.mountPath}/data\n`);
   // The VOLUME is /var/lib/postgresql/data up to version 17, and /var/lib/postgresql from 18.
   expect(claim.mountPath).not.toMatch(/^\/var(\/|$)/);
 });
 
 it('every container is non-root and unprivileged, with a read-only root filesystem', () => {
-  for (const object of [tokenJob(frame, plan), postgresStatefulSet(frame, database)]) {
+  for (const object of [tokenJob(parent, plan), postgresStatefulSet(parent, database)]) {
     const { initContainers = [], containers } = object.spec.template.spec;
     for (const container of [...initContainers, ...containers]) {
       expect(container.securityContext).toMatchObject({
@@ -134,7 +134,7 @@ it('every container is non-root and unprivileged, with a read-only root filesyst
 });
 
 it('the key-opening URL also resolves to gateways that are not ready', () => {
-  const { metadata, spec } = signerOpsService(frame);
+  const { metadata, spec } = signerOpsService(parent);
   expect(keyOpeningUrl('alpha-signer', 'demo-alpha')).toBe(`https://${metadata.name}.${metadata.namespace}.svc:9443`);
   expect(spec).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true });
 });

@@ -9,19 +9,19 @@ import {
   policySettings,
 } from '@quorum-operator/common/policies/document.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type SignerFrame, signerLabels } from '../frame.ts';
+import { type SignerParent, signerLabels } from '../parent.ts';
 
 /** Mounted as a directory, so that gateways see changes without a restart. */
-export function policiesConfigMap(frame: SignerFrame, spec: HsmSigner['spec']): ConfigMap {
+export function policiesConfigMap(parent: SignerParent, spec: HsmSigner['spec']): ConfigMap {
   const policies = policiesDocument(spec.policies, policySettings(spec));
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      name: objectNames.policies(frame.name),
-      namespace: frame.namespace,
-      labels: signerLabels(frame, 'signer-token'),
-      owner: frame.owner,
+      name: objectNames.policies(parent.name),
+      namespace: parent.namespace,
+      labels: signerLabels(parent, 'signer-token'),
+      owner: parent.owner,
     },
     { data: { [POLICIES_FILE]: policies, [ACCOUNTS_FILE]: accountsDocument(spec.keys) } },
   );

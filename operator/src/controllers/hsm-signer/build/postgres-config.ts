@@ -2,7 +2,7 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { DATABASE, DATABASE_USER } from '../../../domain/gateway/signer.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type SignerFrame, signerLabels } from '../frame.ts';
+import { type SignerParent, signerLabels } from '../parent.ts';
 
 export const postgresPaths = {
   config: '/etc/quorum/postgres',
@@ -128,25 +128,25 @@ exec postgres -D "$data" -c config_file=${postgresPaths.config}/postgresql.conf
 `;
 
 /** The files whose change restarts the database. The probe's rule can wait for the next start or reload. */
-export function postgresFiles(frame: SignerFrame): Record<string, string> {
+export function postgresFiles(parent: SignerParent): Record<string, string> {
   return {
     'pg_hba.conf': clientAuthentication,
-    'pg_ident.conf': `signers ${databaseCommonName(frame.name)} ${DATABASE_USER}\n`,
+    'pg_ident.conf': `signers ${databaseCommonName(parent.name)} ${DATABASE_USER}\n`,
     'postgresql.conf': settings,
     'start.sh': start,
   };
 }
 
-export function postgresConfigMap(frame: SignerFrame): ConfigMap {
+export function postgresConfigMap(parent: SignerParent): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      name: objectNames.postgres(frame.name),
-      namespace: frame.namespace,
-      labels: signerLabels(frame, 'postgres'),
-      owner: frame.owner,
+      name: objectNames.postgres(parent.name),
+      namespace: parent.namespace,
+      labels: signerLabels(parent, 'postgres'),
+      owner: parent.owner,
     },
-    { data: { ...postgresFiles(frame), 'pg_hba.conf': clientAuthentication + probeRule } },
+    { data: { ...postgresFiles(parent), 'pg_hba.conf': clientAuthentication + probeRule } },
   );
 }

@@ -20,7 +20,7 @@ import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/for
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { signer } from '../../../../test/hsm-signer/fixtures.ts';
-import { frameOf } from '../frame.ts';
+import { parentOf } from '../parent.ts';
 import { postgresStatefulSet } from './postgres.ts';
 import { databaseCommonName, postgresConfigMap, postgresPaths } from './postgres-config.ts';
 
@@ -101,7 +101,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
       dnsNames: ['localhost'],
       usages: ['server'],
     });
-    const config = postgresConfigMap(frameOf(signer())).data!;
+    const config = postgresConfigMap(parentOf(signer())).data!;
     const moved = (text: string) =>
       Object.values(postgresPaths)
         .sort((a, b) => b.length - a.length)
@@ -176,7 +176,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
   it('passes its probes without a passwd entry, and logs no error for them', async () => {
     await expect(run('id', ['-un'], asInPod)).rejects.toThrow();
     const plan = { image: 'postgres:15', storage: { size: '1Gi' }, regions: [] } as const;
-    const [container] = postgresStatefulSet(frameOf(signer()), plan).spec.template.spec.containers;
+    const [container] = postgresStatefulSet(parentOf(signer()), plan).spec.template.spec.containers;
     const here: Record<string, string> = { [postgresPaths.run]: localPath(postgresPaths.run), 5432: String(port) };
     for (const probe of ['startupProbe', 'readinessProbe', 'livenessProbe'] as const) {
       const [program, ...args] = container![probe]!.exec!.command!.map((arg) => here[arg] ?? arg);

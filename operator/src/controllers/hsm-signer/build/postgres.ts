@@ -8,7 +8,7 @@ import { REPORT_ERRORS } from '../../../domain/workload/pod-status/log-error.ts'
 import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
 import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
-import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
+import { type SignerParent, signerLabels, signerSelector } from '../parent.ts';
 import { postgresFiles, postgresPaths } from './postgres-config.ts';
 
 export interface PostgresPlan {
@@ -21,53 +21,53 @@ export interface PostgresPlan {
 /** Pod annotation that changes the pod template whenever the settings change. */
 const CONFIG_ANNOTATION = 'quorum-operator.io/config-hash';
 
-function head<Kind extends string>(frame: SignerFrame, apiVersion: string, kind: Kind) {
+function head<Kind extends string>(parent: SignerParent, apiVersion: string, kind: Kind) {
   return {
     apiVersion,
     kind,
-    name: objectNames.postgres(frame.name),
-    namespace: frame.namespace,
-    labels: signerLabels(frame, 'postgres'),
-    owner: frame.owner,
+    name: objectNames.postgres(parent.name),
+    namespace: parent.namespace,
+    labels: signerLabels(parent, 'postgres'),
+    owner: parent.owner,
   };
 }
 
-export function postgresService(frame: SignerFrame): Service {
-  return manifest(head(frame, 'v1', 'Service'), {
+export function postgresService(parent: SignerParent): Service {
+  return manifest(head(parent, 'v1', 'Service'), {
     spec: {
       type: 'ClusterIP',
-      selector: signerSelector(frame, 'postgres'),
+      selector: signerSelector(parent, 'postgres'),
       ports: [{ name: 'postgres', port: ports.postgres, targetPort: ports.postgres, protocol: 'TCP' }],
     },
   });
 }
 
-export function postgresNetworkPolicy(frame: SignerFrame): NetworkPolicy {
-  return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy'), { spec: postgresPolicySpec(frame.name) });
+export function postgresNetworkPolicy(parent: SignerParent): NetworkPolicy {
+  return manifest(head(parent, 'networking.k8s.io/v1', 'NetworkPolicy'), { spec: postgresPolicySpec(parent.name) });
 }
 
 /** For Development only. Uses `OnDelete`, so this controller decides when the pod restarts. */
-export function postgresStatefulSet(frame: SignerFrame, plan: PostgresPlan): StatefulSet {
-  const podLabels = signerLabels(frame, 'postgres');
-  const config = shortHash(stableJson(postgresFiles(frame)));
-  return manifest(head(frame, 'apps/v1', 'StatefulSet'), {
+export function postgresStatefulSet(parent: SignerParent, plan: PostgresPlan): StatefulSet {
+  const podLabels = signerLabels(parent, 'postgres');
+  const config = shortHash(stableJson(postgresFiles(parent)));
+  return manifest(head(parent, 'apps/v1', 'StatefulSet'), {
     spec: {
       replicas: 1,
-      serviceName: objectNames.postgres(frame.name),
+      serviceName: objectNames.postgres(parent.name),
       podManagementPolicy: 'Parallel',
       revisionHistoryLimit: 2,
       updateStrategy: { type: 'OnDelete' },
       persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
-      selector: { matchLabels: signerSelector(frame, 'postgres') },
+      selector: { matchLabels: signerSelector(parent, 'postgres') },
       template: {
         metadata: { labels: podLabels, annotations: { [CONFIG_ANNOTATION]: config } },
         spec: {
           ...podDefaults(uids.postgres),
-          ...podAffinity({ ...frame, regions: plan.regions }),
+          ...podAffinity({ ...parent, regions: plan.regions }),
           shareProcessNamespace: false,
           terminationGracePeriodSeconds: 60,
           containers: [container(plan)],
-          volumes: volumes(frame),
+          volumes: volumes(parent),
         },
       },
       volumeClaimTemplates: [dataClaim(plan)],
@@ -115,11 +115,11 @@ function container(plan: PostgresPlan): Container {
   };
 }
 
-function volumes(frame: SignerFrame): Volume[] {
+function volumes(parent: SignerParent): Volume[] {
   return [
-    { name: 'config', configMap: { name: objectNames.postgres(frame.name), defaultMode: 0o444 } },
+    { name: 'config', configMap: { name: objectNames.postgres(parent.name), defaultMode: 0o444 } },
     // Secret files belong to root and the pod's group. Postgres accepts such a key file with a mode up to 0640.
-    { name: 'tls', secret: { secretName: objectNames.postgresTls(frame.name), defaultMode: SECRET_MODE } },
+    { name: 'tls', secret: { secretName: objectNames.postgresTls(parent.name), defaultMode: SECRET_MODE } },
     { name: 'organization-ca', configMap: { name: objectNames.organizationCa, defaultMode: 0o444 } },
     { name: 'run', emptyDir: { sizeLimit: '8Mi' } },
     { name: 'tmp', emptyDir: { sizeLimit: '256Mi' } },

@@ -4,7 +4,7 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { secretData } from '../../../domain/pki/secrets.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type SignerFrame, signerLabels } from '../frame.ts';
+import { type SignerParent, signerLabels } from '../parent.ts';
 import { PIN_KEYS } from '../readings.ts';
 
 /** Generates a 192-bit PIN from characters that every token accepts. */
@@ -13,32 +13,32 @@ export function generatePin(): string {
 }
 
 /** Created once and never overwritten. Outlives the HsmSigner unless `deletionPolicy` is Delete. */
-export function pinSecret(frame: SignerFrame, pin: () => string = generatePin): Secret {
+export function pinSecret(parent: SignerParent, pin: () => string = generatePin): Secret {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Secret',
-      name: objectNames.pin(frame.name),
-      namespace: frame.namespace,
-      labels: signerLabels(frame, 'signer-token'),
+      name: objectNames.pin(parent.name),
+      namespace: parent.namespace,
+      labels: signerLabels(parent, 'signer-token'),
       annotations: NO_PRUNE_MARKS,
-      owner: frame.keyOwner,
+      owner: parent.keyOwner,
     },
     { type: 'Opaque', data: secretData(Object.fromEntries(PIN_KEYS.map((key) => [key, pin()]))) },
   );
 }
 
 /** Created empty, because the token Job may patch this Secret but cannot create any. */
-export function tokenSecret(frame: SignerFrame): Secret {
+export function tokenSecret(parent: SignerParent): Secret {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Secret',
-      name: objectNames.token(frame.name),
-      namespace: frame.namespace,
-      labels: signerLabels(frame, 'signer-token'),
+      name: objectNames.token(parent.name),
+      namespace: parent.namespace,
+      labels: signerLabels(parent, 'signer-token'),
       annotations: NO_PRUNE_MARKS,
-      owner: frame.keyOwner,
+      owner: parent.keyOwner,
     },
     { type: 'Opaque' },
   );

@@ -1,24 +1,24 @@
 import { GATEWAY, labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type SignerFrame, signerLabels } from '../frame.ts';
+import { type SignerParent, signerLabels } from '../parent.ts';
 
 /** Selects all ready signing gateways, so that no client depends on one node. */
-export function signerService(frame: SignerFrame): Service {
+export function signerService(parent: SignerParent): Service {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Service',
-      name: frame.name,
-      namespace: frame.namespace,
-      labels: signerLabels(frame, 'signer-token'),
-      owner: frame.owner,
+      name: parent.name,
+      namespace: parent.namespace,
+      labels: signerLabels(parent, 'signer-token'),
+      owner: parent.owner,
     },
     {
       spec: {
         type: 'ClusterIP',
         ipFamilyPolicy: 'PreferDualStack',
-        selector: { [labels.signer]: frame.name },
+        selector: { [labels.signer]: parent.name },
         ports: [{ name: GATEWAY, port: ports.gateway, targetPort: ports.gateway, protocol: 'TCP' }],
       },
     },
@@ -29,22 +29,22 @@ export function signerService(frame: SignerFrame): Service {
  * Builds Service `<signer>-ops` for the ops ports of all signing gateways, ready or not. Tessera has its keys unsealed
  * there, and a node is not ready until its Tessera is. The Service is headless so that a client can try each gateway.
  */
-export function signerOpsService(frame: SignerFrame): Service {
+export function signerOpsService(parent: SignerParent): Service {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Service',
-      name: objectNames.signerOps(frame.name),
-      namespace: frame.namespace,
-      labels: signerLabels(frame, 'signer-token'),
-      owner: frame.owner,
+      name: objectNames.signerOps(parent.name),
+      namespace: parent.namespace,
+      labels: signerLabels(parent, 'signer-token'),
+      owner: parent.owner,
     },
     {
       spec: {
         type: 'ClusterIP',
         clusterIP: 'None',
         publishNotReadyAddresses: true,
-        selector: { [labels.signer]: frame.name },
+        selector: { [labels.signer]: parent.name },
         ports: [{ name: 'ops', port: ports.ops, targetPort: ports.ops, protocol: 'TCP' }],
       },
     },

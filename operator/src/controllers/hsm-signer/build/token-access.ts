@@ -2,56 +2,56 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { NetworkPolicy, Role, RoleBinding, ServiceAccount } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { type PolicyRule, peersOfHost, policySpec } from '../../../domain/workload/networking/network-policy.ts';
-import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
 import type { ApiServerAddress } from '../observation.ts';
+import { type SignerParent, signerLabels, signerSelector } from '../parent.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
-function head<Kind extends string>(frame: SignerFrame, apiVersion: string, kind: Kind) {
+function head<Kind extends string>(parent: SignerParent, apiVersion: string, kind: Kind) {
   return {
     apiVersion,
     kind,
-    name: objectNames.token(frame.name),
-    namespace: frame.namespace,
-    labels: signerLabels(frame, 'signer-token'),
-    owner: frame.owner,
+    name: objectNames.token(parent.name),
+    namespace: parent.namespace,
+    labels: signerLabels(parent, 'signer-token'),
+    owner: parent.owner,
   };
 }
 
-export function tokenServiceAccount(frame: SignerFrame): ServiceAccount {
-  return manifest(head(frame, 'v1', 'ServiceAccount'), { automountServiceAccountToken: false });
+export function tokenServiceAccount(parent: SignerParent): ServiceAccount {
+  return manifest(head(parent, 'v1', 'ServiceAccount'), { automountServiceAccountToken: false });
 }
 
-export function tokenRole(frame: SignerFrame): Role {
-  return manifest(head(frame, `${RBAC}/v1`, 'Role'), {
+export function tokenRole(parent: SignerParent): Role {
+  return manifest(head(parent, `${RBAC}/v1`, 'Role'), {
     rules: [
       {
         apiGroups: [''],
         resources: ['secrets'],
-        resourceNames: [objectNames.token(frame.name)],
+        resourceNames: [objectNames.token(parent.name)],
         verbs: ['get', 'patch'],
       },
     ],
   });
 }
 
-export function tokenRoleBinding(frame: SignerFrame): RoleBinding {
-  const name = objectNames.token(frame.name);
-  return manifest(head(frame, `${RBAC}/v1`, 'RoleBinding'), {
+export function tokenRoleBinding(parent: SignerParent): RoleBinding {
+  const name = objectNames.token(parent.name);
+  return manifest(head(parent, `${RBAC}/v1`, 'RoleBinding'), {
     roleRef: { apiGroup: RBAC, kind: 'Role', name },
-    subjects: [{ kind: 'ServiceAccount', name, namespace: frame.namespace }],
+    subjects: [{ kind: 'ServiceAccount', name, namespace: parent.namespace }],
   });
 }
 
 export function tokenNetworkPolicy(
-  frame: SignerFrame,
+  parent: SignerParent,
   apiServer: readonly ApiServerAddress[],
   hsm: readonly PolicyRule[],
 ): NetworkPolicy {
   const server = apiServer.map(
     ({ address, port }): PolicyRule => ({ peers: address ? peersOfHost(address) : [], anyPeer: !address, port }),
   );
-  return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy'), {
-    spec: policySpec(signerSelector(frame, 'signer-token'), [], [...server, ...hsm]),
+  return manifest(head(parent, 'networking.k8s.io/v1', 'NetworkPolicy'), {
+    spec: policySpec(signerSelector(parent, 'signer-token'), [], [...server, ...hsm]),
   });
 }

@@ -9,8 +9,8 @@ import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
 import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
 import { containerResources } from '../../../domain/workload/sizing/resources.ts';
-import { type SignerFrame, signerLabels } from '../frame.ts';
 import { GENERATION_ANNOTATION, PIN_RECORD_ANNOTATION, PIN_VERSION_ANNOTATION } from '../observation.ts';
+import { type SignerParent, signerLabels } from '../parent.ts';
 
 /** Identifies a PKCS#11 token. Without a serial, the label must be unique. */
 interface TokenName {
@@ -54,7 +54,7 @@ const SERVICE_KEY_LABEL = 'service';
 const TOKEN_SECONDS = 600;
 
 /** Contains the paths of PIN files, never a PIN. */
-export function tokenConfig(frame: SignerFrame, plan: TokenPlan): TokenConfig {
+export function tokenConfig(parent: SignerParent, plan: TokenPlan): TokenConfig {
   return {
     modulePath: moduleFile(plan.module),
     ...(plan.module.softhsm
@@ -65,7 +65,7 @@ export function tokenConfig(frame: SignerFrame, plan: TokenPlan): TokenConfig {
     service: { ...tokenName(plan.service), keys: [{ name: 'service', label: SERVICE_KEY_LABEL }], sealing: true },
     ...(plan.exportable ? { exportable: true } : {}),
     ...(plan.replacement ? { replacement: plan.replacement } : {}),
-    secret: { namespace: frame.namespace, name: objectNames.token(frame.name) },
+    secret: { namespace: parent.namespace, name: objectNames.token(parent.name) },
     apiServer: { tokenFile: `${paths.apiServer}/token`, caFile: `${paths.apiServer}/ca.crt` },
   };
 }
@@ -83,17 +83,17 @@ function tokenName({ label, serial }: TokenName): { label: string; serial?: stri
   return serial === undefined ? { label } : { label, serial };
 }
 
-export function tokenConfigMap(frame: SignerFrame, plan: TokenPlan): ConfigMap {
+export function tokenConfigMap(parent: SignerParent, plan: TokenPlan): ConfigMap {
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      name: objectNames.token(frame.name),
-      namespace: frame.namespace,
-      labels: signerLabels(frame, 'signer-token'),
-      owner: frame.owner,
+      name: objectNames.token(parent.name),
+      namespace: parent.namespace,
+      labels: signerLabels(parent, 'signer-token'),
+      owner: parent.owner,
     },
-    { data: { 'config.json': `${stableJson(tokenConfig(frame, plan), 2)}\n` } },
+    { data: { 'config.json': `${stableJson(tokenConfig(parent, plan), 2)}\n` } },
   );
 }
 
@@ -104,16 +104,16 @@ export function tokenConfigMap(frame: SignerFrame, plan: TokenPlan): ConfigMap {
  * The Job is created, not applied, because a Job's template is immutable. Reruns leave existing keys unchanged. A
  * rejected PIN fails the Job without retries, because tokens lock after a few wrong PINs.
  */
-export function tokenJob(frame: SignerFrame, plan: TokenPlan): Job {
-  const labels = signerLabels(frame, 'signer-token');
+export function tokenJob(parent: SignerParent, plan: TokenPlan): Job {
+  const labels = signerLabels(parent, 'signer-token');
   return manifest(
     {
       apiVersion: 'batch/v1',
       kind: 'Job',
-      name: objectNames.token(frame.name),
-      namespace: frame.namespace,
+      name: objectNames.token(parent.name),
+      namespace: parent.namespace,
       labels,
-      owner: frame.owner,
+      owner: parent.owner,
       annotations: {
         [PIN_VERSION_ANNOTATION]: plan.pinVersion ?? '',
         ...(plan.pinRecord === undefined ? {} : { [PIN_RECORD_ANNOTATION]: plan.pinRecord }),
@@ -141,12 +141,12 @@ export function tokenJob(frame: SignerFrame, plan: TokenPlan): Job {
           spec: {
             ...podDefaults(uids.sidecar),
             shareProcessNamespace: false,
-            serviceAccountName: objectNames.token(frame.name),
+            serviceAccountName: objectNames.token(parent.name),
             restartPolicy: 'Never',
             terminationGracePeriodSeconds: 5,
-            initContainers: jobInitContainers(frame.environment, plan.module, plan.sidecarImage),
-            containers: [container(frame, plan)],
-            volumes: volumes(frame, plan),
+            initContainers: jobInitContainers(parent.environment, plan.module, plan.sidecarImage),
+            containers: [container(parent, plan)],
+            volumes: volumes(parent, plan),
           },
         },
       },
@@ -154,7 +154,7 @@ export function tokenJob(frame: SignerFrame, plan: TokenPlan): Job {
   );
 }
 
-function container(frame: SignerFrame, plan: TokenPlan): Container {
+function container(parent: SignerParent, plan: TokenPlan): Container {
   const { environment } = plan.module;
   return {
     name: 'token-init',
@@ -167,7 +167,7 @@ function container(frame: SignerFrame, plan: TokenPlan): Container {
         ? Object.entries(environment).map(([name, value]): EnvVar => ({ name, value }))
         : undefined,
     securityContext: containerSecurityContext(uids.sidecar),
-    resources: containerResources('init', frame.environment),
+    resources: containerResources('init', parent.environment),
     volumeMounts: [
       { name: 'config', mountPath: paths.config, readOnly: true },
       ...moduleMounts(plan.module),
@@ -179,9 +179,9 @@ function container(frame: SignerFrame, plan: TokenPlan): Container {
   };
 }
 
-function volumes(frame: SignerFrame, plan: TokenPlan): Volume[] {
+function volumes(parent: SignerParent, plan: TokenPlan): Volume[] {
   return [
-    { name: 'config', configMap: { name: objectNames.token(frame.name), defaultMode: 0o444 } },
+    { name: 'config', configMap: { name: objectNames.token(parent.name), defaultMode: 0o444 } },
     ...moduleVolumes(plan.module),
     { name: 'pin', secret: { secretName: plan.pinSecret, defaultMode: SECRET_MODE } },
     // Keep the unpacked token in memory, off the Kubernetes node's disk.

@@ -47,7 +47,7 @@ import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
 import { sidecarContainer } from '../../../domain/workload/pod-template/sidecar.ts';
 import type { Requirements } from '../../../domain/workload/sizing/resources.ts';
-import { type SignerFrame, signerLabels, signerSelector } from '../frame.ts';
+import { type SignerParent, signerLabels, signerSelector } from '../parent.ts';
 
 /** The gateway exits within 29 s. It keeps serving after SIGTERM until its endpoint is removed, so it needs no preStop hook. */
 const GRACE_SECONDS = 30;
@@ -64,19 +64,19 @@ export interface DeploymentPlan {
   readonly regions: readonly string[];
 }
 
-function head<Kind extends string>(frame: SignerFrame, apiVersion: string, kind: Kind, name = frame.name) {
-  const { namespace, owner } = frame;
-  return { apiVersion, kind, name, namespace, labels: signerLabels(frame, 'signer'), owner };
+function head<Kind extends string>(parent: SignerParent, apiVersion: string, kind: Kind, name = parent.name) {
+  const { namespace, owner } = parent;
+  return { apiVersion, kind, name, namespace, labels: signerLabels(parent, 'signer'), owner };
 }
 
 /** Lists the organization's node gateways and the member directory. Both can change without a restart. */
 export function gatewaysConfigMap(
-  frame: SignerFrame,
+  parent: SignerParent,
   gateways: readonly OtherGateway[],
   directory: MemberDirectory | undefined,
   tesseraStates?: readonly TesseraState[],
 ): ConfigMap {
-  return manifest(head(frame, 'v1', 'ConfigMap', objectNames.gateways(frame.name)), {
+  return manifest(head(parent, 'v1', 'ConfigMap', objectNames.gateways(parent.name)), {
     data: {
       [GATEWAYS_KEY]: gatewaysJson(gateways),
       ...(directory ? { [MEMBERS_KEY]: membersJson(directory) } : {}),
@@ -89,8 +89,8 @@ export function gatewaysConfigMap(
  * Builds the immutable Secret `<signer>-door-<hash>`, so a new configuration changes the pod template. These gateways
  * observe the ledger for the organization, because only they have its database.
  */
-export function signerGatewaySecret(frame: SignerFrame, plan: GatewayPlan): Secret {
-  const config = gatewayConfig({ ...frame, role: 'Member' }, plan);
+export function signerGatewaySecret(parent: SignerParent, plan: GatewayPlan): Secret {
+  const config = gatewayConfig({ ...parent, role: 'Member' }, plan);
   const signerConfig: GatewayConfigInput = {
     ...config,
     node: { ...config.node, role: 'Signer' },
@@ -102,7 +102,7 @@ export function signerGatewaySecret(frame: SignerFrame, plan: GatewayPlan): Secr
       ],
     },
   };
-  const metadata = head(frame, 'v1', 'Secret', gatewayConfigName(frame.name, signerConfig));
+  const metadata = head(parent, 'v1', 'Secret', gatewayConfigName(parent.name, signerConfig));
   return manifest(
     { ...metadata, labels: { ...metadata.labels, [GATEWAY_CONFIG_LABEL]: GATEWAY } },
     { type: 'Opaque', immutable: true, data: base64Values({ [`${GATEWAY}.json`]: stableJson(signerConfig) }) },
@@ -110,31 +110,31 @@ export function signerGatewaySecret(frame: SignerFrame, plan: GatewayPlan): Secr
 }
 
 export function signerDeployment(
-  frame: SignerFrame,
+  parent: SignerParent,
   plan: Omit<DeploymentPlan, 'gateway'>,
   gatewaySecret: string,
 ): Deployment {
-  const podLabels = { ...signerLabels(frame, 'signer'), [labels.signer]: frame.name };
-  return manifest(head(frame, 'apps/v1', 'Deployment'), {
+  const podLabels = { ...signerLabels(parent, 'signer'), [labels.signer]: parent.name };
+  return manifest(head(parent, 'apps/v1', 'Deployment'), {
     spec: {
       replicas: plan.replicas ?? DEFAULT_REPLICAS,
       revisionHistoryLimit: 1,
       minReadySeconds: 5,
       // No surge pod: few Kubernetes nodes may be eligible to run the signer.
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } },
-      selector: { matchLabels: signerSelector(frame, 'signer') },
-      template: { metadata: { labels: podLabels }, spec: podSpec(frame, plan, gatewaySecret) },
+      selector: { matchLabels: signerSelector(parent, 'signer') },
+      template: { metadata: { labels: podLabels }, spec: podSpec(parent, plan, gatewaySecret) },
     },
   });
 }
 
-function podSpec(frame: SignerFrame, plan: Omit<DeploymentPlan, 'gateway'>, gatewaySecret: string): PodSpec {
+function podSpec(parent: SignerParent, plan: Omit<DeploymentPlan, 'gateway'>, gatewaySecret: string): PodSpec {
   // The gateway is the pod's main container here, not a native sidecar.
   const { restartPolicy: _, ...container } = sidecarContainer({
     name: GATEWAY,
     image: plan.sidecarImage,
     configFile: `${gatewayPaths.config}/${GATEWAY}.json`,
-    environment: frame.environment,
+    environment: parent.environment,
     resources: plan.resources,
     env: [issuersVariable],
     ports: [{ name: GATEWAY, containerPort: ports.gateway }, ...(plan.external ?? []).map(listenerPort)],
@@ -153,16 +153,16 @@ function podSpec(frame: SignerFrame, plan: Omit<DeploymentPlan, 'gateway'>, gate
   return {
     ...podDefaults(uids.sidecar),
     terminationGracePeriodSeconds: GRACE_SECONDS,
-    affinity: affinity(frame, plan.regions),
-    initContainers: moduleContainers(frame.environment, plan.volumes.module),
+    affinity: affinity(parent, plan.regions),
+    initContainers: moduleContainers(parent.environment, plan.volumes.module),
     containers: [container],
     volumes: [
       secret(`${GATEWAY}-config`, gatewaySecret),
-      issuersVolume(frame.name),
-      secret('tls', objectNames.tls(frame.name)),
+      issuersVolume(parent.name),
+      secret('tls', objectNames.tls(parent.name)),
       configMap('operator-ca', objectNames.operatorCa),
       configMap('organization-ca', objectNames.organizationCa),
-      configMap(`${GATEWAY}s`, objectNames.gateways(frame.name)),
+      configMap(`${GATEWAY}s`, objectNames.gateways(parent.name)),
       { name: 'door-tmp', emptyDir: { sizeLimit: '64Mi' } },
       ...(plan.external ?? []).map(listenerVolume),
       ...signerVolumes(plan.volumes),
@@ -170,30 +170,30 @@ function podSpec(frame: SignerFrame, plan: Omit<DeploymentPlan, 'gateway'>, gate
   };
 }
 
-function affinity(frame: SignerFrame, regions: readonly string[]): Affinity {
-  const { affinity: { nodeAffinity } = {} } = podAffinity({ ...frame, regions });
+function affinity(parent: SignerParent, regions: readonly string[]): Affinity {
+  const { affinity: { nodeAffinity } = {} } = podAffinity({ ...parent, regions });
   const term: PodAffinityTerm = {
     topologyKey: 'kubernetes.io/hostname',
-    labelSelector: { matchLabels: signerSelector(frame, 'signer') },
+    labelSelector: { matchLabels: signerSelector(parent, 'signer') },
   };
   const podAntiAffinity: Affinity['podAntiAffinity'] =
-    frame.environment === 'Production'
+    parent.environment === 'Production'
       ? { requiredDuringSchedulingIgnoredDuringExecution: [term] }
       : { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: term }] };
   return { nodeAffinity: nodeAffinity || undefined, podAntiAffinity };
 }
 
-export function signerNetworkPolicy(frame: SignerFrame, inputs: SignerAccessInputs): NetworkPolicy {
-  return manifest(head(frame, 'networking.k8s.io/v1', 'NetworkPolicy'), { spec: signerPolicySpec(inputs) });
+export function signerNetworkPolicy(parent: SignerParent, inputs: SignerAccessInputs): NetworkPolicy {
+  return manifest(head(parent, 'networking.k8s.io/v1', 'NetworkPolicy'), { spec: signerPolicySpec(inputs) });
 }
 
-export function signerDisruptionBudget(frame: SignerFrame): PodDisruptionBudget {
-  return manifest(head(frame, 'policy/v1', 'PodDisruptionBudget'), {
+export function signerDisruptionBudget(parent: SignerParent): PodDisruptionBudget {
+  return manifest(head(parent, 'policy/v1', 'PodDisruptionBudget'), {
     spec: {
       maxUnavailable: 1,
       // By default, a signer without a Ready pod would block every drain.
       unhealthyPodEvictionPolicy: 'AlwaysAllow',
-      selector: { matchLabels: signerSelector(frame, 'signer') },
+      selector: { matchLabels: signerSelector(parent, 'signer') },
     },
   });
 }

@@ -14,8 +14,8 @@ import { serviceNames } from '../../../domain/workload/networking/service-names.
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import { SIGNER_SCRAPE_NAME } from '../../../domain/workload/pod-template/scrape.ts';
 import { withRunningResources } from '../../../domain/workload/sizing/running-resources.ts';
-import { frameOf, type SignerFrame, signerLabels } from '../frame.ts';
 import type { DeploymentObservation, SignerObservation } from '../observation.ts';
+import { parentOf, type SignerParent, signerLabels } from '../parent.ts';
 import {
   gatewaysConfigMap,
   signerDeployment,
@@ -36,11 +36,11 @@ export async function applyDeployment(
   deps: ChildDeps,
   observation: SignerObservation,
 ): Promise<{ certificates: EnsuredCertificate[]; reading: Pick<DeploymentObservation, 'deployment' | 'changing'> }> {
-  const frame = frameOf(observation.signer);
-  const { namespace, name } = frame;
+  const parent = parentOf(observation.signer);
+  const { namespace, name } = parent;
   const { gateways = [], directory, tesseraStates } = observation.pods ?? {};
   if (observation.signer.spec.placement !== 'Deployment') {
-    await removeDeployment(deps, frame);
+    await removeDeployment(deps, parent);
     return { certificates: [], reading: {} };
   }
   const certificate = await ensureCertificate(deps, {
@@ -51,20 +51,20 @@ export async function applyDeployment(
       ...serviceNames(name, namespace, deps.config.clusterDomain),
       ...(deps.config.monitoringNamespace === undefined ? [] : [SIGNER_SCRAPE_NAME]),
     ],
-    uris: [certificateUri(frame.consortium, frame.organization, 'node', name)],
+    uris: [certificateUri(parent.consortium, parent.organization, 'node', name)],
     usages: ['server', 'client'],
-    labels: signerLabels(frame, 'signer'),
-    owner: frame.owner,
+    labels: signerLabels(parent, 'signer'),
+    owner: parent.owner,
   });
   const plan = deploymentPlanOf(observation);
-  const secret = signerGatewaySecret(frame, plan.gateway);
+  const secret = signerGatewaySecret(parent, plan.gateway);
   await Promise.all([
-    apply(deps, CONFIGMAPS, gatewaysConfigMap(frame, gateways, directory, tesseraStates)),
-    apply(deps, PODDISRUPTIONBUDGETS, signerDisruptionBudget(frame)),
+    apply(deps, CONFIGMAPS, gatewaysConfigMap(parent, gateways, directory, tesseraStates)),
+    apply(deps, PODDISRUPTIONBUDGETS, signerDisruptionBudget(parent)),
     deps.applier.createOnly(SECRETS, secret, cached(deps, SECRETS, namespace, secret.metadata.name)),
   ]);
   const built = withPodSettings(
-    signerDeployment(frame, plan, secret.metadata.name),
+    signerDeployment(parent, plan, secret.metadata.name),
     deps.config.podDefaults,
     observation.signer.spec.pod,
   );
@@ -72,14 +72,14 @@ export async function applyDeployment(
     [HSM_DAEMON]: observation.signer.spec.module.daemon?.resources,
   });
   const { object, changed } = await apply(deps, DEPLOYMENTS, desired);
-  await removeOldConfigurations(deps, frame, observation);
+  await removeOldConfigurations(deps, parent, observation);
   // The cached Deployment may predate a change that this process has already applied.
   const changing = changed || !deps.applier.isCurrent(DEPLOYMENTS, desired, object);
   return { certificates: [certificate], reading: { deployment: object, changing } };
 }
 
 export async function applySignerPolicy(deps: ChildDeps, observation: SignerObservation): Promise<void> {
-  await apply(deps, NETWORKPOLICIES, signerNetworkPolicy(frameOf(observation.signer), observation));
+  await apply(deps, NETWORKPOLICIES, signerNetworkPolicy(parentOf(observation.signer), observation));
 }
 
 function apply<T extends KubeObject>(deps: ChildDeps, type: ResourceType<T>, manifest: NoInfer<T>) {
@@ -101,7 +101,7 @@ function cached<T extends KubeObject>(
  */
 async function removeOldConfigurations(
   deps: ChildDeps,
-  { namespace, name }: SignerFrame,
+  { namespace, name }: SignerParent,
   { pods }: SignerObservation,
 ): Promise<void> {
   const live = cached(deps, DEPLOYMENTS, namespace, name);
@@ -126,10 +126,10 @@ function olderThanAMinute({ creationTimestamp }: KubeObject['metadata'], now: Da
 }
 
 /** Cleans up after a change to placement Sidecar. The PodDisruptionBudget remains, but selects no pods. */
-async function removeDeployment(deps: ChildDeps, frame: SignerFrame): Promise<void> {
-  const { namespace, name } = frame;
+async function removeDeployment(deps: ChildDeps, parent: SignerParent): Promise<void> {
+  const { namespace, name } = parent;
   const live = cached(deps, DEPLOYMENTS, namespace, name);
-  const sibling = signerDisruptionBudget(frame);
+  const sibling = signerDisruptionBudget(parent);
   if (!live || !(await deps.applier.remove(DEPLOYMENTS, name, sibling, live))) return;
   for (const [type, child] of [
     [NETWORKPOLICIES, name],

@@ -21,11 +21,11 @@ import {
 } from '../../../../test/quorum-node/testing.ts';
 import { goldenText } from '../../../../test/workload/golden.ts';
 import { inPodSigner } from '../../../domain/gateway/signer.ts';
-import { accessOf, gatewayPlanOf, frameOf as nodeFrameOf, podPlanOf } from '../../quorum-node/plan.ts';
+import { accessOf, gatewayPlanOf, parentOf as nodeParentOf, podPlanOf } from '../../quorum-node/plan.ts';
 import { signerService } from '../build/service.ts';
 import { decide } from '../decide.ts';
-import { frameOf } from '../frame.ts';
 import type { DeploymentObservation, SignerObservation } from '../observation.ts';
+import { parentOf } from '../parent.ts';
 import {
   gatewaysConfigMap,
   signerDeployment,
@@ -67,16 +67,16 @@ const placed = (changes: Partial<SignerObservation> = {}, more: Record<string, u
 function manifests(
   of: SignerObservation,
 ): [Service, NetworkPolicy, PodDisruptionBudget, ConfigMap, Secret, Deployment] {
-  const frame = frameOf(of.signer);
+  const parent = parentOf(of.signer);
   const plan = deploymentPlanOf(of);
-  const secret = signerGatewaySecret(frame, plan.gateway);
+  const secret = signerGatewaySecret(parent, plan.gateway);
   return [
-    signerService(frame),
-    signerNetworkPolicy(frame, of),
-    signerDisruptionBudget(frame),
-    gatewaysConfigMap(frame, of.pods!.gateways, of.pods!.directory),
+    signerService(parent),
+    signerNetworkPolicy(parent, of),
+    signerDisruptionBudget(parent),
+    gatewaysConfigMap(parent, of.pods!.gateways, of.pods!.directory),
     secret,
-    signerDeployment(frame, plan, secret.metadata.name),
+    signerDeployment(parent, plan, secret.metadata.name),
   ];
 }
 
@@ -134,9 +134,9 @@ describe('a signer with placement Deployment', () => {
 
   it('requires separate Kubernetes nodes in Production and prefers them in Development', () => {
     const term = (environment: string) => {
-      const frame = { ...frameOf(placed().signer), environment: environment as 'Production' };
+      const parent = { ...parentOf(placed().signer), environment: environment as 'Production' };
       const plan = deploymentPlanOf(placed());
-      return signerDeployment(frame, plan, 'x').spec.template.spec.affinity!.podAntiAffinity!;
+      return signerDeployment(parent, plan, 'x').spec.template.spec.affinity!.podAntiAffinity!;
     };
     expect(Object.keys(term('Production'))).toEqual(['requiredDuringSchedulingIgnoredDuringExecution']);
     expect(Object.keys(term('Development'))).toEqual(['preferredDuringSchedulingIgnoredDuringExecution']);
@@ -208,6 +208,6 @@ describe('a node that references a signer with placement Deployment', () => {
     expect(gatewayPlanOf(node).signer).toBeUndefined();
     expect(podPlanOf(node, 'x').signer).toBeUndefined();
     expect(accessOf(node).database).toBeUndefined();
-    expect(nodeFrameOf(node).signer).toBeUndefined();
+    expect(nodeParentOf(node).signer).toBeUndefined();
   });
 });

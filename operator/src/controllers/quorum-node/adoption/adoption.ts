@@ -8,7 +8,7 @@ import { withPodSettings } from '../../../domain/workload/pod-template/pod-setti
 import type { Adoption } from '../adoption-verdict.ts';
 import type { NodeObservation } from '../observation.ts';
 import { gethImage, podSettingsOf } from '../observation.ts';
-import { frameOf } from '../plan.ts';
+import { parentOf } from '../plan.ts';
 import { evaluateAdoption, lostPermissions, wasStarted } from './decide.ts';
 import { type AdoptionPlan, adoptionJob, adoptionJobName } from './job.ts';
 
@@ -36,7 +36,7 @@ export async function validateAdoptedData(
     return { kind: 'fits', record };
   // Once the node has started, its own pod has the data open.
   if (!genesis?.configMap || !image || wasStarted(observation)) return undefined;
-  const frame = frameOf(observation);
+  const parent = parentOf(observation);
   const { claimName, path } = adopt;
   const plan = {
     image,
@@ -47,8 +47,8 @@ export async function validateAdoptedData(
     claimName,
     path,
   };
-  const name = adoptionJobName(frame, plan);
-  const namespace = frame.namespace;
+  const name = adoptionJobName(parent, plan);
+  const namespace = parent.namespace;
   const job = deps.informers.of(JOBS).get({ namespace, name });
   if (!job) {
     await createJob(deps, observation, plan);
@@ -80,9 +80,9 @@ export async function validateAdoptedData(
 }
 
 async function createJob(deps: AdoptionDeps, observation: NodeObservation, plan: AdoptionPlan): Promise<void> {
-  const frame = frameOf(observation);
+  const parent = parentOf(observation);
   try {
-    await deps.client.create(JOBS, withPodSettings(adoptionJob(frame, plan), podSettingsOf(observation)));
+    await deps.client.create(JOBS, withPodSettings(adoptionJob(parent, plan), podSettingsOf(observation)));
   } catch (error) {
     if (!(error as { isAlreadyExists?: boolean }).isAlreadyExists) throw error;
   }

@@ -3,7 +3,7 @@ import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { ADOPTION_SCRIPT, adoptionPaths } from '../../../domain/chain-data/script.ts';
 import { shortHash } from '../../../domain/workload/children/hash.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { frameLabels, type NodeFrame } from '../../../domain/workload/children/node-frame.ts';
+import { type NodeParent, nodeLabels } from '../../../domain/workload/children/node-parent.ts';
 import { gethScript } from '../../../domain/workload/pod-template/geth-script.ts';
 import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
 import { containerResources } from '../../../domain/workload/sizing/resources.ts';
@@ -26,26 +26,26 @@ const ADOPTION_LABEL = 'quorum-operator.io/adoption';
 const JOB_TTL_SECONDS = 60;
 
 /** Derives the Job's name from the genesis, PVC and path, so that changing any of them starts a new Job. */
-export function adoptionJobName({ name }: Pick<NodeFrame, 'name'>, plan: AdoptionPlan): string {
+export function adoptionJobName({ name }: Pick<NodeParent, 'name'>, plan: AdoptionPlan): string {
   return `${name}-adopt-${shortHash(`${plan.genesisSha256} ${plan.claimName} ${plan.path}${plan.genesisUid ?? ''}`)}`;
 }
 
 /** Overrides the component label, so that the node's Services and NetworkPolicies do not select the Job's pods. */
-function jobLabels(frame: NodeFrame): Record<string, string> {
-  return { ...frameLabels(frame), 'quorum-operator.io/component': 'adoption', [ADOPTION_LABEL]: 'true' };
+function jobLabels(parent: NodeParent): Record<string, string> {
+  return { ...nodeLabels(parent), 'quorum-operator.io/component': 'adoption', [ADOPTION_LABEL]: 'true' };
 }
 
-export function adoptionJob(frame: NodeFrame, plan: AdoptionPlan): Job {
-  const labels = jobLabels(frame);
+export function adoptionJob(parent: NodeParent, plan: AdoptionPlan): Job {
+  const labels = jobLabels(parent);
   const { data, genesis, scratch, report } = adoptionPaths;
   return manifest(
     {
       apiVersion: 'batch/v1',
       kind: 'Job',
-      name: adoptionJobName(frame, plan),
-      namespace: frame.namespace,
+      name: adoptionJobName(parent, plan),
+      namespace: parent.namespace,
       labels,
-      owner: frame.owner,
+      owner: parent.owner,
     },
     {
       spec: {
@@ -66,7 +66,7 @@ export function adoptionJob(frame: NodeFrame, plan: AdoptionPlan): Job {
                   SCRATCH: scratch,
                   REPORT: report,
                 }),
-                resources: containerResources(plan.compressed ? 'largeGenesis' : 'init', frame.environment),
+                resources: containerResources(plan.compressed ? 'largeGenesis' : 'init', parent.environment),
                 volumeMounts: [
                   {
                     name: 'data',

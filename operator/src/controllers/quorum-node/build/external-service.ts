@@ -2,7 +2,7 @@ import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { serviceSelector } from '../../../domain/workload/children/labels.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { frameLabels, type NodeFrame } from '../../../domain/workload/children/node-frame.ts';
+import { type NodeParent, nodeLabels } from '../../../domain/workload/children/node-parent.ts';
 import { normalizeCidrs } from '../../../domain/workload/networking/cidr.ts';
 import { type ServiceSettings, withSettings } from '../../../domain/workload/networking/external-service.ts';
 
@@ -12,7 +12,7 @@ import { type ServiceSettings, withSettings } from '../../../domain/workload/net
  * node needs peers to become ready.
  */
 export function externalPeerService(
-  frame: NodeFrame,
+  parent: NodeParent,
   type: 'LoadBalancer' | 'NodePort',
   remoteCidrs: readonly string[],
   settings?: ServiceSettings,
@@ -22,10 +22,10 @@ export function externalPeerService(
     {
       apiVersion: 'v1',
       kind: 'Service',
-      name: objectNames.externalPeerService(frame.name),
-      namespace: frame.namespace,
-      labels: frameLabels(frame),
-      owner: frame.owner,
+      name: objectNames.externalPeerService(parent.name),
+      namespace: parent.namespace,
+      labels: nodeLabels(parent),
+      owner: parent.owner,
     },
     {
       spec: {
@@ -35,7 +35,7 @@ export function externalPeerService(
         loadBalancerSourceRanges:
           type === 'LoadBalancer' && remoteCidrs.length > 0 ? normalizeCidrs(remoteCidrs) : undefined,
         publishNotReadyAddresses: true,
-        selector: serviceSelector(frame, 'node'),
+        selector: serviceSelector(parent, 'node'),
         ports: [{ name: 'p2p', port: ports.peer, protocol: 'TCP', targetPort: ports.peer }],
       },
     },

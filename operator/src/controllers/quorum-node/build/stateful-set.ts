@@ -29,10 +29,10 @@ import { TESSERA_TLS_VOLUME } from '../../../domain/tessera/node-link.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import {
   claimLabels,
-  frameLabels,
-  frameSelector,
-  type NodeFrame,
-} from '../../../domain/workload/children/node-frame.ts';
+  type NodeParent,
+  nodeLabels,
+  nodePodSelector,
+} from '../../../domain/workload/children/node-parent.ts';
 import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
 import { sidecarContainer } from '../../../domain/workload/pod-template/sidecar.ts';
@@ -102,34 +102,34 @@ const GENESIS_ANNOTATION = 'quorum-operator.io/genesis-sha256';
  * With `OnDelete`, the pod is replaced only under the rollout lock. The claim template is immutable, so a volume is
  * resized on its PVC instead.
  */
-export function nodeStatefulSet(frame: NodeFrame, plan: PodPlan): StatefulSet {
+export function nodeStatefulSet(parent: NodeParent, plan: PodPlan): StatefulSet {
   return manifest(
     {
       apiVersion: 'apps/v1',
       kind: 'StatefulSet',
-      name: frame.name,
-      namespace: frame.namespace,
-      labels: frameLabels(frame),
+      name: parent.name,
+      namespace: parent.namespace,
+      labels: nodeLabels(parent),
       annotations: {
-        [GENERATION_ANNOTATION]: String(frame.owner.metadata.generation),
+        [GENERATION_ANNOTATION]: String(parent.owner.metadata.generation),
         [IMAGES_ANNOTATION]: imagesKey(plan.images),
       },
-      owner: frame.owner,
+      owner: parent.owner,
     },
     {
       spec: {
         replicas: plan.stopped ? 0 : 1,
-        serviceName: frame.name,
+        serviceName: parent.name,
         podManagementPolicy: 'Parallel',
         revisionHistoryLimit: 1,
         updateStrategy: { type: 'OnDelete' },
         persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
-        selector: { matchLabels: frameSelector(frame) },
+        selector: { matchLabels: nodePodSelector(parent) },
         template: {
-          metadata: { labels: frameLabels(frame), annotations: annotations(plan) },
-          spec: podSpec(frame, plan),
+          metadata: { labels: nodeLabels(parent), annotations: annotations(plan) },
+          spec: podSpec(parent, plan),
         },
-        volumeClaimTemplates: plan.adopt?.mode === 'InPlace' ? undefined : [dataClaim(frame, plan)],
+        volumeClaimTemplates: plan.adopt?.mode === 'InPlace' ? undefined : [dataClaim(parent, plan)],
       },
     },
   );
@@ -148,35 +148,35 @@ function annotations({ genesisSha256, tesseraTls }: PodPlan): Record<string, str
   };
 }
 
-function podSpec(frame: NodeFrame, plan: PodPlan): PodSpec {
+function podSpec(parent: NodeParent, plan: PodPlan): PodSpec {
   const geth = {
     ...plan,
     image: plan.images.geth,
-    environment: frame.environment,
+    environment: parent.environment,
     dataFolder: plan.adopt?.mode === 'InPlace' ? plan.adopt.path : undefined,
   };
   return {
     ...podDefaults(uids.geth),
     terminationGracePeriodSeconds: GRACE_SECONDS,
-    ...podAffinity({ ...frame, regions: plan.regions }),
+    ...podAffinity({ ...parent, regions: plan.regions }),
     // The gateway starts before `geth init` runs, and waits for geth on its own.
     initContainers: [
-      ...(plan.signer ? moduleContainers(frame.environment, plan.signer.module) : []),
-      gatewayContainer(frame, plan),
+      ...(plan.signer ? moduleContainers(parent.environment, plan.signer.module) : []),
+      gatewayContainer(parent, plan),
       ...(plan.adopt?.mode === 'Copy' ? [dataCopy(geth, plan.adopt.path)] : []),
       genesisInit(geth),
     ],
     containers: [gethContainer(geth)],
-    volumes: volumes(frame, plan),
+    volumes: volumes(parent, plan),
   };
 }
 
-function gatewayContainer(frame: NodeFrame, plan: PodPlan): Container {
+function gatewayContainer(parent: NodeParent, plan: PodPlan): Container {
   return sidecarContainer({
     name: GATEWAY,
     image: plan.images.sidecar,
     configFile: `${gatewayPaths.config}/${GATEWAY}.json`,
-    environment: frame.environment,
+    environment: parent.environment,
     resources: plan.gatewayResources,
     hasEmbeddedDatabase: plan.signer?.embeddedDatabaseClaim !== undefined,
     env: [issuersVariable],
@@ -199,19 +199,19 @@ function gatewayContainer(frame: NodeFrame, plan: PodPlan): Container {
 }
 
 /** The node key is mounted only in geth, and the PIN and token only in the gateway. */
-function volumes(frame: NodeFrame, plan: PodPlan): Volume[] {
+function volumes(parent: NodeParent, plan: PodPlan): Volume[] {
   return [
-    configMap(GENESIS_VOLUME, plan.genesisConfigMap ?? objectNames.genesis(frame.consortium)),
-    configMap('peers', objectNames.peers(frame.name)),
-    secret('nodekey', objectNames.nodeKey(frame.name), ['nodekey']),
+    configMap(GENESIS_VOLUME, plan.genesisConfigMap ?? objectNames.genesis(parent.consortium)),
+    configMap('peers', objectNames.peers(parent.name)),
+    secret('nodekey', objectNames.nodeKey(parent.name), ['nodekey']),
     ...(plan.cleanNodeKey ? [{ name: 'nodekey-clean', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } }] : []),
     ...(plan.adopt ? [adoptedVolume(plan.adopt)] : []),
     { name: 'keystore', emptyDir: { sizeLimit: '1Mi' } },
     { name: 'geth-tmp', emptyDir: { sizeLimit: '64Mi' } },
     ...(plan.tesseraSecret ? [secret(TESSERA_TLS_VOLUME, plan.tesseraSecret)] : []),
     secret(`${GATEWAY}-config`, plan.gatewayConfigSecret),
-    issuersVolume(frame.name),
-    secret('tls', objectNames.tls(frame.name)),
+    issuersVolume(parent.name),
+    secret('tls', objectNames.tls(parent.name)),
     configMap('operator-ca', objectNames.operatorCa),
     configMap('organization-ca', objectNames.organizationCa),
     { name: 'door-tmp', emptyDir: { sizeLimit: '64Mi' } },
@@ -229,9 +229,9 @@ function adoptedVolume({ claimName, mode }: NonNullable<PodPlan['adopt']>): Volu
 type ClaimTemplate = NonNullable<StatefulSet['spec']['volumeClaimTemplates']>[number];
 
 /** The claim template is immutable, so it uses only labels that never change. */
-function dataClaim(frame: NodeFrame, plan: PodPlan): ClaimTemplate {
+function dataClaim(parent: NodeParent, plan: PodPlan): ClaimTemplate {
   return {
-    metadata: { name: 'data', labels: claimLabels(frame) },
+    metadata: { name: 'data', labels: claimLabels(parent) },
     spec: {
       accessModes: ['ReadWriteOnce'],
       storageClassName: plan.storage.storageClassName || undefined,

@@ -21,7 +21,7 @@ import { podIsReady, podName, podRevision } from '../../../domain/workload/pod-s
 import { disruptionBudget } from '../build/disruption-budget.ts';
 import { isFresh } from '../health.ts';
 import { type NodeObservation, waitsForTurn } from '../observation.ts';
-import { frameOf } from '../plan.ts';
+import { parentOf } from '../plan.ts';
 import { readLiveClaims, risksOf } from '../retention.ts';
 import { haltState } from './halt-state.ts';
 import { isReverting, replaceableHolder } from './lock-takeover.ts';
@@ -221,7 +221,7 @@ export class Rollouts {
       this.#paired.recordStop(keyOf(observation.node), [observation.pod!]);
       this.#open.set(id, { pod: decision.uid, since: now });
     }
-    await applyBudget(this.#deps, disruptionBudget(frameOf(observation), true));
+    await applyBudget(this.#deps, disruptionBudget(parentOf(observation), true));
     return decision;
   }
 
@@ -231,7 +231,7 @@ export class Rollouts {
    */
   async #closeBudget(id: string, observation: NodeObservation): Promise<'evicted' | 'unused'> {
     this.#open.delete(id);
-    const { metadata, status } = await applyBudget(this.#deps, disruptionBudget(frameOf(observation)));
+    const { metadata, status } = await applyBudget(this.#deps, disruptionBudget(parentOf(observation)));
     const name = podName(metadata.name);
     // An eviction is recorded in the budget before the pod is deleted.
     if (status?.disruptedPods?.[name]) return 'evicted';

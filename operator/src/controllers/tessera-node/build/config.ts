@@ -3,7 +3,7 @@ import type { TesseraKeysConfigInput } from '@quorum-operator/common/contracts/t
 import type { TesseraSidecarConfigInput } from '@quorum-operator/common/contracts/tessera-sidecar-config.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { trustStore } from '../../../domain/pki/trust-store.ts';
-import { frameLabels, type TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { type TesseraParent, tesseraLabels } from '../../../domain/tessera/parent.ts';
 import { shortHash, stableJson } from '../../../domain/workload/children/hash.ts';
 import { base64Values, manifest } from '../../../domain/workload/children/manifest.ts';
 import { logFiles } from './logging.ts';
@@ -20,10 +20,10 @@ import {
   tesseraConfig,
 } from './tessera-config.ts';
 
-export function tesseraSidecarConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraSidecarConfigInput {
+export function tesseraSidecarConfig(parent: TesseraParent, plan: TesseraPlan): TesseraSidecarConfigInput {
   const { database } = plan;
   return {
-    node: nodeOf(frame),
+    node: nodeOf(parent),
     listen: { ops: { port: ports.ops }, probes: { port: ports.probes } },
     tls: {
       certFile: `${tesseraSidecarPaths.tls}/tls.crt`,
@@ -58,7 +58,7 @@ export function tesseraSidecarConfig(frame: TesseraFrame, plan: TesseraPlan): Te
   };
 }
 
-function nodeOf({ name, namespace, organization, consortium }: TesseraFrame) {
+function nodeOf({ name, namespace, organization, consortium }: TesseraParent) {
   return { name, namespace, organization, consortium };
 }
 
@@ -70,11 +70,11 @@ export function fileKeys({ keys }: Pick<TesseraPlan, 'keys'>): FileKey[] {
 }
 
 /** Configures the init container that writes keys and credentials to memory. */
-export function keysConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraKeysConfigInput {
+export function keysConfig(parent: TesseraParent, plan: TesseraPlan): TesseraKeysConfigInput {
   const folder = (name: string) => `${keysPaths.secrets}/${name}`;
   const memory = tesseraPaths.keyFiles;
   return {
-    node: nodeOf(frame),
+    node: nodeOf(parent),
     tls: {
       certFile: `${keysPaths.tls}/tls.crt`,
       keyFile: `${keysPaths.tls}/tls.key`,
@@ -109,12 +109,12 @@ export const KEYS_FILE = 'keys.json';
  * container mounts only its own files. A new configuration has a new name, and so restarts the pod. The Secret holds no
  * Tessera key and no password.
  */
-export function configSecret(frame: TesseraFrame, plan: TesseraPlan): Secret {
+export function configSecret(parent: TesseraParent, plan: TesseraPlan): Secret {
   const client = plan.database.kind === 'postgres' ? plan.database.client : undefined;
   const texts: Record<string, string> = {
-    'config.json': stableJson(tesseraConfig(frame, plan)),
-    [TESSERA_SIDECAR_FILE]: stableJson(tesseraSidecarConfig(frame, plan)),
-    [KEYS_FILE]: stableJson(keysConfig(frame, plan)),
+    'config.json': stableJson(tesseraConfig(parent, plan)),
+    [TESSERA_SIDECAR_FILE]: stableJson(tesseraSidecarConfig(parent, plan)),
+    [KEYS_FILE]: stableJson(keysConfig(parent, plan)),
     [NODES_CA_FILE]: plan.nodesCa,
     ...(plan.database.kind === 'postgres' ? { 'database-ca.crt': plan.database.caBundle } : {}),
     ...(client ? { 'database.crt': client.certificate } : {}),
@@ -129,10 +129,10 @@ export function configSecret(frame: TesseraFrame, plan: TesseraPlan): Secret {
     {
       apiVersion: 'v1',
       kind: 'Secret',
-      name: `${frame.name}-config-${hash}`,
-      namespace: frame.namespace,
-      labels: { ...frameLabels(frame), [CONFIG_LABEL]: 'tessera' },
-      owner: frame.owner,
+      name: `${parent.name}-config-${hash}`,
+      namespace: parent.namespace,
+      labels: { ...tesseraLabels(parent), [CONFIG_LABEL]: 'tessera' },
+      owner: parent.owner,
     },
     { type: 'Opaque', immutable: true, data: { ...base64Values(texts), ...binary } },
   );

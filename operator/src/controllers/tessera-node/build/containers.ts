@@ -1,7 +1,7 @@
 import { ports, TESSERA_SIDECAR, uids } from '@quorum-operator/common/base/names.ts';
 import type { Container, EnvVar, Probe, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
-import type { TesseraFrame } from '../../../domain/tessera/frame.ts';
 import { JVM_OPTIONS, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
+import type { TesseraParent } from '../../../domain/tessera/parent.ts';
 import { VAULT_FOLDER, vaultKinds } from '../../../domain/tessera/vaults.ts';
 import { REPORT_ERRORS } from '../../../domain/workload/pod-status/log-error.ts';
 import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
@@ -39,7 +39,7 @@ function secretVariables(plan: TesseraPodPlan): string[] {
   return [...credentials, ...stores];
 }
 
-export function tesseraContainer(frame: TesseraFrame, plan: TesseraPodPlan): Container {
+export function tesseraContainer(parent: TesseraParent, plan: TesseraPodPlan): Container {
   const folder = plan.password ? tesseraPaths.keyFiles : tesseraPaths.config;
   const variables = vaultKinds(plan.vaults).flatMap(({ variables: all }) => Object.entries(all));
   return {
@@ -63,7 +63,7 @@ export function tesseraContainer(frame: TesseraFrame, plan: TesseraPodPlan): Con
       ...variables.map(([name, value]): EnvVar => ({ name, value })),
     ],
     securityContext: containerSecurityContext(uids.tessera),
-    resources: containerResources('tessera', frame.environment, plan.resources),
+    resources: containerResources('tessera', parent.environment, plan.resources),
     ports: [
       { name: 'p2p', containerPort: ports.tesseraPeer, protocol: 'TCP' },
       { name: 'q2t', containerPort: ports.tesseraQ2T, protocol: 'TCP' },
@@ -116,13 +116,13 @@ function vaultMounts(plan: TesseraPodPlan): VolumeMount[] {
 }
 
 /** Writes keys and credentials to memory. Only this init container mounts the key Secrets. */
-export function keysContainer(frame: TesseraFrame, plan: TesseraPodPlan): Container {
+export function keysContainer(parent: TesseraParent, plan: TesseraPodPlan): Container {
   return initSidecarContainer({
     name: 'keys',
     command: 'tessera-keys',
     image: plan.images.sidecar,
     configFile: `${keysPaths.config}/${KEYS_FILE}`,
-    environment: frame.environment,
+    environment: parent.environment,
     mounts: [
       { name: 'keys-config', mountPath: keysPaths.config, readOnly: true },
       { name: 'tls', mountPath: keysPaths.tls, readOnly: true },
@@ -144,7 +144,7 @@ export function keysContainer(frame: TesseraFrame, plan: TesseraPodPlan): Contai
 const DRIVER_FILE = 'postgresql.jar';
 const DRIVER_FOLDER = '/driver-volume';
 
-export function driverContainer(frame: TesseraFrame, { driver }: TesseraPodPlan): Container[] {
+export function driverContainer(parent: TesseraParent, { driver }: TesseraPodPlan): Container[] {
   if (!driver) return [];
   return [
     {
@@ -153,18 +153,18 @@ export function driverContainer(frame: TesseraFrame, { driver }: TesseraPodPlan)
       imagePullPolicy: 'IfNotPresent',
       command: ['cp', driver.path, `${DRIVER_FOLDER}/${DRIVER_FILE}`],
       securityContext: containerSecurityContext(uids.tessera),
-      resources: containerResources('init', frame.environment),
+      resources: containerResources('init', parent.environment),
       volumeMounts: [{ name: 'driver', mountPath: DRIVER_FOLDER }],
     },
   ];
 }
 
-export function tesseraSidecarContainer(frame: TesseraFrame, plan: TesseraPodPlan): Container {
+export function tesseraSidecarContainer(parent: TesseraParent, plan: TesseraPodPlan): Container {
   return sidecarContainer({
     name: TESSERA_SIDECAR,
     image: plan.images.sidecar,
     configFile: `${tesseraSidecarPaths.config}/${TESSERA_SIDECAR}.json`,
-    environment: frame.environment,
+    environment: parent.environment,
     resources: plan.sidecarResources,
     ports: [],
     mounts: [

@@ -1,5 +1,5 @@
 import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
-import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { type TesseraParent, tesseraLabels, tesseraSelector } from '../../../domain/tessera/parent.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 
 /**
@@ -9,20 +9,20 @@ import { manifest } from '../../../domain/workload/children/manifest.ts';
  * @param stranded unschedulable pods, which count as unavailable and would use up the open budget
  */
 export function disruptionBudget(
-  frame: TesseraFrame,
+  parent: TesseraParent,
   replicas: number,
   open = false,
   stranded = 0,
 ): PodDisruptionBudget {
-  const { name, namespace, owner } = frame;
+  const { name, namespace, owner } = parent;
   return manifest(
-    { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name, namespace, labels: frameLabels(frame), owner },
+    { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name, namespace, labels: tesseraLabels(parent), owner },
     {
       spec: {
         maxUnavailable: open ? 1 + stranded : replicas > 1 ? 1 : 0,
         // By default a pod that is not Ready uses up the budget itself, and can never be evicted.
         unhealthyPodEvictionPolicy: 'AlwaysAllow',
-        selector: { matchLabels: frameSelector(frame) },
+        selector: { matchLabels: tesseraSelector(parent) },
       },
     },
   );

@@ -1,6 +1,6 @@
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
-import { frameLabels, type TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { type TesseraParent, tesseraLabels } from '../../../domain/tessera/parent.ts';
 import { serviceSelector } from '../../../domain/workload/children/labels.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { normalizeCidrs } from '../../../domain/workload/networking/cidr.ts';
@@ -22,20 +22,20 @@ interface ExternalServiceOptions {
  * cluster IP, and the user routes the address to it or to the pod.
  */
 export function externalTesseraService(
-  frame: TesseraFrame,
+  parent: TesseraParent,
   { type, nodePort, sources }: ExternalServiceOptions,
 ): Service {
-  const { namespace, owner, external } = frame;
-  const name = objectNames.externalPeerService(frame.name);
+  const { namespace, owner, external } = parent;
+  const name = objectNames.externalPeerService(parent.name);
   const port = external?.port ?? ports.tesseraPeer;
   return manifest(
-    { apiVersion: 'v1', kind: 'Service', name, namespace, labels: frameLabels(frame), owner },
+    { apiVersion: 'v1', kind: 'Service', name, namespace, labels: tesseraLabels(parent), owner },
     {
       spec: {
         type: type === 'Address' ? 'ClusterIP' : type,
         externalTrafficPolicy: type === 'Address' ? undefined : 'Local',
         loadBalancerSourceRanges: type === 'LoadBalancer' && sources.length > 0 ? normalizeCidrs(sources) : undefined,
-        selector: serviceSelector(frame, 'tessera'),
+        selector: serviceSelector(parent, 'tessera'),
         ports: [{ name: 'p2p', port, targetPort: ports.tesseraPeer, protocol: 'TCP', nodePort: nodePort || undefined }],
       },
     },
@@ -43,15 +43,15 @@ export function externalTesseraService(
 }
 
 /** Serves P2P to other Tesseras, Q2T to the organization's nodes, and the sidecar's ops port for monitoring. */
-export function tesseraService(frame: TesseraFrame): Service {
-  const { name, namespace, owner } = frame;
+export function tesseraService(parent: TesseraParent): Service {
+  const { name, namespace, owner } = parent;
   return manifest(
     {
       apiVersion: 'v1',
       kind: 'Service',
       name,
       namespace,
-      labels: frameLabels(frame),
+      labels: tesseraLabels(parent),
       annotations: scrapeAnnotations,
       owner,
     },
@@ -59,7 +59,7 @@ export function tesseraService(frame: TesseraFrame): Service {
       spec: {
         type: 'ClusterIP',
         ipFamilyPolicy: 'PreferDualStack',
-        selector: serviceSelector(frame, 'tessera'),
+        selector: serviceSelector(parent, 'tessera'),
         ports: [
           { name: 'p2p', port: ports.tesseraPeer, targetPort: ports.tesseraPeer, protocol: 'TCP' },
           { name: 'q2t', port: ports.tesseraQ2T, targetPort: ports.tesseraQ2T, protocol: 'TCP' },

@@ -1,7 +1,7 @@
 import { uids } from '@quorum-operator/common/base/names.ts';
 import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../../domain/pki/annotations.ts';
-import { frameLabels, frameSelector, type TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { type TesseraParent, tesseraLabels, tesseraSelector } from '../../../domain/tessera/parent.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
@@ -19,8 +19,8 @@ export const PASSWORD_RECORD_ANNOTATION = 'quorum-operator.io/database-password-
 const SURGE_ANNOTATION = 'quorum-operator.io/surge-since';
 
 /** Uses `OnDelete`, so only the operator replaces pods. */
-export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): StatefulSet {
-  const { name, namespace, owner } = frame;
+export function tesseraStatefulSet(parent: TesseraParent, plan: TesseraPodPlan): StatefulSet {
+  const { name, namespace, owner } = parent;
   const annotations = {
     [CERTIFICATE_ANNOTATION]: plan.certificateFingerprint,
     [TRUSTS_ANNOTATION]: plan.trusts,
@@ -34,7 +34,7 @@ export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): S
       kind: 'StatefulSet',
       name,
       namespace,
-      labels: frameLabels(frame),
+      labels: tesseraLabels(parent),
       annotations: recorded,
       owner,
     },
@@ -46,29 +46,29 @@ export function tesseraStatefulSet(frame: TesseraFrame, plan: TesseraPodPlan): S
         revisionHistoryLimit: 1,
         updateStrategy: { type: 'OnDelete' },
         persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
-        selector: { matchLabels: frameSelector(frame) },
+        selector: { matchLabels: tesseraSelector(parent) },
         template: {
-          metadata: { labels: frameLabels(frame), annotations },
+          metadata: { labels: tesseraLabels(parent), annotations },
           spec: {
             ...podDefaults(uids.tessera),
             terminationGracePeriodSeconds: GRACE_SECONDS,
             hostAliases: plan.aliases?.length ? plan.aliases : undefined,
             ...podAffinity({
-              ...frame,
+              ...parent,
               regions: plan.regions,
               database: plan.databasePods,
               image: plan.images.tessera,
             }),
             initContainers: [
-              ...driverContainer(frame, plan),
-              keysContainer(frame, plan),
-              tesseraSidecarContainer(frame, plan),
+              ...driverContainer(parent, plan),
+              keysContainer(parent, plan),
+              tesseraSidecarContainer(parent, plan),
             ],
-            containers: [tesseraContainer(frame, plan)],
-            volumes: volumes(frame, plan),
+            containers: [tesseraContainer(parent, plan)],
+            volumes: volumes(parent, plan),
           },
         },
-        volumeClaimTemplates: plan.storage ? [dataClaim(frame, plan.storage)] : undefined,
+        volumeClaimTemplates: plan.storage ? [dataClaim(parent, plan.storage)] : undefined,
       },
     },
   );
@@ -88,11 +88,11 @@ export function surgeSince(statefulSet: StatefulSet | undefined): Date | undefin
 }
 
 function dataClaim(
-  frame: TesseraFrame,
+  parent: TesseraParent,
   storage: NonNullable<TesseraPodPlan['storage']>,
 ): NonNullable<StatefulSet['spec']['volumeClaimTemplates']>[number] {
   return {
-    metadata: { name: 'data', labels: frameLabels(frame) },
+    metadata: { name: 'data', labels: tesseraLabels(parent) },
     spec: {
       accessModes: ['ReadWriteOnce'],
       storageClassName: storage.storageClassName || undefined,

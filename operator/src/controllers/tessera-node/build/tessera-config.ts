@@ -1,6 +1,6 @@
 import type { VaultKey } from '@quorum-operator/common/api/tessera-vault.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
-import { hostNames, peerUrl, type TesseraFrame } from '../../../domain/tessera/frame.ts';
+import { hostNames, peerUrl, type TesseraParent } from '../../../domain/tessera/parent.ts';
 import { vaultKeyData, vaultKinds } from '../../../domain/tessera/vaults.ts';
 import type { TesseraConfiguration } from '../config-schema.ts';
 import { Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
@@ -68,7 +68,7 @@ export function hasPassword({ database }: Pick<TesseraPlan, 'database'>): boolea
 }
 
 /** Omits the database password, which the `keys` container inserts. */
-export function tesseraConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraConfiguration {
+export function tesseraConfig(parent: TesseraParent, plan: TesseraPlan): TesseraConfiguration {
   return {
     // The allowlist compares addresses with host names, which fails behind Services. NetworkPolicies and certificates
     // control access.
@@ -80,14 +80,14 @@ export function tesseraConfig(frame: TesseraFrame, plan: TesseraPlan): TesseraCo
       enableMultiplePrivateStates: false,
     },
     jdbc: jdbc(plan.database),
-    serverConfigs: relaysQ2T(plan) ? servers(frame).map(withQ2TSocket) : servers(frame),
+    serverConfigs: relaysQ2T(plan) ? servers(parent).map(withQ2TSocket) : servers(parent),
     peer: plan.peers.map(({ url }) => ({ url })),
     keys: keys(plan),
     alwaysSendTo: [],
   };
 }
 
-function servers(frame: TesseraFrame): TesseraConfiguration['serverConfigs'] {
+function servers(parent: TesseraParent): TesseraConfiguration['serverConfigs'] {
   const { tls, config } = tesseraPaths;
   const members = `${config}/${MEMBERS_FILE}`;
   const server = {
@@ -100,7 +100,7 @@ function servers(frame: TesseraFrame): TesseraConfiguration['serverConfigs'] {
     {
       app: 'P2P',
       communicationType: 'REST',
-      serverAddress: peerUrl(frame).replace(/\/$/, ''),
+      serverAddress: peerUrl(parent).replace(/\/$/, ''),
       // Tessera takes only the port from a binding address (ServerUtils.buildWebServer) and listens on IPv4 and IPv6.
       bindingAddress: `https://0.0.0.0:${ports.tesseraPeer}`,
       sslConfig: {
@@ -116,7 +116,7 @@ function servers(frame: TesseraFrame): TesseraConfiguration['serverConfigs'] {
     {
       app: 'Q2T',
       communicationType: 'REST',
-      serverAddress: `https://${hostNames(frame)[0]}:${ports.tesseraQ2T}`,
+      serverAddress: `https://${hostNames(parent)[0]}:${ports.tesseraQ2T}`,
       bindingAddress: `https://0.0.0.0:${ports.tesseraQ2T}`,
       sslConfig: {
         ...server,

@@ -1,6 +1,6 @@
 import { objectNames, TESSERA_SIDECAR } from '@quorum-operator/common/base/names.ts';
 import type { Volume } from '@quorum-operator/common/kube/manifests.ts';
-import type { TesseraFrame } from '../../../domain/tessera/frame.ts';
+import type { TesseraParent } from '../../../domain/tessera/parent.ts';
 import { vaultKinds } from '../../../domain/tessera/vaults.ts';
 import { SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
 import { KEYS_FILE } from './config.ts';
@@ -21,13 +21,13 @@ const sameNames = (files: readonly string[]) => Object.fromEntries(files.map((fi
 const configMap = (name: string): Volume => ({ name, configMap: { name, defaultMode: 0o444 } });
 
 /** Secret volumes project only the items that a container reads. Decrypted keys and credentials stay in memory. */
-export function volumes(frame: TesseraFrame, plan: TesseraPodPlan): Volume[] {
+export function volumes(parent: TesseraParent, plan: TesseraPodPlan): Volume[] {
   const keys: Record<string, string> = plan.password
     ? { [KEYS_FILE]: KEYS_FILE, 'config.json': 'config.json' }
     : { [KEYS_FILE]: KEYS_FILE };
   return [
     secret('config', plan.configSecret, sameNames(plan.configFiles)),
-    secret('tls', objectNames.tls(frame.name)),
+    secret('tls', objectNames.tls(parent.name)),
     secret('keys-config', plan.configSecret, keys),
     ...plan.keys.map(({ name, secretName, file }) => secret(`key-${name}`, secretName, sameNames([file]))),
     ...(plan.password

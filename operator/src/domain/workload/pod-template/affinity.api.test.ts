@@ -17,7 +17,7 @@ import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { observe } from '../../../../test/quorum-node/testing.ts';
 import { nodeStatefulSet } from '../../../controllers/quorum-node/build/stateful-set.ts';
-import { frameOf, podPlanOf } from '../../../controllers/quorum-node/plan.ts';
+import { parentOf, podPlanOf } from '../../../controllers/quorum-node/plan.ts';
 import type { Environment } from '../sizing/resources.ts';
 import { withPodSettings } from './pod-settings.ts';
 
@@ -60,7 +60,7 @@ async function scheduleValidator(
   environment: Environment,
   volumes: object[] = [],
 ): Promise<string | undefined> {
-  const built = nodeStatefulSet({ ...frameOf(observe()), consortium, environment }, podPlanOf(observe(), 'config'));
+  const built = nodeStatefulSet({ ...parentOf(observe()), consortium, environment }, podPlanOf(observe(), 'config'));
   const settings = {
     nodeSelector: { pool: consortium },
     tolerations: [{ key: 'ledger', operator: 'Exists' as const }],

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { observe, postgresReading, tesseraNode } from '../../../../test/tessera-node/testing.ts';
 import { tesseraStatefulSet } from '../../../controllers/tessera-node/build/stateful-set.ts';
-import { frameOf, planOf, podPlanOf } from '../../../controllers/tessera-node/plan.ts';
+import { parentOf, planOf, podPlanOf } from '../../../controllers/tessera-node/plan.ts';
 
 const ofCluster = {
   topologyKey: 'kubernetes.io/hostname',
@@ -18,7 +18,7 @@ function antiAffinityTerms(environment: string, database: object): readonly unkn
   const observation = observe({ tessera, keys: [sealed], database: postgresReading({ authentication }) });
   const config = { name: 'config', files: [] };
   const plan = podPlanOf(observation, planOf(observation), config, 'f');
-  const { affinity = {} } = tesseraStatefulSet(frameOf(observation), plan).spec.template.spec;
+  const { affinity = {} } = tesseraStatefulSet(parentOf(observation), plan).spec.template.spec;
   return affinity.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
 }
 
@@ -54,7 +54,7 @@ it.each([
 ])('a Tessera pod with image %s keeps its jurisdictions and prefers %j', (image, preferred) => {
   const observation = observe({ tessera: tesseraNode({ image }) });
   const plan = podPlanOf(observation, planOf(observation), { name: 'config', files: [] }, 'f');
-  const { affinity } = tesseraStatefulSet(frameOf(observation), { ...plan, regions: ['eu'] }).spec.template.spec;
+  const { affinity } = tesseraStatefulSet(parentOf(observation), { ...plan, regions: ['eu'] }).spec.template.spec;
   expect(affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution).toEqual(preferred);
   expect(affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms).toHaveLength(1);
 });

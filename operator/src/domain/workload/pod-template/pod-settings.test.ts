@@ -8,7 +8,7 @@ import { describe, expect, test } from 'vitest';
 import { consortium } from '../../../../test/consortium/testing.ts';
 import { pod as nodePod, observe, quorumNode } from '../../../../test/quorum-node/testing.ts';
 import { nodeStatefulSet } from '../../../controllers/quorum-node/build/stateful-set.ts';
-import { frameOf, podPlanOf } from '../../../controllers/quorum-node/plan.ts';
+import { parentOf, podPlanOf } from '../../../controllers/quorum-node/plan.ts';
 import { templateKey } from '../../../controllers/quorum-node/rollout/roll-back.ts';
 import { backupPodSettings } from '../../backup/pod-settings.ts';
 import type { ControllerDeps } from '../../deps.ts';
@@ -55,7 +55,7 @@ test.each<[string, PodSettings, PodSettings, PodSettings]>([
 });
 
 describe('a pod template', () => {
-  const built = nodeStatefulSet(frameOf(observe()), podPlanOf(observe(), 'config'));
+  const built = nodeStatefulSet(parentOf(observe()), podPlanOf(observe(), 'config'));
   const template = (settings?: PodSettings) => withPodSettings(built, settings).spec.template;
 
   test('gets the settings and keeps every field that its builder set', () => {

@@ -4,7 +4,7 @@ import { type ChildIdentity, childLabels, selectorLabels } from '../../domain/wo
 import type { Environment } from '../../domain/workload/sizing/resources.ts';
 
 /** Identity and ownership shared by all child objects of a signer. */
-export interface SignerFrame {
+export interface SignerParent {
   readonly name: string;
   readonly namespace: string;
   readonly consortium: string;
@@ -15,7 +15,7 @@ export interface SignerFrame {
   readonly keyOwner?: KubeObject | undefined;
 }
 
-export function frameOf(signer: HsmSigner): SignerFrame {
+export function parentOf(signer: HsmSigner): SignerParent {
   return {
     name: signer.metadata.name,
     namespace: signer.metadata.namespace!,
@@ -30,16 +30,16 @@ export function frameOf(signer: HsmSigner): SignerFrame {
 export type SignerComponent = Extract<ChildIdentity['component'], 'signer' | 'signer-token' | 'postgres'>;
 
 /** Omits the `signer` label, by which the Service selects signing pods. */
-export function signerLabels(frame: SignerFrame, component: SignerComponent): Record<string, string> {
+export function signerLabels(parent: SignerParent, component: SignerComponent): Record<string, string> {
   return childLabels({
     program: component === 'postgres' ? 'postgres' : 'hsm-signer',
-    instance: frame.name,
-    consortium: frame.consortium,
-    organization: frame.organization,
+    instance: parent.name,
+    consortium: parent.consortium,
+    organization: parent.organization,
     component,
   });
 }
 
-export function signerSelector(frame: SignerFrame, component: SignerComponent): Record<string, string> {
-  return selectorLabels({ instance: frame.name, component });
+export function signerSelector(parent: SignerParent, component: SignerComponent): Record<string, string> {
+  return selectorLabels({ instance: parent.name, component });
 }

@@ -4,7 +4,7 @@ import { childLabels, selectorLabels } from '../workload/children/labels.ts';
 import type { Environment } from '../workload/sizing/resources.ts';
 
 /** Identity and ownership shared by all child objects of a QuorumBackup. */
-export interface BackupFrame {
+export interface BackupParent {
   readonly owner: KubeObject;
   readonly name: string;
   readonly namespace: string;
@@ -13,7 +13,7 @@ export interface BackupFrame {
   readonly environment: Environment;
 }
 
-export function frameOf(backup: QuorumBackup): BackupFrame {
+export function parentOf(backup: QuorumBackup): BackupParent {
   return {
     owner: backup,
     name: backup.metadata.name,
@@ -24,11 +24,11 @@ export function frameOf(backup: QuorumBackup): BackupFrame {
   };
 }
 
-export function backupLabels(frame: BackupFrame): Record<string, string> {
-  const { name: instance, consortium, organization } = frame;
+export function backupLabels(parent: BackupParent): Record<string, string> {
+  const { name: instance, consortium, organization } = parent;
   return childLabels({ program: 'backup', instance, consortium, organization, component: 'backup' });
 }
 
-export function backupSelector(frame: Pick<BackupFrame, 'name'>): Record<string, string> {
-  return selectorLabels({ instance: frame.name, component: 'backup' });
+export function backupSelector(parent: Pick<BackupParent, 'name'>): Record<string, string> {
+  return selectorLabels({ instance: parent.name, component: 'backup' });
 }

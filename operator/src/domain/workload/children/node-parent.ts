@@ -4,7 +4,7 @@ import type { Environment } from '../sizing/resources.ts';
 import { childLabels, selectorLabels } from './labels.ts';
 
 /** The fields of a QuorumNode that all of its children's builders share. */
-export interface NodeFrame {
+export interface NodeParent {
   readonly owner: KubeObject;
   readonly name: string;
   readonly namespace: string;
@@ -16,29 +16,32 @@ export interface NodeFrame {
   readonly signer?: string | undefined;
 }
 
-export function frameLabels(frame: NodeFrame): Record<string, string> {
+export function nodeLabels(parent: NodeParent): Record<string, string> {
   return childLabels({
     program: 'goquorum',
-    instance: frame.name,
-    consortium: frame.consortium,
-    organization: frame.organization,
+    instance: parent.name,
+    consortium: parent.consortium,
+    organization: parent.organization,
     component: 'node',
-    role: frame.role,
-    signer: frame.signer,
+    role: parent.role,
+    signer: parent.signer,
   });
 }
 
 /** Labels for immutable objects such as the claim template. Omits role and signer, which can change. */
-export function claimLabels({ name, consortium, organization }: NodeFrame): Record<string, string> {
+export function claimLabels({ name, consortium, organization }: NodeParent): Record<string, string> {
   return childLabels({ program: 'goquorum', instance: name, consortium, organization, component: 'node' });
 }
 
-export function frameSelector(frame: Pick<NodeFrame, 'name'>): Record<string, string> {
-  return selectorLabels({ instance: frame.name, component: 'node' });
+export function nodePodSelector(parent: Pick<NodeParent, 'name'>): Record<string, string> {
+  return selectorLabels({ instance: parent.name, component: 'node' });
 }
 
 /** Host names of the node's gateway, most used first. */
-export function gatewayNames(frame: Pick<NodeFrame, 'name' | 'namespace' | 'signer'>, clusterDomain: string): string[] {
-  const names = [frame.name, ...(frame.signer ? [frame.signer] : [])];
-  return names.flatMap((name) => serviceNames(name, frame.namespace, clusterDomain));
+export function gatewayNames(
+  parent: Pick<NodeParent, 'name' | 'namespace' | 'signer'>,
+  clusterDomain: string,
+): string[] {
+  const names = [parent.name, ...(parent.signer ? [parent.signer] : [])];
+  return names.flatMap((name) => serviceNames(name, parent.namespace, clusterDomain));
 }

@@ -7,7 +7,7 @@ import { serviceNames } from '../workload/networking/service-names.ts';
 import type { Environment } from '../workload/sizing/resources.ts';
 
 /** Identity, ownership and addresses shared by all child objects of a TesseraNode. */
-export interface TesseraFrame {
+export interface TesseraParent {
   readonly owner: KubeObject;
   readonly name: string;
   readonly namespace: string;
@@ -20,26 +20,29 @@ export interface TesseraFrame {
 }
 
 /** Identifies a TesseraNode, which need not exist yet. */
-export type TesseraIdentity = Pick<TesseraFrame, 'name' | 'namespace' | 'consortium' | 'organization'>;
+export type TesseraIdentity = Pick<TesseraParent, 'name' | 'namespace' | 'consortium' | 'organization'>;
 
-export function frameLabels(frame: TesseraIdentity): Record<string, string> {
-  const { name, consortium, organization } = frame;
+export function tesseraLabels(parent: TesseraIdentity): Record<string, string> {
+  const { name, consortium, organization } = parent;
   return childLabels({ program: 'tessera', instance: name, consortium, organization, component: 'tessera' });
 }
 
-export function frameSelector(frame: Pick<TesseraFrame, 'name'>): Record<string, string> {
-  return selectorLabels({ instance: frame.name, component: 'tessera' });
+export function tesseraSelector(parent: Pick<TesseraParent, 'name'>): Record<string, string> {
+  return selectorLabels({ instance: parent.name, component: 'tessera' });
 }
 
-export function hostNames(frame: Pick<TesseraFrame, 'name' | 'namespace' | 'clusterDomain'>): [string, string] {
-  return serviceNames(frame.name, frame.namespace, frame.clusterDomain);
+export function hostNames(parent: Pick<TesseraParent, 'name' | 'namespace' | 'clusterDomain'>): [string, string] {
+  return serviceNames(parent.name, parent.namespace, parent.clusterDomain);
 }
 
-export function certificateNames(frame: TesseraFrame): { readonly dnsNames: string[]; readonly ipAddresses: string[] } {
-  const host = frame.external?.host;
+export function certificateNames(parent: TesseraParent): {
+  readonly dnsNames: string[];
+  readonly ipAddresses: string[];
+} {
+  const host = parent.external?.host;
   const isAddress = host !== undefined && isIP(host) !== 0;
   return {
-    dnsNames: [...hostNames(frame), ...(host === undefined || isAddress ? [] : [host])],
+    dnsNames: [...hostNames(parent), ...(host === undefined || isAddress ? [] : [host])],
     ipAddresses: isAddress ? [host] : [],
   };
 }
@@ -48,9 +51,9 @@ export function certificateNames(frame: TesseraFrame): { readonly dnsNames: stri
  * Returns the P2P URL as listed in the member directory, with a trailing slash. All peers use the same URL, because
  * Tessera announces its keys under it.
  */
-export function peerUrl(frame: Pick<TesseraFrame, 'name' | 'namespace' | 'clusterDomain' | 'external'>): string {
-  const { external } = frame;
-  if (!external) return `https://${hostNames(frame)[1]}:${ports.tesseraPeer}/`;
+export function peerUrl(parent: Pick<TesseraParent, 'name' | 'namespace' | 'clusterDomain' | 'external'>): string {
+  const { external } = parent;
+  if (!external) return `https://${hostNames(parent)[1]}:${ports.tesseraPeer}/`;
   const host = isIP(external.host) === 6 ? `[${external.host}]` : external.host;
   return `https://${host}:${external.port}/`;
 }
