@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { VERSION } from '@quorum-operator/common/test/programs/version.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import packageFile from '../package.json' with { type: 'json' };
 import { report } from '../test/checklist/testing.ts';
 import { renderHtml } from './checklist/html.ts';
 import { unsignedFooter } from './checklist/signature.ts';
@@ -44,7 +44,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test('the bundle runs standalone and has its version built in', () => {
-  expect(run('--version')).toMatchObject({ status: 0, stdout: `kubectl-quorum ${packageFile.version}\n` });
+  expect(run('--version')).toMatchObject({ status: 0, stdout: `kubectl-quorum ${VERSION}\n` });
 });
 
 test('the npm package installs offline and has no dependencies', () => {
@@ -58,7 +58,7 @@ test('the npm package installs offline and has no dependencies', () => {
   const files = readdirSync(join(prefix, 'lib/node_modules/kubectl-quorum')).sort();
   expect(files).toEqual(['LICENSE', 'README.md', 'THIRD-PARTY-LICENSES', 'kubectl-quorum', 'package.json']);
   const program = join(prefix, 'bin/kubectl-quorum');
-  expect(execute(program, '--version').stdout).toBe(`kubectl-quorum ${packageFile.version}\n`);
+  expect(execute(program, '--version').stdout).toBe(`kubectl-quorum ${VERSION}\n`);
   expect(execute(program, 'audit', 'verify', '--help').stdout).toContain('--public-key');
   expect(readFileSync(join(root, 'cli/README.md'), 'utf8')).toContain(`Node ${engines.node.slice(2, -2)} or newer`);
 });
@@ -75,7 +75,7 @@ test.skipIf(process.env.QUORUM_NIGHTLY !== '1')(
       const installed = spawnSync('npm', args, { cwd: folder, env, encoding: 'utf8' });
       expect(installed.status, `${round}: ${installed.stderr}`).toBe(0);
       const { stdout } = execute(join(prefix, 'bin/kubectl-quorum'), '--version');
-      expect(stdout, round).toBe(`kubectl-quorum ${packageFile.version}\n`);
+      expect(stdout, round).toBe(`kubectl-quorum ${VERSION}\n`);
     }
   },
   900_000,

@@ -8,6 +8,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { VERSION } from '@quorum-operator/common/test/programs/version.ts';
 import { installationProblems, missedImages } from '@quorum-operator/operator/base/installation.ts';
 import { INSTALL_YAML } from '@quorum-operator/tools/generate/install-yaml.ts';
 import { expect, onTestFinished, test } from 'vitest';
@@ -60,7 +61,7 @@ test('images, labels and the same namespace change the sidecar, and keep permiss
   ];
   expect(environmentOf(after)).toEqual({
     ...environmentOf(before),
-    SIDECAR_IMAGE: 'mirror.example/signer-sidecar:0.1.0',
+    SIDECAR_IMAGE: `mirror.example/signer-sidecar:${VERSION}`,
   });
   expect(installationProblems(environmentOf(after))).toEqual([]);
   expect(missedImages(environmentOf(after), find(after, 'PodTemplate'))).toEqual([]);

@@ -5,8 +5,8 @@ import type { PodTemplate } from '@quorum-operator/common/kube/manifests.ts';
 import { PODTEMPLATES } from '@quorum-operator/common/kube/resources.ts';
 import type { Logger } from 'pino';
 
-/** The sidecar image in the repository's install.yaml. */
-export const PLACEHOLDER_SIDECAR_IMAGE = 'registry.example/quorum-operator/signer-sidecar:0.1.0';
+/** The sidecar image in the repository's install.yaml, without its tag. */
+export const PLACEHOLDER_SIDECAR_IMAGE = 'registry.example/quorum-operator/signer-sidecar';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -21,8 +21,8 @@ export function installationProblems(env: Environment): string[] {
       `Its ServiceAccount is ${env.POD_SERVICE_ACCOUNT}, but must be ${env.OPERATOR_SERVICE_ACCOUNT}. Remove namePrefix and nameSuffix, and delete the renamed objects.`,
     (differs('POD_NAME_LABEL', 'quorum-operator') || differs('POD_COMPONENT_LABEL', 'operator')) &&
       'Its pod must have the labels app.kubernetes.io/name=quorum-operator and app.kubernetes.io/component=operator, which NetworkPolicies select. Remove these keys from commonLabels and labels, and recreate the Deployment.',
-    env.SIDECAR_IMAGE === PLACEHOLDER_SIDECAR_IMAGE &&
-      `SIDECAR_IMAGE is the placeholder ${PLACEHOLDER_SIDECAR_IMAGE}. Set your image; kustomize's images needs a configuration to change a variable.`,
+    env.SIDECAR_IMAGE?.split(':')[0] === PLACEHOLDER_SIDECAR_IMAGE &&
+      `SIDECAR_IMAGE is the placeholder ${env.SIDECAR_IMAGE}. Set your image; kustomize's images needs a configuration to change a variable.`,
   ].filter((problem) => problem !== false);
 }
 

@@ -1,22 +1,20 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
-import { parse, parseDocument } from 'yaml';
+import { parseDocument } from 'yaml';
 import { CHART } from '../chart/helm.ts';
 
 export interface ChartSettings {
   /** Values under `images`. */
   readonly images: Readonly<Record<'operator' | 'sidecar' | 'softhsm', string>>;
-  readonly appVersion: string;
-  /** Defaults to the version in Chart.yaml. */
-  readonly version?: string;
+  readonly version: string;
   readonly pullSecret?: string;
 }
 
 /** Packages the chart into `out`, with the release's images as its default values. */
 export async function packageChart(
   helm: string,
-  { images, appVersion, version: requestedVersion, pullSecret }: ChartSettings,
+  { images, version, pullSecret }: ChartSettings,
   { scratch, out }: { scratch: string; out: string },
 ): Promise<{ file: string; version: string }> {
   const copy = join(scratch, 'chart');
@@ -28,7 +26,6 @@ export async function packageChart(
     values.setIn(['podDefaults', 'imagePullSecrets'], [{ name: pullSecret }]);
   }
   await writeFile(join(copy, 'values.yaml'), values.toString({ lineWidth: 0 }));
-  const version: string = requestedVersion ?? parse(await readFile(join(CHART, 'Chart.yaml'), 'utf8')).version;
-  await run(helm, ['package', copy, '--destination', out, '--version', version, '--app-version', appVersion]);
+  await run(helm, ['package', copy, '--destination', out, '--version', version, '--app-version', version]);
   return { file: `quorum-operator-${version}.tgz`, version };
 }

@@ -6,7 +6,7 @@ export const PLATFORMS: readonly string[] = ['linux/amd64', 'linux/arm64'];
 export const USAGE = `npm run release -- --registry PREFIX [options]
   --registry PREFIX     where to push, for example registry.example.com/quorum
   --out DIR             where to write the chart, install.yaml and the SBOM (default: dist/release)
-  --version VERSION     image tag and chart version (default: those in package.json and Chart.yaml)
+  --version VERSION     image tag and chart version (default: the version in package.json)
   --pull-secret NAME    image pull Secret to set in the chart and install.yaml
   --platform LIST       platforms to build; fails if one cannot be built (default: ${PLATFORMS.join(',')}, where the builder supports them)
   --base-images KIND    official: pulled from Docker Hub; local: built with mmdebstrap (default for podman as root)

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import { access, constants, copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { access, constants, copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findProgram, run } from '@quorum-operator/common/test/programs/process.ts';
-import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { canProvide, ensurePrograms, type Log } from '@quorum-operator/common/test/programs/tools.ts';
+import { VERSION } from '@quorum-operator/common/test/programs/version.ts';
 import { findHelm } from '../chart/helm.ts';
 import { releasedInstallYaml } from '../generate/install-yaml.ts';
 import { withBuilder } from '../images/build.ts';
@@ -52,7 +52,7 @@ export async function release(options: ReleaseOptions, log: Log): Promise<Releas
     await writeJson(join(out, 'sbom.cdx.json'), buildSbom(built, version, randomUUID(), new Date()));
 
     const values = { operator: images.operator, sidecar: images['signer-sidecar'], softhsm: images.softhsm };
-    const settings = { images: values, appVersion: version, version: options.version, pullSecret };
+    const settings = { images: values, version, pullSecret };
     const chart = await packageChart(helm, settings, { scratch, out });
     await writeFile(join(out, 'install.yaml'), await releasedInstallYaml(join(out, chart.file), version));
     const files = await publishFiles(work, out);
@@ -92,7 +92,7 @@ async function prepare(options: ReleaseOptions, scratch: string, log: Log): Prom
   const choice = await choosePlatforms(engine, { bases, wanted: options.platforms, scratch });
   log(`building for ${choice.platforms.join(' and ')} with ${engine.name}, on ${bases} base images`);
   for (const line of choice.omitted) log(`WARNING: ${line}`);
-  const version = options.version ?? JSON.parse(await readFile(join(repository, 'package.json'), 'utf8')).version;
+  const version = options.version ?? VERSION;
   return { ...choice, engine, session, helm, bases, version, scratch, log };
 }
 
