@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { databaseError, type RpcError, requesterDisabled } from '../../../base/errors.ts';
 import type { SignerContext } from '../transactions/context.ts';
-import { approvedTransfer, type CurrentApproval, countedVotes, isFullyApproved } from './approval-state.ts';
+import { type CurrentApproval, countedVotes, isFullyApproved, requestedTransfer } from './approval-state.ts';
 import { simulateTransfer } from './check.ts';
 import { payingKey } from './paying-key.ts';
 import { unlockedAccount } from './remaining-limits.ts';
@@ -37,7 +37,7 @@ export async function obstacleOf(
   if (!approval.requesterEnabled) return requesterDisabled();
   if (approval.refusal !== undefined) return approval.refusal;
   try {
-    await context.freezes.check(approvedTransfer(context, approval).account);
+    await context.freezes.check(requestedTransfer(context, approval).account);
     if (simulate) await simulateSigning(context, approval);
     return undefined;
   } catch (error) {
@@ -47,7 +47,7 @@ export async function obstacleOf(
 
 async function simulateSigning(context: SignerContext, approval: CurrentApproval): Promise<void> {
   const { chain, policies } = context;
-  const transfer = approvedTransfer(context, approval);
+  const transfer = requestedTransfer(context, approval);
   // A read must not wait for a block.
   const account = await payingKey(context, transfer, AbortSignal.abort());
   const priced = await simulateTransfer(context, { ...transfer, account });

@@ -46,8 +46,11 @@ export function mayView(approval: CurrentApproval, viewer: Participant): boolean
   return isInvolved || hasAnyRole(viewer, approval.approverRoles);
 }
 
-/** @throws RpcError if the request belongs to another signer that shares the database */
-export function approvedTransfer(context: SignerContext, approval: Approval): Transfer {
+/**
+ * Returns the transfer that an approval request asks for, in any state of the request.
+ * @throws RpcError if the request belongs to another signer that shares the database
+ */
+export function requestedTransfer(context: SignerContext, approval: Approval): Transfer {
   const stored = context.accounts.known().find(({ address }) => address === approval.address);
   if (stored === undefined) throw noSuchApproval();
   const { operation, token, recipient, amount, reference, privacy } = approval;
@@ -101,7 +104,7 @@ export async function underCurrentPolicies(
   totals: Map<string, DaySpending> = new Map(),
 ): Promise<CurrentApproval> {
   const { requester, votes } = approval;
-  const transfer = approvedTransfer(context, approval);
+  const transfer = requestedTransfer(context, approval);
   const declared = declaredRequirement(context, approval, transfer);
   if (approval.state !== 'pending') return { ...approval, approverRoles: declared.roles };
   const { account } = transfer;

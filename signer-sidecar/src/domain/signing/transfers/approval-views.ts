@@ -4,10 +4,10 @@ import { approvalClosed, type RpcError } from '../../../base/errors.ts';
 import type { SignerContext } from '../transactions/context.ts';
 import { obstacleOf, progressOf, progressSchema } from './approval-progress.ts';
 import {
-  approvedTransfer,
   type CurrentApproval,
   countedVotes,
   isFullyApproved,
+  requestedTransfer,
   underCurrentPolicies,
 } from './approval-state.ts';
 import { paymentFields } from './payment-fields.ts';
@@ -115,7 +115,7 @@ export async function approvalResponse(
   options: ResponseOptions,
 ): Promise<ApprovalResponse> {
   const { id, state, transaction } = approval;
-  const transfer = approvedTransfer(context, approval);
+  const transfer = requestedTransfer(context, approval);
   if (transaction !== undefined) return awaitTransfer(context, transfer, transaction, { ...options, approvalId: id });
   if (state !== 'pending') throw approvalClosed(id, state);
   return {

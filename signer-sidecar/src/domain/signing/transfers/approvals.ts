@@ -29,13 +29,13 @@ import { sendRequest } from '../transactions/send.ts';
 import { nextStepOf } from './approval-progress.ts';
 import { approvalEntry, approvalRuleOf, participantOf } from './approval-request.ts';
 import {
-  approvedTransfer,
   type CurrentApproval,
   countedVotes,
   findApproval,
   hasAnyRole,
   isFullyApproved,
   isSameUser,
+  requestedTransfer,
 } from './approval-state.ts';
 import { type ApprovalResponse, approvalResponse } from './approval-views.ts';
 import { checkTransfer } from './check.ts';
@@ -83,7 +83,7 @@ function withNextStep(error: RpcError, approval: CurrentApproval): RpcError {
 
 async function vote(context: SignerContext, found: CurrentApproval, caller: Caller): Promise<Approval> {
   const { id, required } = found;
-  const transfer = approvedTransfer(context, found);
+  const transfer = requestedTransfer(context, found);
   const voter = participantOf(caller);
   await refuseIf(context, 'approve', found, caller, approverProblem(found, caller));
   context.assertUsable();
@@ -132,7 +132,7 @@ function sign(
     if (approvers.every((one) => counted.some((other) => isSameUser(one, other)))) return;
     throw approvalRequired({ ...required, expiresAfterMinutes: 0 });
   };
-  return withPayingKey(context, approvedTransfer(context, approval), caller, async (transfer) => {
+  return withPayingKey(context, requestedTransfer(context, approval), caller, async (transfer) => {
     const stored = await sendRequest({ ...context, authorizers }, requestOf(transfer), transfer.account, caller, {
       intent: { ...transferIntent(transfer), approval: { id, approvers } },
       checkFunds: true,
@@ -152,7 +152,7 @@ export async function close(
   { isAdministrator, reason }: { isAdministrator: boolean; reason: string | undefined },
 ): Promise<CurrentApproval> {
   const found = await findApproval(context, id);
-  const { account } = approvedTransfer(context, found);
+  const { account } = requestedTransfer(context, found);
   const isRequester = isSameUser(found.requester, caller.identity);
   const withdrawProblem = isRequester ? undefined : notRequester();
   const rejectProblem = isAdministrator ? undefined : approverProblem(found, caller);
@@ -189,7 +189,7 @@ async function refuseIf(
 ): Promise<void> {
   if (problem === undefined) return;
   const verdict = verdictOf(context, 'refused', [...caller.rules, problem.data.reason]);
-  const { account } = approvedTransfer(context, approval);
+  const { account } = requestedTransfer(context, approval);
   await context.refusals.write(approvalEntry(context, action, approval, account, caller, verdict));
   throw problem;
 }
