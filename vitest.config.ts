@@ -22,6 +22,11 @@ export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirstSequencer },
     onUnhandledError: (error) => !isCancelledPoll(error),
+    coverage: {
+      include: ['{common,operator,signer-sidecar,cli}/src/**/*.ts'],
+      reporter: ['text-summary', 'html', 'lcovonly'],
+      reportOnFailure: true,
+    },
     projects: [
       {
         test: {

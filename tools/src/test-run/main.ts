@@ -5,6 +5,7 @@ import { join, relative } from 'node:path';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { consoleOutput } from '../demo/output.ts';
 import { runChecks } from './check.ts';
+import { clearCoverage, coverageArguments, reportCoverage } from './coverage.ts';
 import { type FileResult, journalOfCommit, readResults } from './journal.ts';
 import { type Options, parseOptions, USAGE } from './options.ts';
 import { type Plan, planOf } from './plan.ts';
@@ -78,10 +79,12 @@ async function main(options: Options): Promise<boolean> {
   const projects = [...plans].flatMap(([project, { left }]) => (left.length > 0 ? project : []));
   await buildPrograms({ projects, named }, tier, output.line);
 
+  if (options.coverage) clearCoverage();
   const results: FileResult[] = [];
   async function tests(project: Project): Promise<Tally> {
     const { left, kept, skipped } = plans.get(project) as Plan;
-    const all = [...kept, ...(await runFiles(project, left, journal, named))];
+    const extra = options.coverage ? coverageArguments(project) : [];
+    const all = [...kept, ...(await runFiles(project, left, journal, named, extra))];
     results.push(...all);
     return sum([{ skipped }, ...all.map((result) => tallyOf(result, absent))]);
   }
@@ -97,6 +100,10 @@ async function main(options: Options): Promise<boolean> {
     summaries.push(summary);
   }
 
+  if (options.coverage && results.length > 0) {
+    output.step('coverage: coverage/index.html');
+    await reportCoverage();
+  }
   const total = sum(tallies);
   section('slowest files', slowestLines(results));
   section(`skipped, by cause${options.skips ? '' : ' (--skips prints the names)'}`, skipLines(total, options.skips));

@@ -5,7 +5,7 @@ import type { Tier } from './tiers.ts';
 export type Part = 'check' | Project;
 const PARTS = ['check', ...Object.keys(PROJECTS)] as Part[];
 
-export const USAGE = `npm test | npm run test:full | npm run test:release [-- [PART… [FILE…]] [options]]
+export const USAGE = `npm test | npm run test:full | npm run test:release | npm run coverage [-- [PART… [FILE…]] [options]]
   PART        ${PARTS.join(', ')}. A named part runs all of its files.
   --skips     print the name of each skipped test
   --rest      with test:full: leave out what npm test runs
@@ -20,6 +20,7 @@ export interface Options {
   readonly skips: boolean;
   readonly status: boolean;
   readonly restart: boolean;
+  readonly coverage: boolean;
 }
 
 export function parseOptions(args: string[], env: NodeJS.ProcessEnv): Options {
@@ -27,9 +28,9 @@ export function parseOptions(args: string[], env: NodeJS.ProcessEnv): Options {
   const { values, positionals } = parseArgs({
     args,
     allowPositionals: true,
-    options: { tier: { type: 'string' }, skips: flag, rest: flag, status: flag, restart: flag },
+    options: { tier: { type: 'string' }, skips: flag, rest: flag, status: flag, restart: flag, coverage: flag },
   });
-  const { tier: requestedTier, skips, rest, status, restart } = values;
+  const { tier: requestedTier, skips, rest, status, restart, coverage } = values;
   if (requestedTier !== undefined && requestedTier !== 'full' && requestedTier !== 'release')
     throw new Error(`unknown tier: ${requestedTier}`);
   if (rest && requestedTier !== 'full') throw new Error('--rest needs test:full');
@@ -42,6 +43,6 @@ export function parseOptions(args: string[], env: NodeJS.ProcessEnv): Options {
 
   const isWidened = named.length > 0 || env.QUORUM_NIGHTLY === '1';
   const tier = rest ? 'rest' : (requestedTier ?? (isWidened ? 'full' : 'quick'));
-  const parts = (named.length > 0 ? named : PARTS).filter((part) => part !== 'check' || tier !== 'rest');
-  return { tier, parts, files, skips, status, restart };
+  const parts = (named.length > 0 ? named : PARTS).filter((part) => part !== 'check' || (tier !== 'rest' && !coverage));
+  return { tier, parts, files, skips, status, restart, coverage };
 }

@@ -15,6 +15,7 @@ export async function runFiles(
   files: readonly string[],
   journal: string,
   named: boolean,
+  extraArguments: readonly string[] = [],
 ): Promise<FileResult[]> {
   if (files.length === 0) return [];
   const fail = (file: string, error: string): void => appendResult(journal, { file, seconds: 0, error, tests: [] });
@@ -27,7 +28,11 @@ export async function runFiles(
     ...(named && { QUORUM_SCENARIOS_NAMED: '1' }),
     ...(named && isAuditIncomplete(files) && { QUORUM_AUDIT_INCOMPLETE: '1' }),
   };
-  const code = await execute('vitest', ['run', ...files, '--project', project, workers, ...REPORTERS], env);
+  const code = await execute(
+    'vitest',
+    ['run', ...files, '--project', project, workers, ...REPORTERS, ...extraArguments],
+    env,
+  );
   const hasFailed = ({ error, tests }: FileResult): boolean =>
     error !== undefined || tests.some(({ state }) => state === 'failed');
   // A failed global teardown shows only in the exit code.

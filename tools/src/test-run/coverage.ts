@@ -1,0 +1,21 @@
+/** `npm run coverage`. Each project runs in its own vitest process, so the results are merged at the end. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { execute } from './check.ts';
+import type { Project } from './projects.ts';
+
+const PARTS = join(repository, 'node_modules/.cache/coverage-parts');
+
+export function clearCoverage(): void {
+  rmSync(PARTS, { recursive: true, force: true });
+}
+
+export function coverageArguments(project: Project): string[] {
+  return ['--coverage', '--coverage.reporter=none', '--reporter=blob', `--outputFile.blob=${PARTS}/${project}.json`];
+}
+
+/** Writes the report to `coverage/`, and prints its totals. */
+export async function reportCoverage(): Promise<void> {
+  await execute('vitest', ['run', `--merge-reports=${PARTS}`, '--coverage', '--reporter=minimal', '--silent']);
+}
