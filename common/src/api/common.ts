@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { ObjectMeta } from '../kube/types.ts';
+import type { NamespacedMeta, ObjectMeta } from '../kube/types.ts';
 
 /**
  * Schema building blocks shared by the kinds. Every string, list and map is bounded, because the API server estimates
@@ -352,7 +352,7 @@ export const certificateStatuses = listMap(
 export type Resource<Kind extends string, Spec, Status> = {
   apiVersion: string;
   kind: Kind;
-  metadata: ObjectMeta;
+  metadata: Kind extends 'Consortium' ? ObjectMeta : NamespacedMeta;
   spec: Spec;
   status?: Status;
 };

@@ -1,17 +1,16 @@
 import type * as k8s from './manifests.ts';
-import type { KubeObject, ResourceType } from './types.ts';
+import type { KubeObject, Namespaced, ResourceType } from './types.ts';
 
-function resource<T extends KubeObject>(
-  group: string,
-  plural: string,
-  kind: T['kind'],
-  namespaced = true,
-): ResourceType<T> {
-  return Object.freeze({ group, version: 'v1', plural, kind, namespaced });
+function clusterScoped<T extends KubeObject>(group: string, plural: string, kind: T['kind']): ResourceType<T> {
+  return Object.freeze({ group, version: 'v1', plural, kind, namespaced: false });
 }
 
-export const NAMESPACES = resource<k8s.Namespace>('', 'namespaces', 'Namespace', false);
-export const NODES = resource<k8s.KubeNode>('', 'nodes', 'Node', false);
+function resource<T extends KubeObject>(group: string, plural: string, kind: T['kind']): ResourceType<Namespaced<T>> {
+  return Object.freeze({ group, version: 'v1', plural, kind, namespaced: true });
+}
+
+export const NAMESPACES = clusterScoped<k8s.Namespace>('', 'namespaces', 'Namespace');
+export const NODES = clusterScoped<k8s.KubeNode>('', 'nodes', 'Node');
 export const PODS = resource<k8s.Pod>('', 'pods', 'Pod');
 export const PODTEMPLATES = resource<k8s.PodTemplate>('', 'podtemplates', 'PodTemplate');
 export const SERVICES = resource<k8s.Service>('', 'services', 'Service');
@@ -43,27 +42,20 @@ export const PODDISRUPTIONBUDGETS = resource<k8s.PodDisruptionBudget>(
 );
 export const ROLES = resource<k8s.Role>('rbac.authorization.k8s.io', 'roles', 'Role');
 export const ROLEBINDINGS = resource<k8s.RoleBinding>('rbac.authorization.k8s.io', 'rolebindings', 'RoleBinding');
-export const CLUSTERROLEBINDINGS = resource<k8s.ClusterRoleBinding>(
+export const CLUSTERROLEBINDINGS = clusterScoped<k8s.ClusterRoleBinding>(
   'rbac.authorization.k8s.io',
   'clusterrolebindings',
   'ClusterRoleBinding',
-  false,
 );
-export const CLUSTERROLES = resource<k8s.ClusterRole>(
-  'rbac.authorization.k8s.io',
-  'clusterroles',
-  'ClusterRole',
-  false,
-);
-export const STORAGECLASSES = resource<k8s.StorageClass>('storage.k8s.io', 'storageclasses', 'StorageClass', false);
-export const CSIDRIVERS = resource<KubeObject>('storage.k8s.io', 'csidrivers', 'CSIDriver', false);
+export const CLUSTERROLES = clusterScoped<k8s.ClusterRole>('rbac.authorization.k8s.io', 'clusterroles', 'ClusterRole');
+export const STORAGECLASSES = clusterScoped<k8s.StorageClass>('storage.k8s.io', 'storageclasses', 'StorageClass');
+export const CSIDRIVERS = clusterScoped<KubeObject>('storage.k8s.io', 'csidrivers', 'CSIDriver');
 export const LEASES = resource<k8s.Lease>('coordination.k8s.io', 'leases', 'Lease');
 /** Events in the core API group, which the workload controllers write to. */
 export const CORE_EVENTS = resource<k8s.CoreEvent>('', 'events', 'Event');
 export const EVENTS = resource<k8s.KubeEvent>('events.k8s.io', 'events', 'Event');
-export const CUSTOMRESOURCEDEFINITIONS = resource<k8s.CustomResourceDefinition>(
+export const CUSTOMRESOURCEDEFINITIONS = clusterScoped<k8s.CustomResourceDefinition>(
   'apiextensions.k8s.io',
   'customresourcedefinitions',
   'CustomResourceDefinition',
-  false,
 );

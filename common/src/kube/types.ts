@@ -41,6 +41,13 @@ export interface KubeObject {
   metadata: ObjectMeta;
 }
 
+export interface NamespacedMeta extends ObjectMeta {
+  namespace: string;
+}
+
+/** An object of a namespaced kind, as the API server returns it. */
+export type Namespaced<T = KubeObject> = T & { metadata: NamespacedMeta };
+
 export interface ResourceWithStatus extends KubeObject {
   status?: { conditions?: readonly Condition[]; observedGeneration?: number };
 }

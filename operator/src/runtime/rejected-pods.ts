@@ -91,7 +91,7 @@ export async function rejectedPod(
 
 async function lastCreation(client: KubeClient, { metadata }: KubeObject): Promise<CoreEvent | undefined> {
   const { items } = await client.list(CORE_EVENTS, {
-    namespace: metadata.namespace!,
+    namespace: metadata.namespace,
     fieldSelector: `involvedObject.uid=${metadata.uid}`,
   });
   const time = ({ lastTimestamp, eventTime }: CoreEvent): number => Date.parse(lastTimestamp ?? eventTime ?? '') || 0;

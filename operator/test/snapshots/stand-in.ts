@@ -85,6 +85,6 @@ export async function setSnapshot(
   { metadata }: KubeObject,
   status: { readyToUse: boolean; error?: { message: string } },
 ): Promise<void> {
-  const key = { namespace: metadata.namespace!, name: metadata.name };
+  const key = { namespace: metadata.namespace, name: metadata.name };
   await client.patch(VOLUMESNAPSHOTS, key, { status }, { subresource: 'status' });
 }

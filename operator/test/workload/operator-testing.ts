@@ -162,7 +162,7 @@ export function podOf(statefulSet: StatefulSet): Pod {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name, namespace: statefulSet.metadata.namespace!, ...template.metadata },
+    metadata: { name, namespace: statefulSet.metadata.namespace, ...template.metadata },
     spec: { ...template.spec, volumes: [...template.spec.volumes!, data] },
   };
 }

@@ -133,7 +133,7 @@ export function chainClaim({ metadata, spec: { adopt } }: QuorumNode): string {
 
 /** Reads from the API server, because the cache may not yet show that the node was restarted. */
 async function isStopped({ client }: Deps, { metadata }: QuorumNode): Promise<boolean> {
-  const namespace = metadata.namespace!;
+  const { namespace } = metadata;
   const [sets, pods] = await Promise.all([client.list(STATEFULSETS, { namespace }), client.list(PODS, { namespace })]);
   const set = sets.items.find((each) => each.metadata.name === metadata.name);
   return set?.spec?.replicas === 0 && !pods.items.some((pod) => pod.metadata.name === podName(metadata.name));
@@ -188,7 +188,7 @@ export async function abortJob(
   const job = stopsNode ?? jobs.find(({ outdated }) => outdated) ?? stuckJob(jobs, now);
   if (!job) return undefined;
   try {
-    const key = { namespace: backup.metadata.namespace!, name: job.name };
+    const key = { namespace: backup.metadata.namespace, name: job.name };
     await client.delete(JOBS, key, { uid: job.uid, propagationPolicy: 'Background' });
   } catch (error) {
     if (!(error instanceof KubeApiError && error.isNotFound)) throw error;

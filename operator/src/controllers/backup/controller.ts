@@ -81,7 +81,7 @@ async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
 }
 
 async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, rejections: Rejections): Promise<Outcome> {
-  const prepared = await followNamespace(deps, found.metadata.namespace!);
+  const prepared = await followNamespace(deps, found.metadata.namespace);
   const now = deps.now();
   const gathered = await gather(deps, found, prepared);
   if (prepared) await rejections.attempt(() => ensureServiceAccount(deps, found));
@@ -260,16 +260,12 @@ async function createJob(
 async function deletePreviousJobs(deps: ControllerDeps, { backup, jobs }: BackupObservation): Promise<void> {
   const { namespace, name } = backup.metadata;
   for (const job of jobs) {
-    await deps.client.delete(
-      JOBS,
-      { namespace: namespace!, name: job.name },
-      { uid: job.uid, propagationPolicy: 'Background' },
-    );
+    await deps.client.delete(JOBS, { namespace, name: job.name }, { uid: job.uid, propagationPolicy: 'Background' });
   }
   const selector = Object.entries(backupSelector({ name }));
   for (const { metadata } of deps.informers.of(CONFIGMAPS).list(namespace)) {
     if (!selector.every(([key, value]) => metadata.labels?.[key] === value)) continue;
-    await deps.client.delete(CONFIGMAPS, { namespace: namespace!, name: metadata.name }, {});
+    await deps.client.delete(CONFIGMAPS, { namespace, name: metadata.name }, {});
   }
 }
 

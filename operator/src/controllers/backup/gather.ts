@@ -8,7 +8,7 @@ import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { ConfigMap, Job, PersistentVolumeClaim, Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PERSISTENTVOLUMECLAIMS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { DESTINATION_CHECK_COMPONENT } from '../../domain/backup/destination-check-job.ts';
 import { lastDestinationObservation } from '../../domain/backup/destination-checks.ts';
 import { backupSelector } from '../../domain/backup/parent.ts';
@@ -18,6 +18,7 @@ import { isAccepted, standing } from '../../domain/directory/accepted.ts';
 import { terminatingClaims } from '../../domain/retention/risks.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
+import { instanceKeys } from '../../domain/workload/children/labels.ts';
 import { isStuckWithOldSettings, waitingSince } from '../../domain/workload/jobs/stuck-job.ts';
 import { podProblem } from '../../domain/workload/pod-status/pod.ts';
 import { stallOf } from '../../domain/workload/pod-template/stall-watchdog.ts';
@@ -33,7 +34,7 @@ type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
 /** Reads user-owned objects from the API server, and the rest from the caches. */
 export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: boolean): Promise<BackupObservation> {
   const { spec, metadata } = backup;
-  const namespace = metadata.namespace!;
+  const { namespace } = metadata;
   const own = <T extends QuorumNode | TesseraNode | HsmSigner>(
     type: ResourceType<T>,
     matches = (each: T) => !each.metadata.deletionTimestamp && isAccepted(deps.informers, each),
@@ -115,7 +116,7 @@ async function readObjects(
     const found = await find<Secret | ConfigMap>(
       deps,
       kind === 'Secret' ? SECRETS : CONFIGMAPS,
-      backup.metadata.namespace!,
+      backup.metadata.namespace,
       name,
     );
     if (found) sources.push({ content, kind, name, manifest: withoutData(found, kind) });
@@ -141,7 +142,7 @@ function withoutData(object: Secret | ConfigMap, kind: 'Secret' | 'ConfigMap'): 
     kind,
     metadata: {
       name,
-      namespace: namespace!,
+      namespace,
       ...(own ? { labels: own } : {}),
       ...(kept.length > 0 ? { annotations: Object.fromEntries(kept) } : {}),
     },
@@ -154,7 +155,7 @@ async function missingReferences(
   deps: GatherDeps,
   { spec, metadata }: QuorumBackup,
 ): Promise<BackupObservation['missing']> {
-  const namespace = metadata.namespace!;
+  const { namespace } = metadata;
   const { volume, s3 } = spec.destination;
   const checks: {
     what: 'destination' | 'source';
@@ -209,7 +210,7 @@ async function find<T extends KubeObject>(
 
 async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobObservation[]> {
   const { name } = backup.metadata;
-  const namespace = backup.metadata.namespace!;
+  const { namespace } = backup.metadata;
   const selector = Object.entries(backupSelector({ name }));
   const belongsToBackup = ({ metadata }: KubeObject) =>
     selector.every(([key, value]) => metadata.labels?.[key] === value) && !metadata.deletionTimestamp;
@@ -307,10 +308,6 @@ function parse(message: string): Outcome {
   }
 }
 
-export function instanceOf({ metadata }: KubeObject): { namespace: string; name: string }[] {
-  const instance = metadata.labels?.[labels.instance];
-  const component = metadata.labels?.[labels.component];
-  if (!component || !['backup', RESTORE_TEST_COMPONENT, DESTINATION_CHECK_COMPONENT].includes(component) || !instance)
-    return [];
-  return [{ namespace: metadata.namespace!, name: instance }];
+export function instanceOf(child: KubeObject): Key[] {
+  return instanceKeys(child, 'backup', RESTORE_TEST_COMPONENT, DESTINATION_CHECK_COMPONENT);
 }

@@ -17,7 +17,7 @@ export function backupMetrics(registry: Registry, backups: () => readonly Quorum
           const found = value(backup);
           const { metadata, spec } = backup;
           const seriesLabels = {
-            namespace: metadata.namespace ?? '',
+            namespace: metadata.namespace,
             name: metadata.name,
             consortium: spec.consortiumRef.name,
             organization: spec.organization,

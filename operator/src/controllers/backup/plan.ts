@@ -56,7 +56,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
   const config: BackupConfig = {
     name,
     time,
-    backup: { namespace: metadata.namespace!, name: metadata.name },
+    backup: { namespace: metadata.namespace, name: metadata.name },
     consortium: spec.consortiumRef.name,
     organization: spec.organization,
     network: observation.consortium?.status?.genesis?.sha256,
@@ -187,7 +187,7 @@ function signersOf(observation: BackupObservation): BackupConfig['signers'] {
     .filter((signer) => hasGateway(signer, observation))
     .map((signer) => ({
       name: signer.metadata.name,
-      url: keyOpeningUrl(signer.metadata.name, signer.metadata.namespace!),
+      url: keyOpeningUrl(signer.metadata.name, signer.metadata.namespace),
       serverName: `${signer.metadata.name}.${signer.metadata.namespace}.svc`,
       tls: tlsFiles,
       publicKeys: [

@@ -50,7 +50,7 @@ export async function testSnapshot(
   const { name, namespace } = snapshot.metadata;
   if (!backup.spec.restoreTest) return { shown: 'ChainData (VolumeSnapshot)' };
   const node = nodes.find(({ metadata }) => metadata.name === backup.spec.chainData?.nodeRef.name)!;
-  const job = deps.informers.of(JOBS).get({ namespace: namespace!, name: restoreTestName(name) });
+  const job = deps.informers.of(JOBS).get({ namespace, name: restoreTestName(name) });
   const message = `The restore test is opening a volume restored from VolumeSnapshot ${name}.`;
   const finding: Finding = waiting('children', reasons.SnapshotNotReady, message);
   if (!job) {
@@ -90,7 +90,7 @@ export async function testSnapshot(
 
 async function planOf(deps: Deps, observation: BackupObservation, snapshot: VolumeSnapshot, node: QuorumNode) {
   const { name, namespace } = snapshot.metadata;
-  const claim = await deps.client.get(PERSISTENTVOLUMECLAIMS, { namespace: namespace!, name: chainClaim(node) });
+  const claim = await deps.client.get(PERSISTENTVOLUMECLAIMS, { namespace, name: chainClaim(node) });
   const storageClassName = claim?.spec?.storageClassName;
   const size =
     snapshot.status?.restoreSize ?? claim?.status?.capacity?.storage ?? claim?.spec?.resources?.requests?.storage;
@@ -160,7 +160,7 @@ export async function removeRestoreTests(deps: Deps, backup: QuorumBackup, excep
     if (!isRestoreTest || metadata.deletionTimestamp || (except && metadata.name === restoreTestName(except))) continue;
     await deps.client.delete(
       JOBS,
-      { namespace: namespace!, name: metadata.name },
+      { namespace, name: metadata.name },
       { uid: metadata.uid!, propagationPolicy: 'Background' },
     );
   }

@@ -39,7 +39,7 @@ async function snapshotsOf({ client }: Deps, { metadata }: QuorumBackup): Promis
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
   try {
-    return (await client.list(VOLUMESNAPSHOTS, { namespace: metadata.namespace!, labelSelector })).items;
+    return (await client.list(VOLUMESNAPSHOTS, { namespace: metadata.namespace, labelSelector })).items;
   } catch (error) {
     if (error instanceof KubeApiError && error.isNotFound) return undefined;
     throw error;
@@ -103,7 +103,7 @@ function snapshotOf(backup: QuorumBackup, name: string, node: QuorumNode): Volum
     // No owner reference: like all backed-up data, the snapshot outlives the QuorumBackup.
     metadata: {
       name,
-      namespace: backup.metadata.namespace!,
+      namespace: backup.metadata.namespace,
       labels: backupLabels(parentOf(backup)),
       annotations: {
         [MADE_FOR_ANNOTATION]: createdFor(backup),
@@ -141,6 +141,6 @@ export async function removeSnapshots(deps: Deps, backup: QuorumBackup, names: r
   if (names.length === 0) return;
   for (const { metadata } of (await snapshotsOf(deps, backup)) ?? []) {
     if (!names.includes(metadata.name)) continue;
-    await deps.client.delete(VOLUMESNAPSHOTS, { namespace: metadata.namespace!, name: metadata.name }, {});
+    await deps.client.delete(VOLUMESNAPSHOTS, { namespace: metadata.namespace, name: metadata.name }, {});
   }
 }

@@ -329,7 +329,7 @@ describe('a Consortium', () => {
     const { name: object, namespace, labels: secretLabels } = metadata;
     await client.create(SECRETS, {
       ...secret,
-      metadata: { name: object, namespace: namespace!, labels: secretLabels! },
+      metadata: { name: object, namespace, labels: secretLabels! },
     });
     await vi.waitFor(async () => expect((await condition(name, 'Ready'))?.status).toBe('True'), {
       timeout: 30_000,

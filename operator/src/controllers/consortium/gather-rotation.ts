@@ -1,6 +1,7 @@
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
+import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
@@ -42,11 +43,11 @@ function untrusting(deps: GatherDeps, state: CaState, namespaces: readonly strin
     const found = deps.informers.of(CONFIGMAPS).get({ namespace, name });
     return missesNextCa(found?.data?.['ca.crt']) ? [`ConfigMap ${namespace}/${name}`] : [];
   };
-  const podMissesNextCa = ({ metadata }: Pod): boolean => {
+  const podMissesNextCa = ({ metadata }: Namespaced<Pod>): boolean => {
     const trusted = metadata.annotations?.[TRUSTS_ANNOTATION]?.split('-');
     if (trusted?.includes(shortFingerprint(next!))) return false;
     // Another organization's Tessera needs this CA only if it has peers here, and then it trusts the current CA.
-    const isOwn = namespaces.includes(metadata.namespace!);
+    const isOwn = namespaces.includes(metadata.namespace);
     return isOwn || !trusted || trusted.includes(shortFingerprint(certificatesOf(state.current)[0]!));
   };
   return [
@@ -57,7 +58,7 @@ function untrusting(deps: GatherDeps, state: CaState, namespaces: readonly strin
       .map((secret) => `Secret ${secret.metadata.namespace}/${secret.metadata.name}`),
     ...all
       .flatMap((claim) => pods(deps, claim.namespace))
-      .filter((pod) => readsAtStart(pod, namespaces.includes(pod.metadata.namespace!)))
+      .filter((pod) => readsAtStart(pod, namespaces.includes(pod.metadata.namespace)))
       .filter(podMissesNextCa)
       .map((pod) => `Pod ${pod.metadata.namespace}/${pod.metadata.name}`),
   ];

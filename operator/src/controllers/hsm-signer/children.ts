@@ -12,7 +12,7 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { isSoftHsm, modulePlan } from '../../domain/gateway/module.ts';
 import { pinSecretName, serviceTokenLabel, tokenLabel } from '../../domain/gateway/token-names.ts';
@@ -22,6 +22,7 @@ import {
   ensureCertificate,
   keepCertificate,
 } from '../../domain/pki/certificate.ts';
+import { applyChild } from '../../domain/workload/children/apply.ts';
 import { serviceNames } from '../../domain/workload/networking/service-names.ts';
 import { podName, podRevision } from '../../domain/workload/pod-status/pod.ts';
 import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
@@ -44,27 +45,13 @@ import { expectedSerials, replacementConfig } from './replacement.ts';
 
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
 
-/** Applies a manifest against the cached object. `null` means that the object does not exist yet. */
-function apply<T extends KubeObject>(deps: ChildDeps, type: ResourceType<T>, manifest: NoInfer<T>) {
-  return deps.applier.apply(type, manifest, cached(deps, type, manifest.metadata.namespace!, manifest.metadata.name));
-}
-
-function cached<T extends KubeObject>(
-  deps: ChildDeps,
-  type: ResourceType<T>,
-  namespace: string,
-  name: string,
-): T | null {
-  return deps.informers.of(type).get({ namespace, name }) ?? null;
-}
-
 export async function applyBaseObjects(deps: ChildDeps, observation: SignerObservation): Promise<void> {
   const parent = parentOf(observation.signer);
-  await apply(deps, SERVICES, signerService(parent));
-  await apply(deps, SERVICES, signerOpsService(parent));
+  await applyChild(deps, SERVICES, signerService(parent));
+  await applyChild(deps, SERVICES, signerOpsService(parent));
   // Keep the last valid policies. Gateways reject invalid ones, so a restarted gateway would have none.
   if (policiesProblem(observation.signer) === undefined) {
-    await apply(deps, CONFIGMAPS, policiesConfigMap(parent, observation.signer.spec));
+    await applyChild(deps, CONFIGMAPS, policiesConfigMap(parent, observation.signer.spec));
   }
 }
 
@@ -88,13 +75,13 @@ export async function createTokenJob(deps: ChildDeps, observation: SignerObserva
   const plan = tokenPlan(observation);
   await createSecrets(deps, observation);
   await Promise.all([
-    apply(deps, SERVICEACCOUNTS, tokenServiceAccount(parent)),
-    apply(deps, ROLES, tokenRole(parent)),
-    apply(deps, NETWORKPOLICIES, tokenNetworkPolicy(parent, observation.apiServer, plan.module.egress)),
-    apply(deps, CONFIGMAPS, tokenConfigMap(parent, plan)),
+    applyChild(deps, SERVICEACCOUNTS, tokenServiceAccount(parent)),
+    applyChild(deps, ROLES, tokenRole(parent)),
+    applyChild(deps, NETWORKPOLICIES, tokenNetworkPolicy(parent, observation.apiServer, plan.module.egress)),
+    applyChild(deps, CONFIGMAPS, tokenConfigMap(parent, plan)),
   ]);
   // Last, so that a user's ServiceAccount of that name gets no permissions. Without `bind`, the Role must exist too.
-  await apply(deps, ROLEBINDINGS, tokenRoleBinding(parent));
+  await applyChild(deps, ROLEBINDINGS, tokenRoleBinding(parent));
   const pins = observation.job ? {} : await recordPins(deps, parent, plan.pinSecret);
   const job = withPodSettings(
     tokenJob(parent, { ...plan, ...pins }),
@@ -133,7 +120,7 @@ function tokenPlan(observation: SignerObservation): TokenPlan {
 
 export async function deleteJob(deps: ChildDeps, job: Job): Promise<void> {
   const { name, namespace, uid } = job.metadata;
-  await deps.client.delete(JOBS, { name, namespace: namespace! }, { uid: uid!, propagationPolicy: 'Background' });
+  await deps.client.delete(JOBS, { name, namespace }, { uid: uid!, propagationPolicy: 'Background' });
 }
 
 /**
@@ -142,7 +129,7 @@ export async function deleteJob(deps: ChildDeps, job: Job): Promise<void> {
  */
 export async function removeTokenJob(deps: ChildDeps, observation: SignerObservation, job: Job): Promise<void> {
   const { name, namespace } = observation.signer.metadata;
-  const key: Key = { namespace: namespace!, name: objectNames.token(name) };
+  const key: Key = { namespace, name: objectNames.token(name) };
   const sibling = tokenRole(parentOf(observation.signer));
   const remove = (type: ResourceType) => deps.applier.remove(type, key.name, sibling, deps.informers.of(type).get(key));
   await remove(ROLEBINDINGS);
@@ -156,7 +143,8 @@ export async function applyDatabase(deps: ChildDeps, observation: SignerObservat
   const parent = parentOf(observation.signer);
   const [client, server] = [clientCertificate(parent), serverCertificate(parent, deps.config.clusterDomain)];
   if (postgres?.passwordSecretRef) {
-    const live = cached(deps, SECRETS, parent.namespace, objectNames.fingerprintKey(parent.name));
+    const name = objectNames.fingerprintKey(parent.name);
+    const live = deps.informers.of(SECRETS).get({ namespace: parent.namespace, name }) ?? null;
     await deps.applier.createOnly(SECRETS, fingerprintKeySecret(parent), live);
   }
   if (!provision) {
@@ -203,16 +191,16 @@ async function applyPostgres(deps: ChildDeps, observation: SignerObservation, pa
   const live = observation.postgres?.statefulSet;
   const plan = postgresPlan(observation, live);
   await Promise.all([
-    apply(deps, SERVICES, postgresService(parent)),
-    apply(deps, NETWORKPOLICIES, postgresNetworkPolicy(parent)),
-    apply(deps, CONFIGMAPS, postgresConfigMap(parent)),
+    applyChild(deps, SERVICES, postgresService(parent)),
+    applyChild(deps, NETWORKPOLICIES, postgresNetworkPolicy(parent)),
+    applyChild(deps, CONFIGMAPS, postgresConfigMap(parent)),
   ]);
   const server = withPodSettings(
     postgresStatefulSet(parent, plan),
     deps.config.podDefaults,
     observation.signer.spec.pod,
   );
-  await apply(deps, STATEFULSETS, withRunningOptOuts(server, live, observation.postgres?.pod));
+  await applyChild(deps, STATEFULSETS, withRunningOptOuts(server, live, observation.postgres?.pod));
   const { size } = observation.signer.spec.database.provision!.storage;
   const claim = `data-${podName(objectNames.postgres(parent.name))}`;
   if (size !== plan.storage.size) await growVolume(deps, observation.signer, claim, size);
@@ -239,5 +227,5 @@ async function replaceOutdatedPod(deps: ChildDeps, { postgres, retained }: Signe
   if (!statefulSet || !pod || pod.metadata.deletionTimestamp || retained?.risks.VolumeTerminating) return;
   if (podRevision(statefulSet, pod) !== 'outdated') return;
   const { name, namespace, uid } = pod.metadata;
-  await deps.client.delete(PODS, { name, namespace: namespace! }, { uid: uid! });
+  await deps.client.delete(PODS, { name, namespace }, { uid: uid! });
 }

@@ -19,6 +19,7 @@ import {
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reportedRestoreProblem } from '../../domain/retention/restored-volumes.ts';
+import { instanceKeys } from '../../domain/workload/children/labels.ts';
 import { Controller, type Watch } from '../../runtime/controller.ts';
 import { GatewayPolicyWatch } from './gateway-policies.ts';
 import { reconcileSigner } from './reconcile.ts';
@@ -47,7 +48,7 @@ function watches(deps: ControllerDeps): Watch[] {
     ...[NETWORKPOLICIES, PODDISRUPTIONBUDGETS, PERSISTENTVOLUMECLAIMS],
   ];
   return [
-    ...children.map((type) => ({ informer: deps.informers.of(type), keys: instanceKeys })),
+    ...children.map((type) => ({ informer: deps.informers.of(type), keys: ownerKeys })),
     {
       informer: deps.informers.of(CONFIGMAPS),
       keys: (configMap: ConfigMap) => {
@@ -55,7 +56,7 @@ function watches(deps: ControllerDeps): Watch[] {
         // The Consortium controller creates this ConfigMap first, so it signals that the namespace is prepared.
         if (name === objectNames.organizationCa) return all(namespace, () => true);
         const directory = all(namespace, ({ spec }) => name === objectNames.members(spec.consortiumRef.name));
-        return [...directory, ...instanceKeys(configMap)];
+        return [...directory, ...ownerKeys(configMap)];
       },
     },
     {
@@ -85,15 +86,9 @@ function watches(deps: ControllerDeps): Watch[] {
   ];
 }
 
-/**
- * Maps an object to its signer by labels, because key Secrets have no owner reference. Node pods carry the label of the
- * signer that they serve.
- */
-function instanceKeys({ metadata }: KubeObject): Key[] {
-  const carried = metadata.labels?.[labels.signer];
-  if (carried) return [{ namespace: metadata.namespace!, name: carried }];
-  const instance = metadata.labels?.[labels.instance];
-  const component = metadata.labels?.[labels.component];
-  if (!instance || (component !== 'signer' && component !== 'signer-token' && component !== 'postgres')) return [];
-  return [{ namespace: metadata.namespace!, name: instance }];
+/** Node pods carry the label of the signer that they serve. */
+function ownerKeys(child: KubeObject): Key[] {
+  const carried = child.metadata.labels?.[labels.signer];
+  if (carried) return [{ namespace: child.metadata.namespace, name: carried }];
+  return instanceKeys(child, 'signer', 'signer-token', 'postgres');
 }

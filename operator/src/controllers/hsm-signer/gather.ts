@@ -30,7 +30,7 @@ type SecretReader = (name: string) => Promise<Secret | undefined>;
 export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<SignerObservation> {
   const { name, namespace } = signer.metadata;
   const cached = <T extends KubeObject>(type: ResourceType<T>, child: string) =>
-    deps.informers.of(type).get({ namespace: namespace!, name: child });
+    deps.informers.of(type).get({ namespace, name: child });
   const consortium = deps.informers.of(CONSORTIUMS).get({ name: signer.spec.consortiumRef.name });
   const prepared = cached(CONFIGMAPS, objectNames.organizationCa) !== undefined;
   // A new signer may be older than the operator's RoleBinding. It then waits for its Consortium.
@@ -39,7 +39,7 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     if (isEarly && error instanceof KubeApiError && error.isForbidden) return undefined;
     throw error;
   };
-  const read: SecretReader = (child) => secret(deps, namespace!, child).catch(unlessEarly);
+  const read: SecretReader = (child) => secret(deps, namespace, child).catch(unlessEarly);
   const token = readToken(await read(objectNames.token(name)), isSoftHsm(signer));
   const pins = await read(pinSecretName(signer));
   const job = cached(JOBS, objectNames.token(name));

@@ -245,7 +245,7 @@ function watchSigner({ metadata: { namespace, resourceVersion } }: HsmSigner): {
   const stop = new AbortController();
   const states: { accounts: number; reason: string | undefined }[] = [];
   const options = {
-    namespace: namespace!,
+    namespace,
     resourceVersion: resourceVersion!,
     timeoutSeconds: 120,
     signal: stop.signal,

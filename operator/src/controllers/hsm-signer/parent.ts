@@ -18,7 +18,7 @@ export interface SignerParent {
 export function parentOf(signer: HsmSigner): SignerParent {
   return {
     name: signer.metadata.name,
-    namespace: signer.metadata.namespace!,
+    namespace: signer.metadata.namespace,
     consortium: signer.spec.consortiumRef.name,
     organization: signer.spec.organization,
     environment: signer.spec.environment,

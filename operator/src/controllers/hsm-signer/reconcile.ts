@@ -50,7 +50,7 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayP
   const { rejections } = deps;
   const { namespace } = signer.metadata;
   // Wait for the caches. After a restart they are empty, which would look like an unprepared organization.
-  await followNamespace(deps, namespace!);
+  await followNamespace(deps, namespace);
 
   let observation = await gather(deps, signer);
   await rejections.attempt(() => applyDeletionPolicy(deps, observation));
@@ -74,7 +74,7 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayP
     observation = {
       ...withExposure({ ...observation, ...certificateResult }, exposure),
       pods: pods?.pods ?? observation.pods,
-      gateways: await gateways.read(namespace!, signer.metadata.name, hash),
+      gateways: await gateways.read(namespace, signer.metadata.name, hash),
     };
     renewSeconds = Math.min(
       ...(observation.certificates ?? []).map(({ renewAt }) => secondsUntil(renewAt, deps.now())),

@@ -31,7 +31,7 @@ export function volumesOf({ signer, retained }: SignerObservation): Volumes {
 
 export async function readRetained(deps: Deps, signer: HsmSigner): Promise<Retained> {
   const { name } = signer.metadata;
-  const namespace = signer.metadata.namespace!;
+  const { namespace } = signer.metadata;
   const { provision, postgres } = signer.spec.database;
   const isNew = signer.status?.token === undefined;
   const password = postgres?.passwordSecretRef ? [postgres.passwordSecretRef.name] : [];
@@ -82,11 +82,11 @@ export async function applyDeletionPolicy(deps: Deps, observation: SignerObserva
   // The policy also governs the claim of a database that the signer no longer uses.
   const claims = signer.spec.database.provision
     ? retained.claims
-    : await readHeads(deps, PERSISTENTVOLUMECLAIMS, namespace!, [dataClaimName(signer)]);
+    : await readHeads(deps, PERSISTENTVOLUMECLAIMS, namespace, [dataClaimName(signer)]);
   await followDeletionPolicy(deps, HSMSIGNERS, signer, {
     objects: [...retained.created, ...claims.filter((claim) => wasCreatedFor(signer, 'postgres', claim))],
     shared: signers.filter(({ metadata }) => metadata.name !== name).map(pinSecretName),
-    statefulSet: deps.informers.of(STATEFULSETS).get({ namespace: namespace!, name: objectNames.postgres(name) }),
+    statefulSet: deps.informers.of(STATEFULSETS).get({ namespace, name: objectNames.postgres(name) }),
   });
 }
 

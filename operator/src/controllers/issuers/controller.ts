@@ -2,11 +2,12 @@
  * Delivers issuers and their keys to running gateways. These controllers are separate from those of the resources, so that a slow issuer
  * delays no rollout and a stalled resource still gets new keys.
  */
-import { labels } from '@quorum-operator/common/base/names.ts';
+
 import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { nodeIssuers, signerIssuers } from '../../domain/gateway/issuers.ts';
 import { isMaintained } from '../../domain/voting/voters.ts';
+import { instanceKeys } from '../../domain/workload/children/labels.ts';
 import { Controller, type ControllerOptions, type Watch } from '../../runtime/controller.ts';
 import { type GatewayOwner, IssuersReconciler } from './reconciler.ts';
 
@@ -33,7 +34,7 @@ export function issuersControllers(deps: ControllerDeps): Controller[] {
       },
     });
   const children = (component: string): Watch[] =>
-    [pods, secrets].map((informer) => ({ informer, keys: (child: KubeObject) => ownerKeys(child, component) }));
+    [pods, secrets].map((informer) => ({ informer, keys: (child: KubeObject) => instanceKeys(child, component) }));
   const signerOfNodes: Watch = {
     informer: hsmSigners,
     keys: ({ metadata }: KubeObject) =>
@@ -66,9 +67,4 @@ function signerOwner({ informers }: ControllerDeps, key: Key): GatewayOwner | un
   const signer = informers.hsmSigners.get(key);
   if (signer?.spec.placement !== 'Deployment' || signer.metadata.deletionTimestamp) return undefined;
   return { resource: signer, issuers: signerIssuers(signer), program: 'hsm-signer', component: 'signer' };
-}
-
-function ownerKeys({ metadata }: KubeObject, component: string): Key[] {
-  const name = metadata.labels?.[labels.instance];
-  return name && metadata.labels?.[labels.component] === component ? [{ namespace: metadata.namespace!, name }] : [];
 }

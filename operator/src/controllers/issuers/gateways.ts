@@ -25,7 +25,7 @@ export function queryGateways(
   { metadata: { name, namespace } }: KubeObject,
   component: string,
 ): Promise<Gateway[]> {
-  const caConfigMap = informers.of(CONFIGMAPS).get({ namespace: namespace!, name: objectNames.organizationCa });
+  const caConfigMap = informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
   const target = { servername: `${name}.${namespace}.svc`, caBundle: caConfigMap?.data?.['ca.crt'] ?? '' };
   const pods = informers.pods
     .list(namespace)

@@ -3,7 +3,7 @@ import { HSMSIGNERS, QUORUMBACKUPS, QUORUMNODES, TESSERANODES } from '@quorum-op
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { JOBS, NAMESPACES, PERSISTENTVOLUMECLAIMS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key, Namespaced, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { wasClaimed } from '../../domain/directory/claims.ts';
@@ -39,7 +39,7 @@ export function protectionController(deps: MarkDeps): Controller {
     primary: deps.informers.namespaces,
     watches: watched.map((type) => ({
       informer: deps.informers.of(type),
-      keys: ({ metadata }: KubeObject) => [{ name: metadata.namespace! }],
+      keys: ({ metadata }: Namespaced) => [{ name: metadata.namespace }],
     })),
     debounceMs: 1_000,
     log: deps.log,

@@ -106,7 +106,7 @@ async function refreshPeerMount(deps: ApplyDeps, observation: NodeObservation): 
 export async function removeUnused(deps: ControllerDeps, observation: NodeObservation): Promise<void> {
   const { name, namespace } = observation.node.metadata;
   await removeOldConfigurations(deps, {
-    namespace: namespace!,
+    namespace,
     name,
     label: GATEWAY_CONFIG_LABEL,
     value: GATEWAY,

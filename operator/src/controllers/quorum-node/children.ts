@@ -11,7 +11,7 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import { peerService } from '../../domain/consensus/peer-service.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
@@ -24,6 +24,7 @@ import { CaMissingError, type EnsuredCertificate, ensureCertificate } from '../.
 import { tesseraStatesFile } from '../../domain/tessera/network-states.ts';
 import { isSameTessera, type TesseraRef, tesseraOf } from '../../domain/tessera/node-link.ts';
 import { nodesCaName } from '../../domain/tessera/secrets.ts';
+import { applyChild } from '../../domain/workload/children/apply.ts';
 import { stableJson } from '../../domain/workload/children/hash.ts';
 import { gatewayNames, type NodeParent, nodeLabels } from '../../domain/workload/children/node-parent.ts';
 import { applyBudget } from '../../domain/workload/disruption/disruption-budget.ts';
@@ -46,20 +47,14 @@ import { certificateSecretOf, deployedTesseras, tesserasInUse } from './tessera-
 
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
 
-/** Applies a manifest against the cached object. `null` means that the object does not exist yet. */
-function apply<T extends KubeObject>(deps: ChildDeps, type: ResourceType<T>, manifest: T) {
-  const { name, namespace } = manifest.metadata;
-  return deps.applier.apply(type, manifest, deps.informers.of(type).get({ name, namespace: namespace! }) ?? null);
-}
-
 /** A node gets these objects even while it cannot start. */
 export async function applyBaseResources(deps: ChildDeps, observation: NodeObservation): Promise<void> {
   const parent = parentOf(observation);
   const { name, namespace, consortium, organization } = parent;
   await Promise.all([
-    apply(deps, SERVICES, peerService({ node: name, namespace, consortium, organization })),
-    apply(deps, SERVICES, gatewayService(parent)),
-    apply(deps, NETWORKPOLICIES, nodeNetworkPolicy(parent, accessOf(observation))),
+    applyChild(deps, SERVICES, peerService({ node: name, namespace, consortium, organization })),
+    applyChild(deps, SERVICES, gatewayService(parent)),
+    applyChild(deps, NETWORKPOLICIES, nodeNetworkPolicy(parent, accessOf(observation))),
     applyBudget(deps, disruptionBudget(parent, observation.evictable)),
     applyExternalService(deps, observation),
   ]);
@@ -69,7 +64,7 @@ async function applyExternalService(deps: ChildDeps, observation: NodeObservatio
   const parent = parentOf(observation);
   const type = observation.node.spec.exposure?.type;
   if (exposedByService(type)) {
-    await apply(
+    await applyChild(
       deps,
       SERVICES,
       externalPeerService(
@@ -174,7 +169,7 @@ export async function removeOldCertificates(
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === owner))
     .filter(({ metadata }) => metadata.name.startsWith(`${name}-ptm-`) && !used.includes(metadata.name));
   for (const { metadata } of old)
-    await deps.client.delete(SECRETS, { namespace: namespace!, name: metadata.name }, { uid: metadata.uid! });
+    await deps.client.delete(SECRETS, { namespace, name: metadata.name }, { uid: metadata.uid! });
 }
 
 export function tesseraFiles({
@@ -198,7 +193,7 @@ export async function applyPeers(deps: ChildDeps, observation: NodeObservation):
     ...bansFile(observation),
   });
   const { name, namespace } = lists.metadata;
-  const live = deps.informers.of(CONFIGMAPS).get({ name, namespace: namespace! });
+  const live = deps.informers.of(CONFIGMAPS).get({ name, namespace });
   // Skip a new node until the directory lists it, since the lists would only be rewritten.
   if (!live && !allNodes(directory).some(({ publicKey }) => publicKey === identity.publicKey)) return false;
   const { changed } = await deps.applier.apply(CONFIGMAPS, lists, live ?? null);
@@ -212,11 +207,7 @@ export async function applyWorkload(deps: ChildDeps, observation: NodeObservatio
   const config = gatewayConfigSecret(parent, gatewayPlanOf(observation));
   const { name, namespace } = config.metadata;
   // The Secret is immutable and named by its content, so an existing one is already correct.
-  await deps.applier.createOnly(
-    SECRETS,
-    config,
-    deps.informers.of(SECRETS).get({ name, namespace: namespace! }) ?? null,
-  );
+  await deps.applier.createOnly(SECRETS, config, deps.informers.of(SECRETS).get({ name, namespace }) ?? null);
   const plan = podPlanOf(observation, name);
   if (plan.signer?.embeddedDatabaseClaim) await createDatabaseClaim(deps, parent, plan.storage.storageClassName);
   const template = claimTemplate(observation.statefulSet);
@@ -232,7 +223,7 @@ export async function applyWorkload(deps: ChildDeps, observation: NodeObservatio
     ...observation.kept,
     template: withAgentOptOuts(observation.kept.template, observation.pod),
   };
-  const { object } = await apply(deps, STATEFULSETS, kept ? withKept(newest, kept) : newest);
+  const { object } = await applyChild(deps, STATEFULSETS, kept ? withKept(newest, kept) : newest);
   const { adopt, storage } = observation.node.spec;
   if (template && template.size !== storage.size && adopt?.mode !== 'InPlace')
     await growVolume(deps, observation.node, `data-${podName(parent.name)}`, storage.size);
@@ -258,7 +249,7 @@ async function isOfLaterSpec(deps: ChildDeps, { metadata }: StatefulSet, node: K
 async function createDatabaseClaim(deps: ChildDeps, parent: NodeParent, storageClassName?: string): Promise<void> {
   const claim = databaseClaim(parent, embeddedDatabaseClaim(parent.name), storageClassName);
   const { name, namespace } = claim.metadata;
-  const live = deps.informers.of(PERSISTENTVOLUMECLAIMS).get({ name, namespace: namespace! });
+  const live = deps.informers.of(PERSISTENTVOLUMECLAIMS).get({ name, namespace });
   await deps.applier.createOnly(PERSISTENTVOLUMECLAIMS, claim, live ?? null);
 }
 

@@ -28,6 +28,7 @@ import { onCordonedKubeNode } from '../../domain/rollout/cordoned-nodes.ts';
 import { BY_CONSORTIUM } from '../../domain/rollout/other-nodes.ts';
 import type { PairedStops } from '../../domain/rollout/paired-stops.ts';
 import type { RemovalLock } from '../../domain/voting/removal-lock.ts';
+import { instanceKeys } from '../../domain/workload/children/labels.ts';
 import { Controller, type Watch } from '../../runtime/controller.ts';
 import { QuorumNodeReconciler } from './reconciler.ts';
 
@@ -69,11 +70,11 @@ function watches(deps: ControllerDeps): Watch[] {
     PERSISTENTVOLUMECLAIMS,
   ];
   return [
-    ...children.map((type) => ({ informer: deps.informers.of(type), keys: instanceKeys })),
+    ...children.map((type) => ({ informer: deps.informers.of(type), keys: ownerKeys })),
     {
       informer: deps.informers.of(CONFIGMAPS),
       keys: (configMap: ConfigMap) =>
-        isShared(configMap) ? inNamespace(configMap.metadata.namespace, () => true) : instanceKeys(configMap),
+        isShared(configMap) ? inNamespace(configMap.metadata.namespace, () => true) : ownerKeys(configMap),
     },
     {
       informer: deps.informers.of(CONSORTIUMS),
@@ -82,7 +83,7 @@ function watches(deps: ControllerDeps): Watch[] {
     {
       // A cordoned Kubernetes node is about to be drained.
       informer: deps.informers.of(NODES),
-      keys: onCordonedKubeNode(deps.informers, instanceKeys),
+      keys: onCordonedKubeNode(deps.informers, ownerKeys),
     },
     {
       informer: deps.informers.of(HSMSIGNERS),
@@ -106,12 +107,7 @@ function watches(deps: ControllerDeps): Watch[] {
   ];
 }
 
-/** Maps an object to its node by labels, because key Secrets and peer Services have no owner reference. */
-function instanceKeys({ metadata }: KubeObject): Key[] {
-  const instance = metadata.labels?.[labels.instance];
-  if (metadata.labels?.[labels.component] !== 'node' || !instance) return [];
-  return [{ namespace: metadata.namespace!, name: instance }];
-}
+const ownerKeys = (child: KubeObject): Key[] => instanceKeys(child, 'node');
 
 /** Whether every node in the namespace reads this Consortium ConfigMap. */
 function isShared({ metadata }: KubeObject): boolean {

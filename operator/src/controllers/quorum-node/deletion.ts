@@ -69,7 +69,7 @@ export class Deletion {
       lockedOut,
       ballot,
       name: node.metadata.name,
-      namespace: node.metadata.namespace!,
+      namespace: node.metadata.namespace,
       organizations: this.#organizations(node),
     });
     // Keep the lock while voting or clearing proposals. Release it while waiting for the user.
@@ -147,7 +147,7 @@ export class Deletion {
 
   #namespaceIsDeleted({ metadata }: QuorumNode): boolean {
     return (
-      this.#deps.informers.of(NAMESPACES).get({ name: metadata.namespace! })?.metadata.deletionTimestamp !== undefined
+      this.#deps.informers.of(NAMESPACES).get({ name: metadata.namespace })?.metadata.deletionTimestamp !== undefined
     );
   }
 
@@ -180,7 +180,7 @@ export function organizationsByAddress(deps: Pick<ControllerDeps, 'informers'>, 
 }
 
 function membersOf(deps: Pick<ControllerDeps, 'informers'>, node: QuorumNode): ReturnType<typeof allNodes> {
-  const key = { namespace: node.metadata.namespace!, name: objectNames.members(node.spec.consortiumRef.name) };
+  const key = { namespace: node.metadata.namespace, name: objectNames.members(node.spec.consortiumRef.name) };
   const text = deps.informers.of(CONFIGMAPS).get(key)?.data?.[MEMBERS_KEY];
   return typeof text === 'string' ? allNodes(parseDirectory(text)) : [];
 }

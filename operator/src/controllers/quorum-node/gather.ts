@@ -109,7 +109,7 @@ export async function gather(
     gateways: gatewaysOf(
       nodesOf(deps.informers, consortiumRef.name).filter((other) => other.metadata.uid !== node.metadata.uid),
       node.spec.organization,
-      node.metadata.namespace!,
+      node.metadata.namespace,
     ),
   };
 }
@@ -162,7 +162,7 @@ async function readNodeKey(
   consortium: Consortium | undefined,
   hasRemnants: boolean,
 ): Promise<NodeKeyReading> {
-  const key: Key = { namespace: node.metadata.namespace!, name: objectNames.nodeKey(node.metadata.name) };
+  const key: Key = { namespace: node.metadata.namespace, name: objectNames.nodeKey(node.metadata.name) };
   let secret = deps.informers.of(SECRETS).get(key);
   const reason = getCondition(node.status?.conditions, 'Ready')?.reason;
   const userProvided =

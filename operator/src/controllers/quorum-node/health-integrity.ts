@@ -75,7 +75,7 @@ export class IntegrityWatch {
     target: GatewayTarget,
   ): Promise<Pick<Integrity, 'differences' | 'configHash'> | undefined> {
     const name = genesisOf(pod) ?? objectNames.genesis(node.spec.consortiumRef.name);
-    const genesis = this.#deps.informers.of(CONFIGMAPS).get({ namespace: node.metadata.namespace!, name });
+    const genesis = this.#deps.informers.of(CONFIGMAPS).get({ namespace: node.metadata.namespace, name });
     const declared = parseImportedGenesis(storedGenesis(genesis) ?? '');
     if (declared.kind !== 'genesis') return undefined;
     try {

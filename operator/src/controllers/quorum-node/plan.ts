@@ -21,7 +21,7 @@ export function parentOf(observation: Pick<NodeObservation, 'node' | 'signer'>):
   return {
     owner: node,
     name: node.metadata.name,
-    namespace: node.metadata.namespace!,
+    namespace: node.metadata.namespace,
     consortium: node.spec.consortiumRef.name,
     organization: node.spec.organization,
     environment: node.spec.environment,

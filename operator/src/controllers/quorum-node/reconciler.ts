@@ -89,7 +89,7 @@ export class QuorumNodeReconciler {
   }
 
   async #gather(node: QuorumNode, rejections: Rejections): Promise<NodeObservation> {
-    const prepared = await followNamespace(this.#deps, node.metadata.namespace!);
+    const prepared = await followNamespace(this.#deps, node.metadata.namespace);
     const objects = await gather(this.#deps, node, { gateway: await this.#readGateway(node), prepared });
     await requireRestoredVolumes(this.#deps, node, volumesOf(objects));
     return {
@@ -181,12 +181,12 @@ export class QuorumNodeReconciler {
   async #scaleUp(statefulSet: StatefulSet | undefined): Promise<void> {
     if (statefulSet?.spec?.replicas !== 0) return;
     const { name, namespace } = statefulSet.metadata;
-    await this.#deps.client.patch(STATEFULSETS, { name, namespace: namespace! }, { spec: { replicas: 1 } });
+    await this.#deps.client.patch(STATEFULSETS, { name, namespace }, { spec: { replicas: 1 } });
   }
 
   async #readGateway(node: QuorumNode, maxAgeMs?: number): Promise<GatewayReading | undefined> {
     const { name, namespace } = node.metadata;
-    const pod = this.#deps.informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
+    const pod = this.#deps.informers.of(PODS).get({ namespace, name: podName(name) });
     const target = gatewayTarget(this.#deps.informers, node);
     if (!pod || !target || !gatewayRuns(pod)) return undefined;
     const ready = isTrue(node.status?.conditions, 'Ready') && podIsReady(pod);

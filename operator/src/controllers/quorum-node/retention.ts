@@ -41,7 +41,7 @@ export function readClaims(deps: RetentionDeps, node: QuorumNode, pod: Pod | und
   const own = ownClaims(node).filter(
     (name) => name === node.spec.adopt?.claimName || cache.get({ ...keyOf(node), name }),
   );
-  return readHeads(deps, PERSISTENTVOLUMECLAIMS, node.metadata.namespace!, [...own, ...mountedClaims(pod)]);
+  return readHeads(deps, PERSISTENTVOLUMECLAIMS, node.metadata.namespace, [...own, ...mountedClaims(pod)]);
 }
 
 /** Reads the claims of a pod that is about to be stopped. The cache may not show their deletion yet. */

@@ -50,7 +50,7 @@ function checkLabels({ metadata, spec }: HsmSigner): Record<string, string> {
 }
 
 function head<Kind extends string>(signer: HsmSigner, apiVersion: string, kind: Kind, name: string) {
-  return { apiVersion, kind, name, namespace: signer.metadata.namespace!, labels: checkLabels(signer), owner: signer };
+  return { apiVersion, kind, name, namespace: signer.metadata.namespace, labels: checkLabels(signer), owner: signer };
 }
 
 /** @param pins trimmed PINs, empty if missing from the Secret */
@@ -157,7 +157,7 @@ export function checkJob(signer: HsmSigner, plan: CheckPlan): Job {
     kind: 'Job',
     metadata: {
       name: checkNames.job(name),
-      namespace: namespace!,
+      namespace,
       labels: checkLabels(signer),
       annotations: { [REQUEST_ANNOTATION]: plan.request },
       ownerReferences: [{ apiVersion: 'v1', kind: 'Secret', name: checkNames.memory(name), uid: plan.memoryUid }],

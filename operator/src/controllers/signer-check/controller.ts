@@ -20,5 +20,5 @@ export function signerCheckController(deps: ControllerDeps): Controller {
 
 function requestedSigner({ metadata: { namespace, name } }: KubeObject): Key[] {
   const [signer = ''] = name.split('.');
-  return name === checkNames.request(signer) ? [{ namespace: namespace!, name: signer }] : [];
+  return name === checkNames.request(signer) ? [{ namespace, name: signer }] : [];
 }

@@ -87,5 +87,5 @@ export function reportOf({ metadata }: HsmSigner, found: readonly CheckFinding[]
     return [{ step, result: 'skip', message: 'Not run: it depends on an earlier step.' }];
   });
   const passed = findings.every(({ result }) => result !== 'fail');
-  return { signer: metadata.name, namespace: metadata.namespace!, finishedAt: now.toISOString(), passed, findings };
+  return { signer: metadata.name, namespace: metadata.namespace, finishedAt: now.toISOString(), passed, findings };
 }

@@ -152,7 +152,7 @@ async function pollRun(check: Check, memory: PinMemory, run: CheckRun, found: Jo
 
 async function podOf({ client }: ControllerDeps, { metadata }: Job): Promise<Pod | undefined> {
   const labelSelector = `batch.kubernetes.io/controller-uid=${metadata.uid}`;
-  const { items } = await client.list(PODS, { namespace: metadata.namespace!, labelSelector });
+  const { items } = await client.list(PODS, { namespace: metadata.namespace, labelSelector });
   return items.find((pod) => pod.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid));
 }
 

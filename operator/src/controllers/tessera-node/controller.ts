@@ -12,10 +12,17 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import {
+  type Key,
+  type KubeObject,
+  keyOf,
+  type Namespaced,
+  type ResourceType,
+} from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { onCordonedKubeNode } from '../../domain/rollout/cordoned-nodes.ts';
 import { PairedStops } from '../../domain/rollout/paired-stops.ts';
+import { instanceKeys } from '../../domain/workload/children/labels.ts';
 import { Controller } from '../../runtime/controller.ts';
 import { BY_CONSORTIUM, tesserasOf } from './gather.ts';
 import { TesseraNodeReconciler } from './reconciler.ts';
@@ -44,20 +51,20 @@ export function tesseraNodeController(deps: ControllerDeps, paired = new PairedS
     now: deps.now,
     reconcile: (key) => reconciler.reconcile(key),
     watches: [
-      ...children.map((type) => ({ informer: deps.informers.of(type), keys: instanceKeys })),
-      { informer: deps.informers.of(NODES), keys: onCordonedKubeNode(deps.informers, instanceKeys) },
+      ...children.map((type) => ({ informer: deps.informers.of(type), keys: ownerKeys })),
+      { informer: deps.informers.of(NODES), keys: onCordonedKubeNode(deps.informers, ownerKeys) },
       {
         informer: deps.informers.of(CONFIGMAPS),
         keys: (configMap: ConfigMap) =>
-          isShared(configMap) ? tesseras.list(configMap.metadata.namespace).map(keyOf) : instanceKeys(configMap),
+          isShared(configMap) ? tesseras.list(configMap.metadata.namespace).map(keyOf) : ownerKeys(configMap),
       },
       {
         // A signer's status has the sealing key.
         informer: deps.informers.of(HSMSIGNERS),
-        keys: (signer: KubeObject) =>
+        keys: (signer: Namespaced) =>
           tesseras
             .list()
-            .filter(({ metadata }) => tesseraNamespaces(signer.metadata.namespace!).includes(metadata.namespace!))
+            .filter(({ metadata }) => tesseraNamespaces(signer.metadata.namespace).includes(metadata.namespace))
             .filter(({ spec }) => spec.keys.some(({ hsmSealed }) => hsmSealed?.signerRef.name === signer.metadata.name))
             .map(keyOf),
       },
@@ -73,12 +80,7 @@ function tesseraNamespaces(namespace: string): string[] {
   return [namespace, segmentNamespace(namespace)];
 }
 
-/** Maps an object to its TesseraNode by labels, because key Secrets have no owner reference. */
-function instanceKeys({ metadata }: KubeObject): Key[] {
-  const instance = metadata.labels?.[labels.instance];
-  if (metadata.labels?.[labels.component] !== 'tessera' || !instance) return [];
-  return [{ namespace: metadata.namespace!, name: instance }];
-}
+const ownerKeys = (child: KubeObject): Key[] => instanceKeys(child, 'tessera');
 
 /** Whether this is one of the Consortium's ConfigMaps that every TesseraNode in the namespace reads. */
 function isShared({ metadata }: KubeObject): boolean {

@@ -98,7 +98,7 @@ describe('the external host name of an in-cluster Tessera', () => {
   const own = { name: 'tessera', namespace: 'demo-0' };
   const service = ({ name, namespace }: { name: string; namespace?: string | undefined }) =>
     name === 'tessera-p2p-external'
-      ? partial<Service>({ spec: { clusterIP: `10.96.0.${namespace!.slice(5)}` } })
+      ? partial<Service>({ spec: { clusterIP: `10.96.0.${namespace?.slice(5)}` } })
       : undefined;
   const aliases = (...urls: string[]) => inClusterAliases(directory(...urls), own, 'cluster.local', service);
 

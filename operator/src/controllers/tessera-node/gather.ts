@@ -45,7 +45,7 @@ export function tesserasOf(tesseras: Pick<StoreReader<TesseraNode>, 'byIndex'>, 
  * @param prepared whether the operator may read the namespace. If not, keys and credentials are skipped.
  */
 export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: boolean): Promise<TesseraObservation> {
-  const namespace = tessera.metadata.namespace!;
+  const { namespace } = tessera.metadata;
   const cached = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
     deps.informers.of(type).get({ name, namespace });
   const consortiumName = tessera.spec.consortiumRef.name;

@@ -54,7 +54,7 @@ function untrusting(
   const [caCertificate] = certificatesOf(ca);
   const isMissingCa = (namespace: string | undefined, of: PodTemplateSpec | undefined) => {
     const name = configSecretNameOf(of);
-    const secret = name && informers.of(SECRETS).get({ namespace: namespace!, name });
+    const secret = name && informers.of(SECRETS).get({ namespace, name });
     return !certificatesOf(secretText(secret || undefined, NODES_CA_FILE) ?? '').includes(caCertificate!);
   };
   const named = (kind: string, { metadata }: KubeObject) => `${kind} ${metadata.namespace}/${metadata.name}`;
@@ -82,7 +82,7 @@ export async function rotateNodesCa(
   const decision = decideRotation(ca.rotation);
   if (decision.kind === 'rest' || decision.kind === 'wait') return;
   const { name, namespace } = tessera.metadata;
-  const secret = await readSecret(deps, namespace!, nodesCaName(name));
+  const secret = await readSecret(deps, namespace, nodesCaName(name));
   // The decision is valid only for the version of the Secret that was read.
   if (secret?.metadata.resourceVersion !== ca.rotation.state.version) return;
   await takeRotationStep(deps, secret!, decision, nodesCaCommonName(tessera));

@@ -7,7 +7,7 @@ export function organizationNamespaceOf({
   consortium,
 }: Pick<TesseraObservation, 'tessera' | 'consortium'>): string {
   const organization = organizationOf(tessera, consortium);
-  const own = tessera.metadata.namespace!;
+  const own = tessera.metadata.namespace;
   return consortium && organization && tessera.spec.segment === 'Namespace'
     ? namespaceOf(consortium, organization)
     : own;

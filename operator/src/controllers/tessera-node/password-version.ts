@@ -19,7 +19,7 @@ export async function readPasswordVersion(
   if (database.kind !== 'postgres' || database.authentication.kind !== 'password') return undefined;
   const { version, digest } = database.authentication;
   if (version === undefined || digest === undefined) return undefined;
-  const key = { namespace: tessera.metadata.namespace!, name: secretName };
+  const key = { namespace: tessera.metadata.namespace, name: secretName };
   const cached = renewed ? undefined : tlsPair(informers.of(SECRETS).get(key));
   const isCurrent = cached && inspect(cached.certificatePem).fingerprint === fingerprint;
   const pair = isCurrent ? cached : tlsPair(await client.get(SECRETS, key));

@@ -36,7 +36,7 @@ export function parentOf(
   return {
     owner: tessera,
     name: tessera.metadata.name,
-    namespace: tessera.metadata.namespace!,
+    namespace: tessera.metadata.namespace,
     consortium: tessera.spec.consortiumRef.name,
     organization: tessera.spec.organization,
     environment: tessera.spec.environment,

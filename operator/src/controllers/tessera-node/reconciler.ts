@@ -3,7 +3,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { certificateUri, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { NETWORKPOLICIES, PODS, SECRETS, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import { type Key, type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { tesseraNetworkPolicy } from '../../domain/network/tessera-policy.ts';
 import {
@@ -18,6 +18,7 @@ import { requireRestoredVolumes } from '../../domain/retention/restored-volumes.
 import { riskEvents } from '../../domain/retention/risks.ts';
 import type { PairedStops } from '../../domain/rollout/paired-stops.ts';
 import { certificateNames, tesseraLabels } from '../../domain/tessera/parent.ts';
+import { applyChild } from '../../domain/workload/children/apply.ts';
 import { removeOldConfigurations } from '../../domain/workload/children/config-garbage.ts';
 import { followNamespace } from '../../domain/workload/children/follow.ts';
 import { requireName } from '../../domain/workload/children/require-name.ts';
@@ -118,7 +119,7 @@ export class TesseraNodeReconciler {
   }
 
   async #reconcile(id: string, tessera: TesseraNode, rejections: Rejections): Promise<Outcome> {
-    const namespace = tessera.metadata.namespace!;
+    const { namespace } = tessera.metadata;
     const prepared = await followNamespace(this.#deps, namespace);
     const gathered = await this.#gather(tessera, prepared);
     await rejections.attempt(() => applyDeletionPolicy(this.#deps, gathered));
@@ -166,9 +167,9 @@ export class TesseraNodeReconciler {
   async #apply(before: TesseraObservation, foundBefore: Finding[], rejections: Rejections): Promise<Applied> {
     const parent = parentOf(before);
     const baseObjects = Promise.all([
-      this.#applyChild(SERVICES, tesseraService(parent)),
+      applyChild(this.#deps, SERVICES, tesseraService(parent)),
       applyExternalService(this.#deps, before),
-      this.#applyChild(NETWORKPOLICIES, tesseraNetworkPolicy(parent, accessOf(before))),
+      applyChild(this.#deps, NETWORKPOLICIES, tesseraNetworkPolicy(parent, accessOf(before))),
       applyBudget(this.#deps, this.#evictions.budget(before)),
     ]);
     // Certificates are renewed even when one of these is rejected.
@@ -274,7 +275,7 @@ export class TesseraNodeReconciler {
     const start = planOf(observation);
     const configuration = configSecret(parent, start);
     const { name, namespace } = configuration.metadata;
-    const live = this.#deps.informers.of(SECRETS).get({ name, namespace: namespace! });
+    const live = this.#deps.informers.of(SECRETS).get({ name, namespace });
     await this.#deps.applier.createOnly(SECRETS, configuration, live ?? null);
     const plan = podPlanOf(observation, start, { name, files: tesseraFiles(configuration) }, certificate.fingerprint);
     const version = await readPasswordVersion(this.#deps, observation, certificate);
@@ -293,12 +294,6 @@ export class TesseraNodeReconciler {
     const { object } = await this.#deps.applier.apply(STATEFULSETS, declared, live ?? null);
     this.#written.remember(keyString(keyOf(declared)), object.metadata.resourceVersion, object);
     return object;
-  }
-
-  async #applyChild<T extends KubeObject>(type: ResourceType<T>, child: NoInfer<T>): Promise<T> {
-    const { name, namespace } = child.metadata;
-    const live = this.#deps.informers.of(type).get({ name, namespace: namespace! });
-    return (await this.#deps.applier.apply(type, child, live ?? null)).object;
   }
 
   async #rollOut(id: string, { observation, findings, declared }: Applied): Promise<Rollout> {

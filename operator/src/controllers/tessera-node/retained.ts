@@ -29,7 +29,7 @@ export function volumesOf({ tessera, retained }: TesseraObservation): Volumes {
 }
 
 export async function readRetained(deps: Deps, tessera: TesseraNode): Promise<TesseraObservation['retained']> {
-  const namespace = tessera.metadata.namespace!;
+  const { namespace } = tessera.metadata;
   const { embedded, postgres } = tessera.spec.database;
   const isNew = !hasRecordedKeys(tessera);
   const isOwn = (object: ObjectHead): boolean => wasCreatedFor(tessera, 'tessera', object);
@@ -56,7 +56,7 @@ export async function readRetained(deps: Deps, tessera: TesseraNode): Promise<Te
 /** Checks the claim before a restart. Bypasses the cache, because the restart would destroy a Terminating claim. */
 export async function readTerminatingClaim({ client }: Deps, tessera: TesseraNode): Promise<string | undefined> {
   if (!tessera.spec.database.embedded) return undefined;
-  const key = { namespace: tessera.metadata.namespace!, name: dataClaimName(tessera) };
+  const key = { namespace: tessera.metadata.namespace, name: dataClaimName(tessera) };
   return terminatingClaims([await client.get(PERSISTENTVOLUMECLAIMS, key)]);
 }
 

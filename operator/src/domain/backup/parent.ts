@@ -17,7 +17,7 @@ export function parentOf(backup: QuorumBackup): BackupParent {
   return {
     owner: backup,
     name: backup.metadata.name,
-    namespace: backup.metadata.namespace!,
+    namespace: backup.metadata.namespace,
     consortium: backup.spec.consortiumRef.name,
     organization: backup.spec.organization,
     environment: backup.spec.environment,

@@ -13,7 +13,7 @@ export function backupPodSettings(
   { informers, config }: Pick<ControllerDeps, 'informers' | 'config'>,
   { metadata, spec }: QuorumBackup,
 ): PodSettings {
-  const namespace = metadata.namespace!;
+  const { namespace } = metadata;
   const node = spec.chainData && informers.of(QUORUMNODES).get({ namespace, ...spec.chainData.nodeRef });
   const { nodeSelector, tolerations, imagePullSecrets }: PodSettings = node?.spec.pod ?? {};
   const tesseras = listAccepted(informers, TESSERANODES, namespace)

@@ -14,7 +14,7 @@ export async function applyExposure(
   owner: GatewayOwner,
   labels: Record<string, string>,
 ): Promise<ExposureReport> {
-  const parent: ExposureParent = { owner, namespace: owner.metadata.namespace!, labels };
+  const parent: ExposureParent = { owner, namespace: owner.metadata.namespace, labels };
   const [listener] = externalListeners(owner);
   if (!listener) return removeExposure(deps, parent).catch(reportRejection);
   const certificate = await applyCertificate(deps, parent, listener).catch(reportRejection);

@@ -3,7 +3,7 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { type IssuersFileEntry, issuersFileSchema } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
 import { z } from 'zod';
 import { secretText } from '../pki/secrets.ts';
 import { stableJson } from '../workload/children/hash.ts';
@@ -25,11 +25,11 @@ export interface StoredIssuers {
   readonly fetches: readonly FetchOutcome[];
 }
 
-export function issuersSecret(owner: KubeObject, labels: Record<string, string>, stored: StoredIssuers): Secret {
+export function issuersSecret(owner: Namespaced, labels: Record<string, string>, stored: StoredIssuers): Secret {
   const { name, namespace } = owner.metadata;
   const files = { [ISSUERS_KEY]: stableJson({ issuers: stored.issuers }), [FETCHES_KEY]: stableJson(stored.fetches) };
   return manifest(
-    { apiVersion: 'v1', kind: 'Secret', name: objectNames.issuers(name), namespace: namespace!, labels, owner },
+    { apiVersion: 'v1', kind: 'Secret', name: objectNames.issuers(name), namespace, labels, owner },
     { type: 'Opaque', data: base64Values(files) },
   );
 }

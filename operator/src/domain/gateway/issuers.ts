@@ -58,7 +58,7 @@ export function readIssuers(
   { metadata }: QuorumNode | HsmSigner,
   issuers: readonly DeclaredIssuer[],
 ): Promise<IssuerReading[]> {
-  const namespace = metadata.namespace!;
+  const { namespace } = metadata;
   const secret = () => informers.of(SECRETS).get({ namespace, name: objectNames.issuers(metadata.name) });
   return Promise.all(
     issuers.map(async ({ spec, audience, field }): Promise<IssuerReading> => {

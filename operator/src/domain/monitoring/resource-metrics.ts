@@ -88,7 +88,7 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
             {
               consortium: podLabels[labels.consortium] ?? '',
               organization: podLabels[labels.organization] ?? '',
-              namespace: pod.metadata.namespace ?? '',
+              namespace: pod.metadata.namespace,
               node: podLabels[labels.instance] ?? pod.metadata.name,
               container,
               exit_code: String(exitCode),

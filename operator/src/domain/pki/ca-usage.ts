@@ -1,6 +1,7 @@
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { CERTIFICATE_ANNOTATION, ISSUER_PROBE_NAME } from './annotations.ts';
 import { inspect, issuedBy } from './inspect.ts';
@@ -40,14 +41,14 @@ export function leaves(deps: GatherDeps, namespaces: readonly string[]): Secret[
     .filter((secret) => !isOfBackup(secret) || isBackupRunning(deps, secret));
 }
 
-function isBackupRunning(deps: GatherDeps, { metadata }: Secret): boolean {
+function isBackupRunning(deps: GatherDeps, { metadata }: Namespaced<Secret>): boolean {
   const backup = metadata.labels?.[labels.instance];
-  return pods(deps, metadata.namespace!).some(
+  return pods(deps, metadata.namespace).some(
     (pod) => isOfBackup(pod) && pod.metadata.labels?.[labels.instance] === backup,
   );
 }
 
-export function pods(deps: GatherDeps, namespace: string): Pod[] {
+export function pods(deps: GatherDeps, namespace: string): Namespaced<Pod>[] {
   return deps.informers
     .of(PODS)
     .list(namespace)

@@ -69,7 +69,7 @@ export async function patchMetadata(
   if (!type) return;
   const patch = { metadata: { resourceVersion, ...fields } };
   try {
-    await client.patch(type, { namespace: namespace!, name }, patch, { fieldManager: MARKS_FIELD_MANAGER });
+    await client.patch(type, { namespace, name }, patch, { fieldManager: MARKS_FIELD_MANAGER });
   } catch (error) {
     if (!(error instanceof KubeApiError && error.isNotFound)) throw error;
   }

@@ -8,6 +8,7 @@ import { GROUP } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
 import { PERSISTENTVOLUMECLAIMS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { rejectionReasons, VolumeNotRestoredError } from '../../runtime/rejection.ts';
 import type { ControllerDeps } from '../deps.ts';
@@ -37,9 +38,13 @@ export interface Volumes {
  * Ends the reconcile of a resource that would start without its restored data. Call it before creating any child.
  * @throws VolumeNotRestoredError, which `Rejections` reports
  */
-export async function requireRestoredVolumes(deps: Deps, resource: ObjectHead, volumes: Volumes): Promise<void> {
+export async function requireRestoredVolumes(
+  deps: Deps,
+  resource: Namespaced<ObjectHead>,
+  volumes: Volumes,
+): Promise<void> {
   const { informers } = deps;
-  const namespace = resource.metadata.namespace!;
+  const { namespace } = resource.metadata;
   if (!informers.isFollowing(namespace)) return;
   const { statefulSet: name, claims, observed = [] } = volumes;
   if (

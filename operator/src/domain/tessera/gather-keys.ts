@@ -99,7 +99,7 @@ async function readGeneration(
   const source = spec.hsmSealed ? 'hsmSealed' : 'secretRef';
   const of = { name, lineage: spec.name, generation, source } as const;
   const secretName = generationName(base, generation);
-  const secret = await readSecret(deps, tessera.metadata.namespace!, secretName);
+  const secret = await readSecret(deps, tessera.metadata.namespace, secretName);
   if (!secret) {
     const generate = spec.hsmSealed !== undefined || spec.secretRef?.generate === true;
     return { kind: 'missing', ...of, secretName, generate };
@@ -163,7 +163,7 @@ function sealedPublicKey(secret: Secret, { metadata, spec }: TesseraNode, name: 
 async function readVault(deps: GatherDeps, tessera: TesseraNode, { name, vault }: SpecKey): Promise<KeyReading> {
   const of = { name, lineage: name, generation: 1, source: 'vault' } as const;
   for (const { secretName, keys } of vaultSecrets(vault!)) {
-    const secret = await readSecret(deps, tessera.metadata.namespace!, secretName);
+    const secret = await readSecret(deps, tessera.metadata.namespace, secretName);
     if (!secret) return { kind: 'missing', ...of, secretName, generate: false };
     const missing = keys.filter((key) => !secretText(secret, key));
     if (missing.length > 0)

@@ -8,7 +8,7 @@ export interface TesseraRef {
 
 export function tesseraOf({ spec, metadata }: QuorumNode): TesseraRef | undefined {
   if (!spec.tesseraRef) return undefined;
-  const { name, namespace = metadata.namespace! } = spec.tesseraRef;
+  const { name, namespace = metadata.namespace } = spec.tesseraRef;
   return { name, namespace };
 }
 

@@ -68,5 +68,5 @@ export function isExposed({ spec }: TesseraNode): boolean {
  */
 export function knownUrl(tessera: TesseraNode, clusterDomain: string): string | undefined {
   const { name, namespace } = tessera.metadata;
-  return isExposed(tessera) ? tessera.status?.url : peerUrl({ name, namespace: namespace!, clusterDomain });
+  return isExposed(tessera) ? tessera.status?.url : peerUrl({ name, namespace, clusterDomain });
 }

@@ -23,7 +23,7 @@ export async function observeDatabase(
 ): Promise<{ database?: Reading<DatabasePodObservation[]> }> {
   const known = databasePods(spec.database);
   if (known === undefined) return {};
-  const { namespace = metadata.namespace!, labels } = known;
+  const { namespace = metadata.namespace, labels } = known;
   const isOwn = namespacesOf(consortium).some(
     (one) => one.namespace === namespace && one.organization.name === spec.organization,
   );

@@ -94,7 +94,7 @@ async function startCheck(deps: Deps, backup: QuorumBackup, trigger: string): Pr
 
 async function remove({ client }: Deps, job: Job): Promise<void> {
   const { namespace, name, uid } = job.metadata;
-  await client.delete(JOBS, { namespace: namespace!, name }, { uid: uid!, propagationPolicy: 'Background' });
+  await client.delete(JOBS, { namespace, name }, { uid: uid!, propagationPolicy: 'Background' });
 }
 
 /** The name is stable for a while, so a Job that is not in the cache yet is not created twice. */

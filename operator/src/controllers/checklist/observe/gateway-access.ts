@@ -69,7 +69,7 @@ function observeUndeclaredAccess(deps: Deps, readings: Readings, gateway: Runnin
 /** The Secret is immutable, so it is what the gateway read at startup. */
 function mountedConfig({ informers }: Deps, { owner, pod }: RunningGateway): RunningConfig {
   const secret = pod.secrets
-    .map((name) => informers.of(SECRETS).get({ namespace: owner.metadata.namespace!, name }))
+    .map((name) => informers.of(SECRETS).get({ namespace: owner.metadata.namespace, name }))
     .find((one) => one?.metadata.labels?.[GATEWAY_CONFIG_LABEL] === GATEWAY);
   const text = secretText(secret, `${GATEWAY}.json`);
   if (text === undefined) throw new Error(`the configuration Secret of pod ${pod.name} does not exist`);
@@ -84,7 +84,7 @@ async function loadedIssuers(
   const { version } = await gateways.issuers(target);
   if (version === undefined) return [];
   const name = objectNames.issuers(owner.metadata.name);
-  const text = secretText(informers.of(SECRETS).get({ namespace: owner.metadata.namespace!, name }), ISSUERS_KEY);
+  const text = secretText(informers.of(SECRETS).get({ namespace: owner.metadata.namespace, name }), ISSUERS_KEY);
   if (text === undefined || issuersVersion(text) !== version)
     throw new Error(`the gateway has not loaded the current Secret ${name}`);
   return issuersFileSchema.parse(JSON.parse(text)).issuers;

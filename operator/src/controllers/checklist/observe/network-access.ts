@@ -3,6 +3,7 @@ import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import { labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { NetworkPolicy, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { NAMESPACES, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resources.ts';
+import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { allowedConnections, type SelectablePod } from '../../../domain/network/allowed-connections.ts';
 import { beyondSpec } from '../../../domain/network/declared-policies.ts';
@@ -101,9 +102,9 @@ async function userDatabaseAccess(
     });
 }
 
-function selectable({ metadata, spec }: Pod): SelectablePod {
+function selectable({ metadata, spec }: Namespaced<Pod>): SelectablePod {
   return {
-    namespace: metadata.namespace!,
+    namespace: metadata.namespace,
     labels: metadata.labels ?? {},
     ports: [...spec.containers, ...(spec.initContainers ?? [])].flatMap((container) => container.ports ?? []),
   };

@@ -244,7 +244,7 @@ export class RemoteValidatorVotes {
   }
 
   #directory(consortium: string): MemberDirectory | undefined {
-    const namespaces = new Set(this.#nodes(consortium).map(({ metadata }) => metadata.namespace!));
+    const namespaces = new Set(this.#nodes(consortium).map(({ metadata }) => metadata.namespace));
     const name = objectNames.members(consortium);
     const configMaps = this.#deps.informers.of(CONFIGMAPS);
     return storedDirectory([...namespaces].map((namespace) => configMaps.get({ namespace, name })));

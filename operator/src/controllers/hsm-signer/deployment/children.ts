@@ -6,10 +6,11 @@ import {
   PODDISRUPTIONBUDGETS,
   SECRETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { GATEWAY_CONFIG_LABEL } from '../../../domain/gateway/config.ts';
 import { type EnsuredCertificate, ensureCertificate } from '../../../domain/pki/certificate.ts';
+import { applyChild } from '../../../domain/workload/children/apply.ts';
 import { serviceNames } from '../../../domain/workload/networking/service-names.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import { SIGNER_SCRAPE_NAME } from '../../../domain/workload/pod-template/scrape.ts';
@@ -59,9 +60,13 @@ export async function applyDeployment(
   const plan = deploymentPlanOf(observation);
   const secret = signerGatewaySecret(parent, plan.gateway);
   await Promise.all([
-    apply(deps, CONFIGMAPS, gatewaysConfigMap(parent, gateways, directory, tesseraStates)),
-    apply(deps, PODDISRUPTIONBUDGETS, signerDisruptionBudget(parent)),
-    deps.applier.createOnly(SECRETS, secret, cached(deps, SECRETS, namespace, secret.metadata.name)),
+    applyChild(deps, CONFIGMAPS, gatewaysConfigMap(parent, gateways, directory, tesseraStates)),
+    applyChild(deps, PODDISRUPTIONBUDGETS, signerDisruptionBudget(parent)),
+    deps.applier.createOnly(
+      SECRETS,
+      secret,
+      deps.informers.of(SECRETS).get({ namespace, name: secret.metadata.name }) ?? null,
+    ),
   ]);
   const built = withPodSettings(
     signerDeployment(parent, plan, secret.metadata.name),
@@ -71,7 +76,7 @@ export async function applyDeployment(
   const desired = withRunningResources(built, observation.pods?.deployment, {
     [HSM_DAEMON]: observation.signer.spec.module.daemon?.resources,
   });
-  const { object, changed } = await apply(deps, DEPLOYMENTS, desired);
+  const { object, changed } = await applyChild(deps, DEPLOYMENTS, desired);
   await removeOldConfigurations(deps, parent, observation);
   // The cached Deployment may predate a change that this process has already applied.
   const changing = changed || !deps.applier.isCurrent(DEPLOYMENTS, desired, object);
@@ -79,20 +84,7 @@ export async function applyDeployment(
 }
 
 export async function applySignerPolicy(deps: ChildDeps, observation: SignerObservation): Promise<void> {
-  await apply(deps, NETWORKPOLICIES, signerNetworkPolicy(parentOf(observation.signer), observation));
-}
-
-function apply<T extends KubeObject>(deps: ChildDeps, type: ResourceType<T>, manifest: NoInfer<T>) {
-  return deps.applier.apply(type, manifest, cached(deps, type, manifest.metadata.namespace!, manifest.metadata.name));
-}
-
-function cached<T extends KubeObject>(
-  deps: ChildDeps,
-  type: ResourceType<T>,
-  namespace: string,
-  name: string,
-): T | null {
-  return deps.informers.of(type).get({ namespace, name }) ?? null;
+  await applyChild(deps, NETWORKPOLICIES, signerNetworkPolicy(parentOf(observation.signer), observation));
 }
 
 /**
@@ -104,7 +96,7 @@ async function removeOldConfigurations(
   { namespace, name }: SignerParent,
   { pods }: SignerObservation,
 ): Promise<void> {
-  const live = cached(deps, DEPLOYMENTS, namespace, name);
+  const live = deps.informers.of(DEPLOYMENTS).get({ namespace, name });
   const referencingSpecs = JSON.stringify([live?.spec, ...(pods?.pods ?? []).map((pod) => pod.spec)]);
   // Until the Deployment is cached, no Secret is known to be unused.
   if (!live) return;
@@ -128,7 +120,7 @@ function olderThanAMinute({ creationTimestamp }: KubeObject['metadata'], now: Da
 /** Cleans up after a change to placement Sidecar. The PodDisruptionBudget remains, but selects no pods. */
 async function removeDeployment(deps: ChildDeps, parent: SignerParent): Promise<void> {
   const { namespace, name } = parent;
-  const live = cached(deps, DEPLOYMENTS, namespace, name);
+  const live = deps.informers.of(DEPLOYMENTS).get({ namespace, name });
   const sibling = signerDisruptionBudget(parent);
   if (!live || !(await deps.applier.remove(DEPLOYMENTS, name, sibling, live))) return;
   for (const [type, child] of [
@@ -137,7 +129,7 @@ async function removeDeployment(deps: ChildDeps, parent: SignerParent): Promise<
     [SECRETS, objectNames.tls(name)],
     [SECRETS, objectNames.issuers(name)],
   ] as const) {
-    const object = cached<KubeObject>(deps, type, namespace, child);
+    const object = deps.informers.of<KubeObject>(type).get({ namespace, name: child });
     if (object) await deps.applier.remove(type, child, sibling, object);
   }
 }

@@ -21,7 +21,7 @@ export async function readDeployment(
   const { name, namespace } = signer.metadata;
   const { consortiumRef, organization } = signer.spec;
   const cached = <T extends KubeObject>(type: ResourceType<T>, child: string) =>
-    deps.informers.of(type).get({ namespace: namespace!, name: child });
+    deps.informers.of(type).get({ namespace, name: child });
   const nodes = listAccepted(deps.informers, QUORUMNODES, namespace).filter(
     ({ spec }) => spec.consortiumRef.name === consortiumRef.name,
   );
@@ -29,7 +29,7 @@ export async function readDeployment(
   return {
     genesis: readGenesis(cached(CONFIGMAPS, objectNames.genesis(consortiumRef.name))),
     issuers: await readIssuers(deps, signer, signerIssuers(signer)),
-    gateways: gatewaysOf(nodes, organization, namespace!),
+    gateways: gatewaysOf(nodes, organization, namespace),
     directory,
     tesseraStates: readTesseraStates(deps, directory, organization),
     deployment: cached(DEPLOYMENTS, name),

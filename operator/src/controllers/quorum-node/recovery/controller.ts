@@ -210,7 +210,7 @@ export class Recovery {
     const configMaps = this.#deps.informers.of(CONFIGMAPS);
     const name = objectNames.members(consortium);
     const text = nodes
-      .map(({ metadata }) => configMaps.get({ namespace: metadata.namespace!, name })?.data?.[MEMBERS_KEY])
+      .map(({ metadata }) => configMaps.get({ namespace: metadata.namespace, name })?.data?.[MEMBERS_KEY])
       .find((one) => typeof one === 'string');
     return text === undefined ? undefined : parseDirectory(text);
   }
@@ -267,10 +267,10 @@ export class Recovery {
   /** Reads the StatefulSet and the claims from the API server, because the cache may lag behind a rollout. */
   async #candidate(node: string): Promise<Candidate | []> {
     const { namespace, name } = parseKey(node);
-    const key = { namespace: namespace!, name: podName(name) };
+    const key = { namespace, name: podName(name) };
     const pod = this.#deps.informers.of(PODS).get(key);
     const fieldSelector = `metadata.name=${name}`;
-    const { items } = await this.#deps.client.list(STATEFULSETS, { namespace: namespace!, fieldSelector });
+    const { items } = await this.#deps.client.list(STATEFULSETS, { namespace, fieldSelector });
     if (!pod || changesWithRestart(items[0], pod) || terminatingClaims(await readLiveClaims(this.#deps, pod)))
       return [];
     return { node, key, uid: pod.metadata.uid! };

@@ -24,8 +24,8 @@ export function otherNodes(
     .filter((other) => other.metadata.uid !== node.metadata.uid)
     .map((other) => {
       const { name, namespace } = other.metadata;
-      const pod = deps.informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
-      const statefulSet = deps.informers.of(STATEFULSETS).get({ namespace: namespace!, name });
+      const pod = deps.informers.of(PODS).get({ namespace, name: podName(name) });
+      const statefulSet = deps.informers.of(STATEFULSETS).get({ namespace, name });
       const images = imagesOf({ node: other, operator });
       return otherNode(other, pod, statefulSet, failed.has(images) ? undefined : images);
     });
@@ -52,7 +52,7 @@ function otherNode(
   const sound = ready && node.status?.lastStop?.headVerified !== false;
   return {
     name: node.metadata.name,
-    namespace: node.metadata.namespace!,
+    namespace: node.metadata.namespace,
     role: node.spec.role,
     address: node.status?.address?.toLowerCase(),
     inValidatorSet: node.status?.validator,

@@ -70,7 +70,7 @@ export async function rollBack(
     kind: 'StatefulSet',
     metadata: {
       name,
-      namespace: namespace!,
+      namespace,
       ...(objectLabels ? { labels: objectLabels } : {}),
       ...(ownerReferences ? { ownerReferences } : {}),
     },
@@ -87,7 +87,7 @@ export async function templateOf(
   revision: string,
 ): Promise<PodTemplateSpec | undefined> {
   const revisions = await client.list(CONTROLLERREVISIONS, {
-    namespace: metadata.namespace!,
+    namespace: metadata.namespace,
     labelSelector: `${labels.instance}=${metadata.name}`,
   });
   const found = revisions.items.find(({ metadata: { name } }) => name === revision);

@@ -187,7 +187,7 @@ export class Rollouts {
     if (tessera) return { kind: 'wait', message: tesseraRestartingMessage(tessera) };
     this.#paired.recordStop(keyOf(node), [pod!]);
     const { name, namespace } = pod!.metadata;
-    await this.#deps.client.delete(PODS, { name, namespace: namespace! }, { uid: decision.uid });
+    await this.#deps.client.delete(PODS, { name, namespace }, { uid: decision.uid });
     return decision;
   }
 

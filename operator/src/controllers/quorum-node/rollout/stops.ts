@@ -198,7 +198,7 @@ export class Stops {
     const others = all.filter(({ metadata }) => metadata.uid !== node.metadata.uid);
     const [own, ...otherHashes] = await Promise.all([hashOf(node), ...others.map(hashOf)]);
     const awaited = others.some(({ metadata: { name, namespace } }) => {
-      const pod = informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
+      const pod = informers.of(PODS).get({ namespace, name: podName(name) });
       return pod !== undefined && podIsReady(pod);
     });
     return { own, others: otherHashes.filter((hash): hash is string => hash !== undefined), awaited };

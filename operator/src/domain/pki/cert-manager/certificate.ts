@@ -85,7 +85,7 @@ async function requestRenewal(
 ): Promise<boolean> {
   const { name, namespace, annotations, resourceVersion } = certificate.metadata;
   if (request === undefined || annotations?.[RENEWED_ANNOTATION] === request) return false;
-  const key = { name, namespace: namespace! };
+  const key = { name, namespace };
   const others = (certificate.status?.conditions ?? []).filter(({ type }) => type !== 'Issuing');
   const issuing = {
     type: 'Issuing',

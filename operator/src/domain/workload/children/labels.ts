@@ -1,4 +1,5 @@
 import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
+import type { Key, KubeObject } from '@quorum-operator/common/kube/types.ts';
 
 export type Component =
   | 'node'
@@ -54,4 +55,10 @@ export function serviceSelector(
     [labels.consortium]: consortium,
     [labels.organization]: organization,
   };
+}
+
+/** Returns the key of the resource that a child of one of `components` belongs to. Key Secrets have no owner reference. */
+export function instanceKeys({ metadata }: KubeObject, ...components: string[]): Key[] {
+  const { [labels.instance]: name, [labels.component]: component } = metadata.labels ?? {};
+  return name && component && components.includes(component) ? [{ namespace: metadata.namespace, name }] : [];
 }

@@ -33,7 +33,7 @@ type NameDeps = Pick<ControllerDeps, 'client' | 'informers'>;
  */
 export async function requireName(deps: NameDeps, resource: Resource): Promise<void> {
   const { name, namespace, deletionTimestamp } = resource.metadata;
-  if (deletionTimestamp || !(await followNamespace(deps, namespace!))) return;
+  if (deletionTimestamp || !(await followNamespace(deps, namespace))) return;
   const holder = otherHolder(deps, resource);
   if (!holder) return;
   const rival = resourcesNamed(deps, { namespace, name: holder.name }).find(({ kind }) => kind === holder.kind);

@@ -10,8 +10,8 @@ type Informers = Pick<ControllerDeps['informers'], 'of'>;
 /** Undefined while the node's pod has no IP address. */
 export function gatewayTarget(informers: Informers, node: QuorumNode): GatewayTarget | undefined {
   const { name, namespace } = node.metadata;
-  const pod = informers.of(PODS).get({ namespace: namespace!, name: podName(name) });
-  const ca = informers.of(CONFIGMAPS).get({ namespace: namespace!, name: objectNames.organizationCa });
+  const pod = informers.of(PODS).get({ namespace, name: podName(name) });
+  const ca = informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
   const caBundle = ca?.data?.['ca.crt'];
   const address = pod?.status?.podIP;
   if (typeof caBundle !== 'string' || typeof address !== 'string') return undefined;

@@ -20,7 +20,7 @@ export async function growVolume(
   claimName: string,
   size: string | number,
 ): Promise<void> {
-  const key = { namespace: owner.metadata.namespace!, name: claimName };
+  const key = { namespace: owner.metadata.namespace, name: claimName };
   // The PVC of a signer's database lacks the label that the cache selects.
   const claim = informers.of(PERSISTENTVOLUMECLAIMS).get(key) ?? (await client.get(PERSISTENTVOLUMECLAIMS, key));
   const present = claim?.spec?.resources?.requests?.storage;
