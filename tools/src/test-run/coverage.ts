@@ -15,7 +15,12 @@ export function coverageArguments(project: Project): string[] {
   return ['--coverage', '--coverage.reporter=none', '--reporter=blob', `--outputFile.blob=${PARTS}/${project}.json`];
 }
 
-/** Writes the report to `coverage/`, and prints its totals. */
+/** Writes the report to `coverage/`, and prints its totals. A built-in reporter would repeat the failures. */
 export async function reportCoverage(): Promise<void> {
-  await execute('vitest', ['run', `--merge-reports=${PARTS}`, '--coverage', '--reporter=minimal', '--silent']);
+  await execute('vitest', [
+    'run',
+    `--merge-reports=${PARTS}`,
+    '--coverage',
+    `--reporter=${join(import.meta.dirname, 'progress.ts')}`,
+  ]);
 }

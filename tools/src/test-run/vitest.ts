@@ -4,7 +4,12 @@ import { appendResult, type FileResult, readResults } from './journal.ts';
 import { isAuditIncomplete } from './plan.ts';
 import { type Project, WORKERS } from './projects.ts';
 
-const REPORTERS = ['default', join(import.meta.dirname, 'reporter.ts')].map((name) => `--reporter=${name}`);
+/** Scenarios and named files show their console output. Other runs show only that of failed tests. */
+function reporters(project: Project, named: boolean): string[] {
+  const builtIn = named || project === 'e2e' || project === 'production' ? 'default' : 'minimal';
+  const own = ['progress.ts', 'reporter.ts'].map((file) => join(import.meta.dirname, file));
+  return [builtIn, ...own].map((name) => `--reporter=${name}`);
+}
 
 /**
  * Runs files of a project, and records a result for each in the journal.
@@ -30,7 +35,7 @@ export async function runFiles(
   };
   const code = await execute(
     'vitest',
-    ['run', ...files, '--project', project, workers, ...REPORTERS, ...extraArguments],
+    ['run', ...files, '--project', project, workers, ...reporters(project, named), ...extraArguments],
     env,
   );
   const hasFailed = ({ error, tests }: FileResult): boolean =>
