@@ -27,20 +27,4 @@ export async function countRequests(client: KubeClient): Promise<number> {
   return values.reduce((sum, { value }) => sum + value, 0);
 }
 
-export async function eventually<T>(
-  probe: () => T | Promise<T>,
-  description: string,
-  timeoutMs = 50_000,
-): Promise<NonNullable<T>> {
-  const end = performance.now() + timeoutMs;
-  for (;;) {
-    const value = await probe();
-    if (value) {
-      return value as NonNullable<T>;
-    }
-    if (performance.now() > end) {
-      throw new Error(`Not within ${timeoutMs / 1000} s: ${description}`);
-    }
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}
+export { until as eventually } from './until.ts';

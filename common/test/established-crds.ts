@@ -1,5 +1,5 @@
 import type { CustomResourceDefinition } from '../src/kube/manifests.ts';
-import { until } from './programs/process.ts';
+import { poll } from './until.ts';
 
 /**
  * Waits until every CRD of the cluster is established. `kubectl wait` cannot do this: it exits with an error if a new
@@ -16,7 +16,7 @@ export function waitForCrds(
     if (waiting.length > 0) throw new Error(`not established: ${waiting.join(', ')}`);
     return items.length > 0;
   }
-  return until(allEstablished, { timeoutMs, what: 'the CRDs' });
+  return poll(allEstablished, { timeoutMs, what: 'the CRDs' });
 }
 
 export function isEstablished({ status }: CustomResourceDefinition): boolean {

@@ -11,7 +11,7 @@ import type { S3 } from '@aws-sdk/client-s3';
 import { createS3Client } from '../src/formats/backup/s3-client.ts';
 import { createCa, issueCertificate } from '../src/formats/x509.ts';
 import { freePort } from './programs/free-port.ts';
-import { until } from './programs/process.ts';
+import { poll } from './until.ts';
 
 export const ROLE_ARN = 'arn:aws:iam::111122223333:role/quorum-backup';
 /** The only subject that the role trusts. */
@@ -93,7 +93,7 @@ export async function startSeaweedFs(weed: string): Promise<SeaweedFs> {
   };
   try {
     const isUp = async () => server.exitCode !== null || Boolean(await admin.listBuckets());
-    await until(isUp, { timeoutMs: 100_000, what: 'SeaweedFS' });
+    await poll(isUp, { timeoutMs: 100_000, what: 'SeaweedFS' });
     await createBuckets(admin);
   } catch (error) {
     await stop();

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { installCrds } from '../../test/api-fixture.ts';
 import { ApiClient, type Manifest, objectPath } from '../../test/api-server/api-client.ts';
 import { apiServer } from '../../test/api-server/worker-api-server.ts';
-import { eventually } from '../../test/api-testing.ts';
+import { until } from '../../test/until.ts';
 import { customResourceDefinition, kindDefinitions } from './crd.ts';
 
 const namespace = `names-${Date.now().toString(36)}`;
@@ -61,7 +61,7 @@ beforeAll(async () => {
   await api.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
   const statusBecomes = async (status: number): Promise<void> => {
     for (const [kind, name, , manifest] of refused) {
-      await eventually(async () => (await api.create(manifest)).status === status, `${kind} ${name} gets ${status}`);
+      await until(async () => (await api.create(manifest)).status === status, `${kind} ${name} gets ${status}`);
     }
   };
   try {

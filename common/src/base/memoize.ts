@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { BoundedMap } from './bounded-map.ts';
 
 export interface Memoized<T> {
   (text: string): T;
@@ -11,19 +12,15 @@ export interface Memoized<T> {
  * keys do not stay in memory. Exceptions are not cached. Callers must not modify a result.
  */
 export function memoize<T>(compute: (text: string) => T, limit = 10_000): Memoized<T> {
-  const results = new Map<string, T>();
-  const keep = (key: string, result: T) => {
-    if (results.size >= limit) results.delete(results.keys().next().value!);
-    results.set(key, result);
-  };
+  const results = new BoundedMap<string, T>(limit);
   const memoized = (text: string) => {
     const key = hash('sha256', text, 'base64');
     if (results.has(key)) return results.get(key)!;
     const result = compute(text);
-    keep(key, result);
+    results.set(key, result);
     return result;
   };
   return Object.assign(memoized, {
-    seed: (text: string, result: T) => keep(hash('sha256', text, 'base64'), result),
+    seed: (text: string, result: T) => void results.set(hash('sha256', text, 'base64'), result),
   });
 }

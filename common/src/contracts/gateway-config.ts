@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
+import { parseJson } from '../base/json.ts';
 import { trustedIssuer } from './issuers-file.ts';
 import { gatewayPermissioningSchema } from './permissioning.ts';
 
@@ -269,13 +270,10 @@ export function readGatewayConfig(file: string): GatewayConfig {
         'Check that the Secret is mounted there and readable by this uid, or pass another file with --config.',
     );
   }
-  let input: unknown;
-  try {
-    input = JSON.parse(text);
-  } catch {
+  const input = parseJson(text);
+  if (input === undefined)
     throw new ConfigError(
       `${file} is not JSON. The operator writes this file; delete the Secret to have it rewritten.`,
     );
-  }
   return parseGatewayConfig(input, file);
 }

@@ -1,4 +1,5 @@
 import { encodeRlp } from 'ethers';
+import { hex } from '../base/hex.ts';
 import { PRIVACY_ENHANCEMENTS } from './effective-configuration.ts';
 import { canonicalJson, type Json, sha256Hex } from './genesis-json.ts';
 
@@ -136,8 +137,4 @@ function timestampMs(text: string): number {
   if (Number.isNaN(time))
     throw new Error(`the creation time of the Consortium, ${JSON.stringify(text)}, is not an RFC 3339 time`);
   return time;
-}
-
-function hex(value: bigint): string {
-  return `0x${value.toString(16)}`;
 }

@@ -1,4 +1,6 @@
 /** Decodes parsed JSON by the rules of Go's encoding/json, and records what Go would reject or ignore. */
+
+import { hex } from '../base/hex.ts';
 import type { Json } from './genesis-json.ts';
 import { isObject, number } from './json-members.ts';
 
@@ -45,7 +47,7 @@ export function matching(pattern: RegExp, expected: string): Decoder<string> {
 export function quantity(bits: 64n | 256n): Decoder<string> {
   return (value, path, notes) => {
     if (typeof value === 'string' && /^(0x[\da-f]{1,256}|\d{0,256})$/i.test(value) && BigInt(value) >> bits === 0n)
-      return `0x${BigInt(value).toString(16)}`;
+      return hex(BigInt(value));
     return reject(notes, path, `a number of at most ${bits} bits in quotes, such as "1000" or "0x3e8"`);
   };
 }

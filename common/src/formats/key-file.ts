@@ -1,5 +1,6 @@
 /** Parses Tessera key files in the encodings that users save them in. Errors never quote a file's content. */
 import { z } from 'zod';
+import { parseJson } from '../base/json.ts';
 import { publicKeyOf } from './sealed-key.ts';
 
 const KEY_BYTES = 32;
@@ -35,13 +36,8 @@ export function parsePrivateKey(file: Buffer, name: string): Buffer {
 }
 
 function unlockedKey(text: string, name: string): string {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    // The parser's message quotes the text.
-    throw new Error(`${name} is not valid JSON; copy Tessera's .key file again`);
-  }
+  const json = parseJson(text);
+  if (json === undefined) throw new Error(`${name} is not valid JSON; copy Tessera's .key file again`);
   const { data: keyFile } = keyFileSchema.safeParse(json);
   if (keyFile?.type === 'unlocked') return keyFile.data.bytes;
   throw new Error(

@@ -6,8 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { apiServer } from '../../test/api-server/worker-api-server.ts';
-import { eventually, testClient, testNamespace } from '../../test/api-testing.ts';
+import { testClient, testNamespace } from '../../test/api-testing.ts';
 import { type Fault, FaultProxy } from '../../test/fault-proxy.ts';
+import { until } from '../../test/until.ts';
 import { connect, KubeApiError, KubeClient, KubeConnectionError } from './client.ts';
 import { inClusterAccess, kubeconfigAccess } from './credentials.ts';
 import { CLUSTERROLES, CONFIGMAPS, NAMESPACES, SECRETS, SERVICEACCOUNTS } from './resources.ts';
@@ -204,7 +205,7 @@ describe('API server credentials', () => {
       await byText.close();
     });
     expect(await whoAmI(byFile)).toBe(await whoAmI(byText));
-    await eventually(() => byFile.get(CLUSTERROLES, { name: 'cluster-admin' }), 'the default ClusterRoles exist');
+    await until(() => byFile.get(CLUSTERROLES, { name: 'cluster-admin' }), 'the default ClusterRoles exist');
   });
 
   it('lists the available contexts when the requested one is missing', async () => {

@@ -1,3 +1,5 @@
+import { messageOf } from '../base/error-message.ts';
+
 /** `details` of a metav1.Status. */
 export interface StatusDetails {
   name?: string;
@@ -86,7 +88,7 @@ export class KubeConnectionError extends Error {
   readonly request: string;
 
   constructor(request: string, cause: unknown) {
-    super(`${request}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+    super(`${request}: ${messageOf(cause)}`, { cause });
     this.request = request;
   }
 }

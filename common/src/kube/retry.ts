@@ -1,3 +1,4 @@
+import { backoff } from '../base/backoff.ts';
 import { KubeApiError, KubeConnectionError } from './errors.ts';
 import type { Method } from './transport.ts';
 
@@ -23,20 +24,20 @@ export function retryDelay(error: unknown, method: Method, attempt: number, rand
   if (attempt >= MAX_ATTEMPTS) {
     return undefined;
   }
-  const backoff = 100 * 2 ** (attempt - 1) * (0.5 + random());
+  const delay = backoff(attempt - 1, 100) * (0.5 + random());
   if (error instanceof KubeApiError) {
     const retryAfter = error.retryAfterSeconds;
     if (error.code === 429) {
-      return retryAfter === undefined ? backoff : Math.min(retryAfter * 1000, MAX_RETRY_AFTER_MS) + backoff;
+      return retryAfter === undefined ? delay : Math.min(retryAfter * 1000, MAX_RETRY_AFTER_MS) + delay;
     }
     return error.code >= 500 && retryAfter !== undefined
-      ? Math.min(retryAfter * 1000, MAX_RETRY_AFTER_MS) + backoff
+      ? Math.min(retryAfter * 1000, MAX_RETRY_AFTER_MS) + delay
       : undefined;
   }
   if (error instanceof KubeConnectionError) {
     const code = errorCode(error.cause);
     if (NOT_SENT.has(code) || (BROKEN.has(code) && method !== 'POST')) {
-      return backoff;
+      return delay;
     }
   }
   return undefined;

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../test/api-testing.ts';
+import { until } from '../../test/until.ts';
 import { KubeClient, KubeConnectionError } from './client.ts';
 import { CONFIGMAPS } from './resources.ts';
 import { WatchSessions } from './watch-sessions.ts';
@@ -83,10 +83,7 @@ describe('WatchSessions', () => {
     const responses = await open(opened, 8);
     expect(sessions.size).toBe(2);
     for (const response of responses.slice(0, 4)) response!.body.destroy();
-    await eventually(
-      async () => streams.filter(({ closed }) => closed).length === 4,
-      'the server has closed four streams',
-    );
+    await until(async () => streams.filter(({ closed }) => closed).length === 4, 'the server has closed four streams');
     await open(opened, 4);
     expect(sessions.size).toBe(2);
   });
@@ -118,8 +115,8 @@ describe('WatchSessions', () => {
     const response = await opened.open('/api', {}, stop.signal);
     response!.body.on('error', () => {});
     stop.abort();
-    await eventually(() => streams[0]!.destroyed, 'the stream ends at the server');
-    await expect(opened.open('/api', {}, AbortSignal.abort())).rejects.toThrow();
+    await until(() => streams[0]!.destroyed, 'the stream ends at the server');
+    await expect(opened.open('/api', {}, AbortSignal.abort())).rejects.toMatchObject({ name: 'AbortError' });
     await open(opened, 1);
     expect(opened.connections).toBe(1);
   });
@@ -135,7 +132,9 @@ describe('WatchSessions', () => {
 
   it('rejects a server with an untrusted certificate', async () => {
     const { access } = await server();
-    await expect(watches({ ...access, tls: { ca: Buffer.from('') } }).open('/api', {}, never)).rejects.toThrow();
+    await expect(watches({ ...access, tls: { ca: Buffer.from('') } }).open('/api', {}, never)).rejects.toMatchObject({
+      code: 'DEPTH_ZERO_SELF_SIGNED_CERT',
+    });
   });
 });
 
@@ -158,7 +157,7 @@ describe('KubeClient over HTTP/2', () => {
     const { streams, watch } = await setup();
     const events = watch('a');
     const next = events.next();
-    await eventually(() => streams.length > 0, 'the watch arrives');
+    await until(() => streams.length > 0, 'the watch arrives');
     const line = `${JSON.stringify({ type: 'ADDED', object: { metadata: { name: 'zoë' } } })}\n`;
     const bytes = Buffer.from(line + line);
     const cut = bytes.indexOf(0xc3) + 1;
@@ -175,7 +174,7 @@ describe('KubeClient over HTTP/2', () => {
     const { streams, watch } = await setup();
     await expect(watch('refused').next()).rejects.toMatchObject({ code: 403, reason: 'Forbidden' });
     expect(await watch('quiet', 1_000).next()).toEqual({ done: true, value: undefined });
-    await eventually(() => streams[1]!.closed, 'the server has closed the stream');
+    await until(() => streams[1]!.closed, 'the server has closed the stream');
   });
 
   it.each([
@@ -184,11 +183,11 @@ describe('KubeClient over HTTP/2', () => {
   ])('ends a watch when %s is destroyed, and can open another', async (_, cut) => {
     const { streams, watch } = await setup();
     const next = watch('a').next();
-    await eventually(() => streams.length > 0, 'the watch arrives');
+    await until(() => streams.length > 0, 'the watch arrives');
     cut(streams[0]!);
     const ended = await next.catch((error: unknown) => error);
     expect(ended instanceof KubeConnectionError || (ended as IteratorResult<unknown>).done).toBe(true);
-    await eventually(async () => {
+    await until(async () => {
       void watch('b')
         .next()
         .catch(() => {});

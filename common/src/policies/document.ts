@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { type Policy, policies } from '../api/policies.ts';
 import { canonicalJson } from '../base/canonical-json.ts';
+import { parseJson } from '../base/json.ts';
 
 export const POLICIES_FILE = 'policies.json';
 
@@ -78,12 +79,8 @@ export class PoliciesInvalidError extends Error {
 
 /** @throws PoliciesInvalidError */
 export function parsePolicies(text: string): { policies: Policy[]; settings: PolicySettings } {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    throw new PoliciesInvalidError(`${POLICIES_FILE} is not JSON`);
-  }
+  const value = parseJson(text);
+  if (value === undefined) throw new PoliciesInvalidError(`${POLICIES_FILE} is not JSON`);
   const parsed = documentSchema.safeParse(value);
   if (parsed.success) return { policies: parsed.data.policies, settings: settingsSchema.parse(parsed.data) };
   const faults = parsed.error.issues.map(({ path, message }) => `${path.join('.') || '(top level)'}: ${message}`);

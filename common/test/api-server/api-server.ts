@@ -5,9 +5,10 @@ import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../programs/free-port.ts';
-import { findProgram, until } from '../programs/process.ts';
+import { findProgram } from '../programs/process.ts';
 import { ensureSystemPrograms } from '../programs/system-programs.ts';
 import { ensurePrograms, type Log } from '../programs/tools.ts';
+import { poll } from '../until.ts';
 import { auditArguments, auditPolicy } from './audit.ts';
 import { createCa } from './certificates.ts';
 import { etcdArguments, removeDirectory, temporaryMemoryDirectory } from './etcd.ts';
@@ -123,7 +124,7 @@ class Instance {
     child.on('error', (error) => {
       failure = error;
     });
-    await until(
+    await poll(
       async () => {
         if (failure || child.exitCode !== null) return true;
         return ready();

@@ -1,5 +1,6 @@
 import { link, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { parseJson } from '../../src/base/json.ts';
 import { identify, isAlive, type ProcessIdentity } from './process.ts';
 
 /**
@@ -28,7 +29,7 @@ async function acquire(file: string, candidate: string, onWait: (pid: number) =>
   while (!(await linked(candidate, file))) {
     const text = await readFile(file, 'utf8').catch(() => undefined);
     if (text === undefined) continue;
-    const holder = parse(text);
+    const holder = parseJson(text) as ProcessIdentity | undefined;
     if (holder && isAlive(holder)) {
       if (!notified) onWait(holder.pid);
       notified = true;
@@ -54,13 +55,5 @@ async function linked(from: string, to: string): Promise<boolean> {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
     throw error;
-  }
-}
-
-function parse(text: string): ProcessIdentity | undefined {
-  try {
-    return JSON.parse(text) as ProcessIdentity;
-  } catch {
-    return undefined;
   }
 }

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { identify, isAlive, killProcess, parseStat, run, until } from './process.ts';
+import { identify, isAlive, killProcess, parseStat, run } from './process.ts';
 
 test('parses a stat line whose command name contains spaces and parentheses', () => {
   const fields = Array.from({ length: 40 }, (_, index) => String(index + 3)); // Fields from 3, the state, onwards.
@@ -29,11 +29,4 @@ test('a failing command throws with its stderr, or returns its code with allowFa
 test('passes input to a command, and kills a command that times out', async () => {
   expect((await run('cat', [], { input: 'hello' })).stdout).toBe('hello');
   await expect(run('sleep', ['30'], { timeoutMs: 50 })).rejects.toThrow(/did not end within 0.05 s/);
-});
-
-test('until reports its description and the last error on timeout', async () => {
-  const failing = () => Promise.reject(new Error('refused'));
-  await expect(until(failing, { timeoutMs: 30, everyMs: 5, what: 'the door' })).rejects.toThrow(
-    'waited 0.03 s for the door (refused)',
-  );
 });

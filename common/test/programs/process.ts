@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
+import { poll } from '../until.ts';
 
 export interface RunOptions {
   input?: string | Buffer;
@@ -109,30 +110,10 @@ export function isAlive(identity: ProcessIdentity, proc = '/proc'): boolean {
 export async function killProcess(identity: ProcessIdentity): Promise<void> {
   if (!isAlive(identity)) return;
   process.kill(identity.pid, 'SIGKILL');
-  await until(() => !isAlive(identity), { timeoutMs: 10_000, everyMs: 20, what: `end of process ${identity.pid}` });
+  await poll(() => !isAlive(identity), { timeoutMs: 10_000, everyMs: 20, what: `end of process ${identity.pid}` });
 }
 
-/** On timeout, the error includes the condition's last error. */
-export async function until(
-  condition: () => boolean | Promise<boolean>,
-  options: { timeoutMs: number; everyMs?: number; what: string },
-): Promise<void> {
-  const deadline = performance.now() + options.timeoutMs;
-  let last: unknown;
-  for (;;) {
-    try {
-      if (await condition()) return;
-      last = undefined;
-    } catch (error) {
-      last = error;
-    }
-    if (performance.now() > deadline) {
-      const why = last instanceof Error ? ` (${last.message})` : '';
-      throw new Error(`waited ${options.timeoutMs / 1000} s for ${options.what}${why}`);
-    }
-    await new Promise((resolve) => setTimeout(resolve, options.everyMs ?? 100));
-  }
-}
+export { poll as until };
 
 /** Returns PATH plus the sbin and Go directories, which a user's PATH often lacks. */
 export function searchPath(environment: NodeJS.ProcessEnv = process.env): string {

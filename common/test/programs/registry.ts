@@ -5,8 +5,9 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { poll } from '../until.ts';
 import { freePort } from './free-port.ts';
-import { run, until } from './process.ts';
+import { run } from './process.ts';
 import { ensureSystemPrograms } from './system-programs.ts';
 import type { Log } from './tools.ts';
 
@@ -61,7 +62,7 @@ export async function startRegistry(log: Log = () => {}): Promise<TestRegistry> 
     await exited;
     await rm(folder, { recursive: true, force: true });
   };
-  await until(() => listens(port), { timeoutMs: 60_000, what: `docker-registry on ${host}` }).catch(async (error) => {
+  await poll(() => listens(port), { timeoutMs: 60_000, what: `docker-registry on ${host}` }).catch(async (error) => {
     await stop();
     throw error;
   });

@@ -1,7 +1,7 @@
 /** A cgroup of one controller, in version 1 or 2. Needs root on Linux. */
 import { accessSync, constants, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 
 const ROOT = '/sys/fs/cgroup';
 
@@ -49,7 +49,7 @@ export class Cgroup {
   }
 
   async remove(): Promise<void> {
-    await until(async () => this.read('cgroup.procs') === '', { timeoutMs: 30_000, what: 'an empty cgroup' });
+    await poll(async () => this.read('cgroup.procs') === '', { timeoutMs: 30_000, what: 'an empty cgroup' });
     rmdirSync(this.#directory);
   }
 

@@ -11,7 +11,7 @@ import type {
 } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import {
   bootstrapAndOpenSession,
   makeIssuer,
@@ -101,7 +101,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
       if (reply.body?.result === undefined) throw new Error(reply.text);
       return true;
     };
-    await until(signs, { timeoutMs: 60_000, what: 'the gateway' });
+    await poll(signs, { timeoutMs: 60_000, what: 'the gateway' });
     const headers = [`authorization: Bearer ${bearer}`, `quorum-session: ${session}`];
     const endpoint = { port, ca: pki.organization.certificatePem, headers };
     return { pid: child.pid, port, opsPort, pki, address, bearer, session, endpoint, token: issuer.token, stop };

@@ -1,6 +1,7 @@
 /** Demo steps through a proxy: a checked ERC-20 transfer and a private transaction. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { namedTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/named-token.ts';
 import { dataLength, Interface, parseUnits } from 'ethers';
 import { RECEIVER } from './commands.ts';
@@ -19,15 +20,8 @@ interface Receipt {
   readonly blockNumber: string;
 }
 
-async function eventually<T>(description: string, attempt: () => Promise<T | undefined>): Promise<T> {
-  const deadline = performance.now() + TIMEOUT_MS;
-  while (performance.now() < deadline) {
-    const result = await attempt();
-    if (result !== undefined) return result;
-    await sleep(500);
-  }
-  throw new Error(`timed out after ${TIMEOUT_MS / 1000} s waiting for ${description}`);
-}
+const waitFor = <T>(what: string, probe: () => Promise<T>): Promise<NonNullable<T>> =>
+  until(probe, what, TIMEOUT_MS, 500);
 
 async function post<T>(url: string, body: object, headers: Record<string, string> = {}): Promise<T> {
   const response = await fetch(url, {
@@ -54,17 +48,15 @@ export async function call<T>(url: string, method: string, ...params: unknown[])
 
 /** @throws unless the transaction is mined and succeeds */
 export async function waitForReceipt(url: string, hash: string): Promise<Receipt> {
-  const readReceipt = async () => (await call<Receipt | null>(url, 'eth_getTransactionReceipt', hash)) ?? undefined;
-  const receipt = await eventually(`receipt of ${hash}`, readReceipt);
+  const readReceipt = () => call<Receipt | null>(url, 'eth_getTransactionReceipt', hash);
+  const receipt = await waitFor(`receipt of ${hash}`, readReceipt);
   if (receipt.status !== '0x1') throw new Error(`transaction ${hash} failed`);
   return receipt;
 }
 
 /** Waits for the block, because the next request may reach another node. */
 async function reachBlock(url: string, block: string): Promise<void> {
-  await eventually(`block ${Number(block)}`, async () =>
-    Number(await call(url, 'eth_blockNumber')) >= Number(block) ? true : undefined,
-  );
+  await waitFor(`block ${Number(block)}`, async () => Number(await call(url, 'eth_blockNumber')) >= Number(block));
 }
 
 /** Deploys a token whose whole supply belongs to `from`. */
@@ -111,7 +103,7 @@ export async function showPrivate(
 ): Promise<void> {
   const { contractAddress: token, transactionHash, blockNumber } = await deployToken(urls.alpha, from, [recipient]);
   log(`alpha deployed a second token, private for bravo: ${transactionHash}`);
-  const balance = await eventually('private token at bravo', () => balanceOf(urls.bravo, token, from));
+  const balance = await waitFor('private token at bravo', () => balanceOf(urls.bravo, token, from));
   log(`bravo reads alpha's balance: ${balance}`);
 
   await reachBlock(urls.charlie, blockNumber);

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { EnvVar, Job, Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests } from './install.ts';
@@ -158,11 +159,7 @@ async function waitForJobs(
 
 export function jsonLines(log: string): Record<string, unknown>[] {
   return log.split('\n').flatMap((line) => {
-    try {
-      const value: unknown = JSON.parse(line);
-      return typeof value === 'object' && value !== null ? [value as Record<string, unknown>] : [];
-    } catch {
-      return [];
-    }
+    const value = parseJson(line);
+    return typeof value === 'object' && value !== null ? [value as Record<string, unknown>] : [];
   });
 }

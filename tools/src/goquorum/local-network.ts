@@ -2,11 +2,11 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
 import { createGenesis } from '@quorum-operator/common/ethereum/genesis.ts';
 import { generateNodeKey, type NodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { firstRunFlags } from '@quorum-operator/operator/controllers/quorum-node/build/geth-containers.ts';
 import { gethFlags } from '@quorum-operator/operator/controllers/quorum-node/build/geth-flags.ts';
 
@@ -219,14 +219,11 @@ export class LocalNetwork {
 
   /** Errors count as false, because a node may still be starting. */
   async until(description: string, seconds: number, condition: () => Promise<boolean>): Promise<void> {
-    const deadline = performance.now() + seconds * 1000;
-    while (performance.now() < deadline) {
-      if (await condition().catch(() => false)) return;
-      await sleep(250);
-    }
-    const log = readFileSync(join(this.nodes[0]!.folder, 'geth.log'), 'utf8').split('\n').slice(-15);
-    throw new Error(
-      `timed out after ${seconds} s waiting for: ${description}\n${await this.describeNodes()}\n${log.join('\n')}`,
+    await poll(condition, { what: description, timeoutMs: seconds * 1000, everyMs: 250 }).catch(
+      async (error: Error) => {
+        const log = readFileSync(join(this.nodes[0]!.folder, 'geth.log'), 'utf8').split('\n').slice(-15);
+        throw new Error([error.message, await this.describeNodes(), ...log].join('\n'));
+      },
     );
   }
 

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { GatewayClient, GatewayTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
 import { ranForWholeWindow } from '@quorum-operator/operator/domain/rollout/pace.ts';
 import type { OtherNode } from '@quorum-operator/operator/domain/rollout/rules.ts';
@@ -202,9 +203,9 @@ async function isFresh(network: LocalNetwork, node: LocalNode): Promise<boolean>
 export async function longestGap(network: LocalNetwork, node: LocalNode, from: number, to: number): Promise<number> {
   const gateways = directGatewayClient(network);
   let longest = 0;
-  let before = (await block(gateways, targetOf(node), `0x${from.toString(16)}`)).time;
+  let before = (await block(gateways, targetOf(node), hex(from))).time;
   for (let number = from + 1; number <= to; number++) {
-    const { time } = await block(gateways, targetOf(node), `0x${number.toString(16)}`);
+    const { time } = await block(gateways, targetOf(node), hex(number));
     longest = Math.max(longest, time - before);
     before = time;
   }

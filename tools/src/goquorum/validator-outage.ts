@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { Load } from './load.ts';
 import { LocalNetwork, type LocalNetworkOptions } from './local-network.ts';
 import { longestGap } from './roll-out.ts';
@@ -47,7 +48,7 @@ export async function measureOutage(binary: string, options: OutageOptions): Pro
     let back = false;
     for (let scanned = until; !back && seconds() < options.timeoutSeconds; await sleep(250)) {
       for (const now = await head(); !back && scanned < now; scanned++) {
-        const params = [`0x${(scanned + 1).toString(16)}`, false];
+        const params = [hex(scanned + 1), false];
         const { miner } = await network.call<{ miner: string }>(witness!, 'eth_getBlockByNumber', params);
         back = miner.toLowerCase() === killed.key.address.toLowerCase();
       }

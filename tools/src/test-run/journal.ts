@@ -1,6 +1,7 @@
 /** One JSON line per test file, written when the file finishes, so an interrupted run loses no result. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 
@@ -26,10 +27,8 @@ export function appendResult(journal: string, result: FileResult): void {
 export function readResults(journal: string): Map<string, FileResult> {
   const results = new Map<string, FileResult>();
   for (const line of existsSync(journal) ? readFileSync(journal, 'utf8').split('\n') : []) {
-    try {
-      const result = JSON.parse(line) as FileResult;
-      results.set(result.file, result);
-    } catch {}
+    const result = parseJson(line) as FileResult | undefined;
+    if (result !== undefined) results.set(result.file, result);
   }
   return results;
 }

@@ -1,4 +1,6 @@
 /** Backup storage. Each backup is a folder with its archive and a manifest, which is written last. */
+
+import { parseJson } from '../../base/json.ts';
 import { ARCHIVE_FILE } from './archive.ts';
 import { CHAIN_FILE } from './chain.ts';
 import { AccessDeniedError, BackupError, ignoreDenied } from './failure.ts';
@@ -145,12 +147,4 @@ export async function removeLeftovers(destination: Destination, backup: string):
 /** Deletes a backup. The manifest goes first, so that a half-deleted backup is not listed. */
 export function remove(destination: Destination, name: string): Promise<void> {
   return destination.removeFolder(name, [MANIFEST_FILE, VERIFIED_FILE, ARCHIVE_FILE, CHAIN_FILE]);
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

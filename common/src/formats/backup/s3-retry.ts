@@ -1,4 +1,5 @@
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
+import { backoff } from '../../base/backoff.ts';
 
 export const MAX_ATTEMPTS = 6;
 /** Maximum delay before the first retry. */
@@ -7,8 +8,8 @@ export const RETRY_DELAY_MS = 250;
 const BUSY_FACTOR = 4;
 
 /** Exponential backoff with jitter, in milliseconds. `retries` counts the earlier retries. */
-export function backoff(firstDelayMs: number, retries: number): number {
-  return firstDelayMs * 2 ** retries * (0.5 + Math.random() / 2);
+export function retryDelay(firstDelayMs: number, retries: number): number {
+  return backoff(retries, firstDelayMs) * (0.5 + Math.random() / 2);
 }
 
 type RetryStrategy = Extract<S3ClientConfig['retryStrategy'], { recordSuccess: unknown }>;
@@ -26,7 +27,7 @@ export function retryStrategy(firstDelayMs: number): RetryStrategy {
       const retries = last.getRetryCount();
       if (!['TRANSIENT', 'THROTTLING'].includes(errorType) || retries + 1 >= MAX_ATTEMPTS) throw error;
       const isBusy = errorType === 'THROTTLING' || error?.$metadata?.httpStatusCode === 503;
-      return token(retries + 1, backoff(firstDelayMs * (isBusy ? BUSY_FACTOR : 1), retries));
+      return token(retries + 1, retryDelay(firstDelayMs * (isBusy ? BUSY_FACTOR : 1), retries));
     },
   };
 }

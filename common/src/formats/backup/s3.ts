@@ -10,7 +10,7 @@ import type { Destination } from './destination.ts';
 import { BackupError } from './failure.ts';
 import { createS3Client, type S3Connection } from './s3-client.ts';
 import { bucketError, refusalOf } from './s3-errors.ts';
-import { backoff, MAX_ATTEMPTS, RETRY_DELAY_MS } from './s3-retry.ts';
+import { MAX_ATTEMPTS, RETRY_DELAY_MS, retryDelay } from './s3-retry.ts';
 
 export interface S3Options extends S3Connection {
   readonly bucket: string;
@@ -102,7 +102,7 @@ export class S3Destination implements Destination {
       } catch (error) {
         if (received === first.ContentLength) return;
         if (retries + 1 >= MAX_ATTEMPTS) throw this.#explain(error);
-        await sleep(backoff(this.#options.retryDelayMs ?? RETRY_DELAY_MS, retries++));
+        await sleep(retryDelay(this.#options.retryDelayMs ?? RETRY_DELAY_MS, retries++));
         const rest = { ...this.#object(path), IfMatch: first.ETag, Range: `bytes=${received}-` };
         response = await this.#call((s3) => s3.getObject(rest));
         if (received === 0 || response.ContentRange?.startsWith(`bytes ${received}-`)) continue;

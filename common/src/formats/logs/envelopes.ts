@@ -3,6 +3,7 @@
  * is assumed, because most collectors let their users choose it.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { parseJson } from '../../base/json.ts';
 import type { LogCheckpoint } from './chain.ts';
 
 type Fields = Record<string, unknown>;
@@ -120,12 +121,8 @@ function isSameLine({ chain: one }: ChainedLine['fields'], { chain: other }: Cha
 }
 
 export function parse(text: string): Fields | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(text);
+  return isObject(value) ? value : undefined;
 }
 
 function isObject(value: unknown): value is Fields {

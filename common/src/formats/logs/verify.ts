@@ -3,6 +3,7 @@
  * and moved lines. An identical duplicate is counted but is not a fault, because collectors deliver at least once.
  */
 import { SigningKey } from 'ethers';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { GENESIS, type LogCheckpoint, lineHash, logCheckpointDigest } from './chain.ts';
 import { type ChainedLine, chainedLinesIn, hasDifferingCopy, mentionsChain, recordsOf } from './envelopes.ts';
 
@@ -135,7 +136,6 @@ export class LogVerifier {
     chain.hash = own;
     chain.lines += 1;
     chain.recent.set(sequence, own);
-    if (chain.recent.size > RECENT) chain.recent.delete(chain.recent.keys().next().value!);
     if (found.checkpoint) this.#checkpoint(found.checkpoint, found.signature, chain, fault);
   }
 
@@ -147,7 +147,7 @@ export class LogVerifier {
       hash: middle ? previous : GENESIS,
       lines: 0,
       covered: 0,
-      recent: new Map(),
+      recent: new BoundedMap<number, string>(RECENT),
       rebuilt: false,
     };
     this.#chains.set(writer, chain);

@@ -1,4 +1,4 @@
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import type { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { toQuantity } from 'ethers';
 import { Connections, type Endpoint } from '../connections.ts';
@@ -33,7 +33,7 @@ export function settled(postgres: TestPostgres): Promise<void> {
   const sql = `SELECT 1 WHERE NOT EXISTS (SELECT FROM transactions WHERE status IN ('signed', 'sent'))
     AND (SELECT next_block FROM ledger_scans WHERE kind = 'head') > (SELECT max(block_number) FROM transactions)`;
   const done = async () => (await postgres.sql(sql)).length > 0;
-  return until(done, { timeoutMs: 120_000, everyMs: 500, what: 'the gateway to record all receipts' });
+  return poll(done, { timeoutMs: 120_000, everyMs: 500, what: 'the gateway to record all receipts' });
 }
 
 /** `gasUsed` is a fraction of the gas limit. */

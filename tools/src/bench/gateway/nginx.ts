@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { findProgram, until } from '@quorum-operator/common/test/programs/process.ts';
+import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import type { TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { Connections, type Endpoint } from '../connections.ts';
 
@@ -68,7 +69,7 @@ export async function startNginx(pki: TestPki, node: Endpoint): Promise<Nginx> {
     using _ = await Connections.open({ port, ca: pki.organization.certificatePem }, 1);
     return true;
   };
-  await until(listens, { timeoutMs: 30_000, what: 'nginx' }).catch(async (error: unknown) => {
+  await poll(listens, { timeoutMs: 30_000, what: 'nginx' }).catch(async (error: unknown) => {
     await stop();
     throw error;
   });

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { ManualChain } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import type { Bench } from '../bench.ts';
@@ -39,7 +40,7 @@ async function load(chain: ManualChain): Promise<void> {
   for (let sent = 0; sent < BLOCKS * TRANSACTIONS; ) {
     const calls = Array.from({ length: 250 }, (_, index) => {
       const [from, nonce] = [ManualChain.account((sent + index) % 50), Math.floor((sent + index) / 50)];
-      const quantities = { nonce: `0x${nonce.toString(16)}`, gas: '0xc350', gasPrice: '0x0' };
+      const quantities = { nonce: hex(nonce), gas: '0xc350', gasPrice: '0x0' };
       return { method: 'eth_sendTransaction', params: [{ from, to: ManualChain.account(99), data, ...quantities }] };
     });
     const responses = await chain.client.batch(calls);

@@ -8,7 +8,7 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import type { z } from 'zod';
 import { inParallel } from '../parallel.ts';
 import { AuditTail } from './audit-tail.ts';
@@ -91,7 +91,7 @@ export async function createConsortiums({ client, nodes }: BenchCluster): Promis
   const isPrepared = async ({ namespace, consortium }: NodeName) =>
     (await client.get(CONFIGMAPS, { namespace, name: objectNames.members(consortium) })) !== undefined;
   for (const node of oneOfEachNamespace(nodes)) {
-    await until(() => isPrepared(node), {
+    await poll(() => isPrepared(node), {
       timeoutMs: 120_000,
       everyMs: 250,
       what: `namespace ${node.namespace} to be prepared`,

@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { run, until } from '@quorum-operator/common/test/programs/process.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { TEST_IMAGES } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { parse } from 'yaml';
 import { REPOSITORY } from '../../demo/install.ts';
@@ -186,7 +187,7 @@ async function untilRunning(operator: OperatorProcess, isRunning: () => Promise<
     }
   };
   try {
-    await until(async () => hasFailed() || (await isRunning()), { timeoutMs: 90_000, everyMs: 50, what });
+    await poll(async () => hasFailed() || (await isRunning()), { timeoutMs: 90_000, everyMs: 50, what });
     if (failure !== undefined) throw failure;
   } catch (error) {
     await operator.stop();

@@ -3,6 +3,7 @@ import { createServer, type Server } from 'node:http';
 import { Agent } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { post, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
@@ -55,7 +56,7 @@ export async function gatewayMethods(token: TestToken): Promise<GatewayMethods> 
   });
   const { pki, port, bearer, session } = gateway;
   const agent = new Agent({ keepAlive: true, maxSockets: IN_FLIGHT });
-  const common = { from: gateway.address, to: TO, gas: `0x${GAS.toString(16)}`, gasPrice: '0x0', data: DATA };
+  const common = { from: gateway.address, to: TO, gas: hex(GAS), gasPrice: '0x0', data: DATA };
   const call = async (method: string, fields: object) => {
     const reply = await post(port, pki, rpc(method, [{ ...common, ...fields }]), {
       token: bearer,
@@ -64,7 +65,7 @@ export async function gatewayMethods(token: TestToken): Promise<GatewayMethods> 
     });
     if (reply.body?.result === undefined) throw new Error(`${method} was refused: ${reply.status} ${reply.text}`);
   };
-  const sign = (nonce: number) => call('eth_signTransaction', { nonce: `0x${nonce.toString(16)}` });
+  const sign = (nonce: number) => call('eth_signTransaction', { nonce: hex(nonce) });
   const processes = [gateway.pid, ...descendants(gateway.pid)];
 
   const [before, after] = JSON.stringify(rpc('eth_signTransaction', [{ ...common, nonce: 'NONCE' }])).split('NONCE');

@@ -3,6 +3,7 @@
  * Reads a GeneratorStart line and then one line per run from stdin, and prints one line per run.
  */
 import { createInterface } from 'node:readline';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { Connections, type Endpoint } from '../connections.ts';
 import { type OpenLoop, openLoop } from '../open-loop.ts';
 import { inParallel } from '../parallel.ts';
@@ -25,7 +26,7 @@ type Send = (batch: number) => Promise<void>;
 function sender(connections: Connections, { before, after }: GeneratorStart): Send {
   let nonce = 1;
   return async (batch) => {
-    const calls = Array.from({ length: batch }, () => `${before}0x${(nonce++).toString(16)}${after}`).join(',');
+    const calls = Array.from({ length: batch }, () => `${before}${hex(nonce++)}${after}`).join(',');
     const response = await connections.post(batch === 1 ? calls : `[${calls}]`);
     if (response.split('"result":').length - 1 !== batch) throw new Error(`the gateway refused: ${response}`);
   };

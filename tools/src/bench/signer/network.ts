@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { findProgram, until } from '@quorum-operator/common/test/programs/process.ts';
+import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
 import { signTransaction } from '@quorum-operator/signer-sidecar/domain/accounts/sign.ts';
 import { NetworkHsm } from '@quorum-operator/signer-sidecar/test/network-hsm/network-hsm.ts';
@@ -78,7 +79,7 @@ export const networkBench: Bench = {
 async function inProcess(device: NetworkHsm, token: TestToken, log: (line: string) => void): Promise<Figure[]> {
   const hsm = await startHsm(token.options, pino({ level: 'silent' }));
   try {
-    await until(() => hsm.ready(), { timeoutMs: 60_000, what: 'the HSM process' });
+    await poll(() => hsm.ready(), { timeoutMs: 60_000, what: 'the HSM process' });
     const { id: keyId, address } = hsm.keys()[0]!;
     const account = { name: 'default', keyId, address: address.toLowerCase() };
     const body = { type: 0 as const, chainId: CHAIN_ID, gas: GAS, gasPrice: 0n, to: TO, value: 0n, data: DATA };

@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { run, until } from '@quorum-operator/common/test/programs/process.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
 import { softHsmConfigFile } from '@quorum-operator/signer-sidecar/adapters/hsm/softhsm.ts';
 import type { HsmClient } from '@quorum-operator/signer-sidecar/adapters/hsm/types.ts';
@@ -48,7 +49,7 @@ export interface InProcess {
 export async function inProcessMethods(token: TestToken): Promise<InProcess> {
   const before = new Set(descendants(process.pid));
   const hsm: HsmClient = await startHsm(token.options, pino({ level: 'silent' }));
-  await until(() => hsm.ready(), { timeoutMs: 60_000, what: 'the HSM process' });
+  await poll(() => hsm.ready(), { timeoutMs: 60_000, what: 'the HSM process' });
   const children = descendants(process.pid).filter((pid) => !before.has(pid));
   const { id: keyId, address } = hsm.keys()[0]!;
   const account = { name: 'default', keyId, address: address.toLowerCase() };

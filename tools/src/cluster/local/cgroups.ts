@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 
 const ROOT = '/sys/fs/cgroup';
 
@@ -60,7 +60,7 @@ async function enableControllers(): Promise<void> {
 /** Removes the cluster's cgroups, deepest first. The kernel may hold a cgroup for a moment after its last process. */
 export async function removeCgroups(layout: Hierarchies, name: string): Promise<void> {
   for (const folder of folders(layout, name)) {
-    await until(() => removeTree(folder), { timeoutMs: 15_000, what: `cgroup ${folder} to become empty` });
+    await poll(() => removeTree(folder), { timeoutMs: 15_000, what: `cgroup ${folder} to become empty` });
   }
 }
 

@@ -48,7 +48,7 @@ test.skipIf(!possible)(
       const refused = `exec 3<>/dev/tcp/${additional[1]!.address}/9 2>&1`;
       await expect(at(1, 'bash', '-c', refused)).rejects.toThrow(/Connection refused/);
       await killProcess(anchor);
-      await expect(at(1, 'true')).rejects.toThrow();
+      await expect(at(1, 'true')).rejects.toThrow(/nsenter: .*No such (file|process)/);
     } finally {
       for (const one of started) await killProcess(one);
       await rm(folder, { recursive: true, force: true });

@@ -3,13 +3,8 @@ import { closeSync, openSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { POLICY_QUEUE } from '@quorum-operator/common/test/programs/policy-queue.ts';
-import {
-  identify,
-  type ProcessIdentity,
-  run,
-  searchPath,
-  until,
-} from '@quorum-operator/common/test/programs/process.ts';
+import { identify, type ProcessIdentity, run, searchPath } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import type { Hierarchies } from './cgroups.ts';
 import { type Layout, NETWORK, type NodeLayout } from './layout.ts';
 
@@ -38,7 +33,7 @@ export async function startAnchor(
   child.unref();
   if (maker) await onMaker(maker);
   let anchor: ProcessIdentity | undefined;
-  await until(
+  await poll(
     async () => {
       if (!maker || !identify(maker.pid)) throw new Error((await readFile(logFile, 'utf8')).trim());
       const children = await readFile(`/proc/${maker.pid}/task/${maker.pid}/children`, 'utf8');
@@ -83,7 +78,7 @@ export async function startNodeNamespaces(anchor: ProcessIdentity, node: NodeLay
   const start = ['setsid', '--fork', 'sh', '-c', 'echo $$ > "$0"; exec "$@" >/dev/null 2>&1', initPidFile(node)];
   await runInside(inside(anchor), [...start, ...namespaces, 'sleep', 'infinity']);
   let pid = 0;
-  await until(
+  await poll(
     async () => {
       pid = await nodeInitPid(node).catch(() => 0);
       const name = await readFile(`/proc/${anchor.pid}/root/proc/${pid}/comm`, 'utf8').catch(() => '');

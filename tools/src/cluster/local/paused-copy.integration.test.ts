@@ -12,7 +12,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseStat, until } from '@quorum-operator/common/test/programs/process.ts';
+import { parseStat } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { test as always, expect, onTestFinished } from 'vitest';
 import { copyPaused } from './paused-copy.ts';
 
@@ -51,7 +52,7 @@ function replaceCp(root: string, script: string): string {
 test('the copy is a point-in-time image, and the writer resumes afterwards', async () => {
   const { folder, copy, state } = await writeInto('data');
   const last = () => readFileSync(join(folder, '0'), 'utf8');
-  await until(() => last() !== '', { timeoutMs: 10_000, what: 'a number' });
+  await poll(() => last() !== '', { timeoutMs: 10_000, what: 'a number' });
   await copyPaused(folder, copy);
   const numbers = readdirSync(copy)
     .sort((one, other) => Number(one) - Number(other))
@@ -61,7 +62,7 @@ test('the copy is a point-in-time image, and the writer resumes afterwards', asy
   expect(steps.filter((step) => step !== 0).length).toBeLessThanOrEqual(1);
   expect(state()).not.toBe('T');
   const then = last();
-  await until(() => last() !== then, { timeoutMs: 10_000, what: 'the next number' });
+  await poll(() => last() !== then, { timeoutMs: 10_000, what: 'the next number' });
 });
 
 test('the writer resumes if the copying shell or its caller is killed', async () => {
@@ -82,8 +83,8 @@ test('the writer resumes if the copying shell or its caller is killed', async ()
     stdio: 'inherit',
     env: { ...process.env, PATH: replaceCp(root, `touch ${startedFile}; sleep 1`) },
   });
-  await until(() => existsSync(startedFile), { timeoutMs: 60_000, everyMs: 10, what: 'the copy to begin' });
+  await poll(() => existsSync(startedFile), { timeoutMs: 60_000, everyMs: 10, what: 'the copy to begin' });
   expect(state()).toBe('T');
   caller.kill('SIGKILL');
-  await until(() => state() !== 'T', { timeoutMs: 60_000, what: 'the writer to go on' });
+  await poll(() => state() !== 'T', { timeoutMs: 60_000, what: 'the writer to go on' });
 });

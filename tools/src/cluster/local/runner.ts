@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isAlive, type ProcessIdentity, run, until } from '@quorum-operator/common/test/programs/process.ts';
+import { isAlive, type ProcessIdentity, run } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { CONTAINERD_SOCKET, type NodeLayout } from './layout.ts';
 import { ENVIRONMENT, inside } from './namespaces.ts';
 
@@ -50,7 +51,7 @@ export class Runner<Component extends string> {
     const [command, ...rest] = [...this.#nsenter, 'sh', '-c', 'kill "$(cat "$0")"', file];
     await run(command!, rest, { env: ENVIRONMENT });
     const gone = async () => !(await componentAlive(this.#paths, this.#anchor, component));
-    await until(gone, { timeoutMs: 20_000, what: `${component} to exit` });
+    await poll(gone, { timeoutMs: 20_000, what: `${component} to exit` });
     await rm(file); // a stale pid file would make the next instance look dead
   }
 
@@ -58,7 +59,7 @@ export class Runner<Component extends string> {
   async wait(component: Component, timeoutMs: number, ready: () => Promise<boolean>): Promise<void> {
     let dead = false;
     try {
-      await until(
+      await poll(
         async () => {
           dead = !(await componentAlive(this.#paths, this.#anchor, component));
           return dead || ready();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { restOf } from '@quorum-operator/common/test/api-server/rest.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { clusterCommands } from '@quorum-operator/common/test/programs/cluster-commands.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { expect, onTestFinished, test } from 'vitest';
 import { PROVISIONER } from './layout.ts';
 import { SnapshotDriver } from './snapshots.ts';
@@ -26,7 +26,7 @@ test.skipIf(process.env.QUORUM_NIGHTLY !== '1')(
     const claims = namespaced('/api/v1', 'persistentvolumeclaims');
     const snapshots = namespaced(`/apis/${SNAPSHOTS}`, 'volumesnapshots');
     const get = async (path: string) => (await rest.request('GET', path)).json();
-    const becomes = (what: string, condition: () => Promise<boolean>) => until(condition, { timeoutMs: 30_000, what });
+    const becomes = (what: string, condition: () => Promise<boolean>) => poll(condition, { timeoutMs: 30_000, what });
     const spec = {
       storageClassName: name,
       accessModes: ['ReadWriteOnce'],

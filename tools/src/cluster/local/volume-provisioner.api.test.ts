@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { restOf } from '@quorum-operator/common/test/api-server/rest.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { expect, onTestFinished, test } from 'vitest';
 import { PROVISIONER } from './layout.ts';
 
@@ -57,7 +57,7 @@ test('provisions a claim that predates its start, and retries after a failure', 
     stderr += chunk;
   });
   const waitForLog = (text: string) =>
-    until(async () => stderr.includes(text), { timeoutMs: 50_000, what: `"${text}", which is not in: ${stderr}` });
+    poll(async () => stderr.includes(text), { timeoutMs: 50_000, what: `"${text}", which is not in: ${stderr}` });
 
   await waitForLog('ENOTDIR');
   await rm(volumes);
