@@ -28,13 +28,16 @@ export function isSealing(node: QuorumNode): boolean | undefined {
   return status === 'True' && node.status?.validator !== false;
 }
 
-/** Returns the cells of the BLOCK and HEAD columns. */
-export function blockCells(node: QuorumNode, now: Date, isUpdated: boolean): [string, string] {
+/**
+ * Returns the BLOCK column. A node that receives blocks shows no number: each node's height is recorded at a different
+ * time, so the numbers of nodes that are in step would read as lag.
+ */
+export function blockCell(node: QuorumNode, now: Date, isUpdated: boolean): string {
   const block = node.status?.lastBlock;
-  if (block === undefined) return ['-', '-'];
+  if (block === undefined) return '-';
   const head = headOf(node, isUpdated);
-  if (head === 'stale') return [String(block.number), `${age(new Date(block.time), now)} old`];
-  return [`${block.number}${head === 'current' ? '+' : ''}`, head];
+  if (head === 'stale') return `${block.number} (${age(new Date(block.time), now)} old)`;
+  return head === 'current' ? 'current' : `unknown (${block.number} when last recorded)`;
 }
 
 export function renderChain(nodes: readonly QuorumNode[], now: Date, isUpdated: boolean): string {

@@ -88,12 +88,12 @@ describe('a healthy network', () => {
       charlie       demo-charlie  1           1/1    -        -
       delta         demo-delta    1           1/1    -        -
 
-      NODE                            ROLE       READY  SEALING  PEERS  BLOCK  HEAD
-      demo-alpha/alpha-member         Member     yes    -        4      103+   current
-      demo-alpha/alpha-validator      Validator  yes    yes      4      103+   current
-      demo-bravo/bravo-validator      Validator  yes    yes      4      103+   current
-      demo-charlie/charlie-validator  Validator  yes    yes      4      103+   current
-      demo-delta/delta-validator      Validator  yes    yes      4      103+   current
+      NODE                            ROLE       READY  SEALING  PEERS  BLOCK
+      demo-alpha/alpha-member         Member     yes    -        4      current
+      demo-alpha/alpha-validator      Validator  yes    yes      4      current
+      demo-bravo/bravo-validator      Validator  yes    yes      4      current
+      demo-charlie/charlie-validator  Validator  yes    yes      4      current
+      demo-delta/delta-validator      Validator  yes    yes      4      current
 
       TESSERA                   READY  KEYS
       demo-alpha/alpha-tessera  yes    -
@@ -229,6 +229,30 @@ describe('problem reporting', () => {
     const state = set(network(), 'alpha-signer', [condition('Ready', 'False', 'ConsortiumNotFound')]);
     state.hsmSigners[0]!.spec.consortiumRef.name = 'dmeo';
     expect(problems(state)).toContain('HsmSigner demo-alpha/alpha-signer: ConsortiumNotFound');
+  });
+});
+
+describe('the BLOCK column', () => {
+  const blocks = (text: string) => text.match(/(?<=^demo-\S+ +(Member|Validator)( +\S+){3} +)\S.*/gm);
+  const early = { lastBlock: { number: 2, time: '2026-01-01T00:00:01Z' } };
+
+  test('is the same for nodes that are in step, although their heights were recorded at different times', () => {
+    expect(blocks(renderStatus(set(network(), 'alpha-member', [], early), now))).toEqual(Array(5).fill('current'));
+  });
+
+  test('shows the height of a node that lags or is unreachable', () => {
+    const state = set(network(), 'alpha-member', [condition('Sealing', 'False', 'BlocksStale')], early);
+    set(state, 'alpha-validator', [condition('Sealing', 'Unknown', 'NotObserved')]);
+    expect(blocks(renderStatus(state, now))?.slice(0, 3)).toEqual([
+      '2 (59s old)',
+      'unknown (103 when last recorded)',
+      'current',
+    ]);
+  });
+
+  test('calls no node current if the operator has stopped updating status', () => {
+    const checklists = new Map([['demo', { generatedAt: '2025-12-31T21:01:00Z', heartbeatSeconds: 600 }]]);
+    expect(blocks(renderStatus(network(), now, checklists))).toEqual(Array(5).fill('unknown (103 when last recorded)'));
   });
 });
 

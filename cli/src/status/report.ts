@@ -10,7 +10,7 @@ import { staleness } from '../checklist/view.ts';
 import { type Freshness, renderFreshness } from '../cluster/freshness.ts';
 import { namespaceOf, noneFound, organizationsIn } from '../cluster/namespaces.ts';
 import { type ChecklistHeartbeat, membersOf, type NetworkState, withMembers } from '../cluster/read.ts';
-import { blockCells, isSealing, renderChain, renderSealing } from './chain.ts';
+import { blockCell, isSealing, renderChain, renderSealing } from './chain.ts';
 import { conditionOf, isReady, qualifiedName, type Resource } from './conditions.ts';
 import { withControls } from './controls.ts';
 import { type Problem, problemsOf, renderProblem, warningsAbout } from './problems.ts';
@@ -107,7 +107,7 @@ function renderNetwork(network: Network, context: Context): string {
       consortium ? organizationRows(consortium, state, context.namespaces) : [],
     ),
     ...tableOf(
-      ['NODE', 'ROLE', 'READY', 'SEALING', 'PEERS', 'BLOCK', 'HEAD'],
+      ['NODE', 'ROLE', 'READY', 'SEALING', 'PEERS', 'BLOCK'],
       state.quorumNodes.map((node) => nodeRow(node, now, isUpdated)),
     ),
     ...tableOf(['TESSERA', 'READY', 'KEYS'], state.tesseraNodes.map(tesseraRow)),
@@ -177,7 +177,7 @@ function nodeRow(node: QuorumNode, now: Date, isUpdated: boolean): Row {
     yesNo(node, 'Ready'),
     node.spec.role === 'Validator' ? sealing : '-',
     String(node.status?.peers ?? '-'),
-    ...blockCells(node, now, isUpdated),
+    blockCell(node, now, isUpdated),
   ];
 }
 
