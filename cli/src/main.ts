@@ -3,7 +3,7 @@ import { printableLines } from './base/printable.ts';
 import { version } from './base/version.ts';
 import { rootCommand } from './commands.ts';
 import { complete } from './completion/command.ts';
-import { cleanUp } from './route/cleanup.ts';
+import { cleanUp } from './base/cleanup.ts';
 
 /** Moves global flags behind the command. kubectl accepts them first, as in `kubectl quorum -n demo-alpha status`. */
 function commandFirst(args: readonly string[]): string[] {

@@ -1,7 +1,7 @@
 import { command, type Runnable } from '../base/command-line.ts';
 import { cluster, outputOption } from '../base/options.ts';
 import { printableJson } from '../base/printable.ts';
-import { gatewayOptions, withGateway } from '../gateway/signer-options.ts';
+import { gatewayOptions, withGateway } from '../gateway/options.ts';
 import { exportAuditFile, renderExport } from './export.ts';
 import { readSignerKeys, renderAudit, verifyAuditFile } from './verify.ts';
 

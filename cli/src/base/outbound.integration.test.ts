@@ -12,9 +12,9 @@ import { type ForwardProxy, startForwardProxy } from '../../test/forward-proxy.t
 import { standInNode } from '../../test/import/stand-in-node.ts';
 import { unsignedToken } from '../../test/proxy/clients.ts';
 import { startStandInProvider } from '../../test/proxy/stand-in-provider.ts';
-import { withGateway } from '../gateway/signer-options.ts';
+import { withGateway } from '../gateway/options.ts';
 import { call } from '../import/rpc.ts';
-import { deviceLogin } from '../proxy/oidc.ts';
+import { deviceLogin } from '../login/oidc.ts';
 import { restore } from '../restore/command.ts';
 
 const now = new Date();

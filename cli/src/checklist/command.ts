@@ -9,7 +9,7 @@ import { printableJson, printableLines } from '../base/printable.ts';
 import { readFreshness } from '../cluster/freshness.ts';
 import { listReadable } from '../cluster/read.ts';
 import { GatewayError } from '../gateway/client.ts';
-import { type GatewayValues, gatewayOptions, withGateway } from '../gateway/signer-options.ts';
+import { type GatewayValues, gatewayOptions, withGateway } from '../gateway/options.ts';
 import { renderBrief } from './brief.ts';
 import { renderHtml } from './html.ts';
 import { renderVerified, sha256, signedFooter, unsignedFooter, verifyPage } from './signature.ts';

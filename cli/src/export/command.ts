@@ -8,7 +8,7 @@ import { command, INCOMPLETE, type Runnable, type ValuesOf } from '../base/comma
 import { cluster } from '../base/options.ts';
 import { printable, report } from '../base/printable.ts';
 import { count } from '../base/table.ts';
-import { gatewayOptions, withRouteAndTokens } from '../gateway/signer-options.ts';
+import { gatewayOptions, withRouteAndTokens } from '../gateway/options.ts';
 import { exportAccounts } from './accounts.ts';
 import { besuGenesis } from './besu-genesis.ts';
 import { exportChain } from './chain.ts';

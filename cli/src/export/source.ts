@@ -1,9 +1,9 @@
 import { request as plain } from 'node:http';
 import { type Agent, request } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describeForeignResponse } from '../proxy/foreign-response.ts';
+import { describeForeignResponse } from '../gateway/foreign-response.ts';
 import { jsonIn } from '../proxy/json-rpc.ts';
-import type { TokenSource } from '../proxy/token.ts';
+import type { TokenSource } from '../login/token.ts';
 
 export interface Call {
   readonly method: string;

@@ -2,9 +2,9 @@ import type { IncomingMessage } from 'node:http';
 import { type Agent, request } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import { printable } from '../base/printable.ts';
-import { describeForeignResponse, isFromGateway } from '../proxy/foreign-response.ts';
+import { describeForeignResponse, isFromGateway } from './foreign-response.ts';
 import { jsonIn } from '../proxy/json-rpc.ts';
-import type { TokenSource } from '../proxy/token.ts';
+import type { TokenSource } from '../login/token.ts';
 import { type Address, directAgent } from '../route/agent.ts';
 
 export type GatewayClientOptions = { readonly token: string | TokenSource } & (

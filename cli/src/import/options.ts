@@ -16,8 +16,8 @@ import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereu
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { oneOf, type ValuesOf } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
-import { isJwt, tokenIn } from '../proxy/token.ts';
-import { hasTokenSource, tokenOptions, withTokens } from '../proxy/tokens.ts';
+import { isJwt, tokenIn } from '../login/token.ts';
+import { hasTokenSource, tokenOptions, withTokens } from '../login/options.ts';
 import { parseCommandLine } from './command-line.ts';
 import { isRoutable, type PeerOptions } from './peers.ts';
 import { parseDisallowedNodes, parsePermissionConfig } from './permission-options.ts';

@@ -5,8 +5,8 @@ import { cluster, clusterOptions } from '../base/options.ts';
 import { printable, report } from '../base/printable.ts';
 import { allNamespacesOption } from '../cluster/namespaces.ts';
 import { LEVELS, type Line, parseLine, renderLine, splitTimestamp } from './line.ts';
-import { type Source, sourcesOf } from './pods.ts';
-import { LogStreams, type StreamOptions, streamOptions } from './stream.ts';
+import { type Source, sourcesOf } from '../cluster/containers.ts';
+import { LogStreams, type StreamOptions, streamOptions } from '../cluster/log-streams.ts';
 import { verifyCommand } from './verify.ts';
 
 export const logs: Runnable = command({

@@ -1,6 +1,6 @@
 import { COIN, decimalAmount, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import { printable } from '../base/printable.ts';
-import type { Amount, Warning } from './responses.ts';
+import type { Amount, Warning } from '../gateway/responses.ts';
 import type { Columns } from './rows.ts';
 
 /** Returns the gateway's text, or base units if an older gateway sends none. */

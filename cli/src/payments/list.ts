@@ -1,10 +1,10 @@
 import { command, type Runnable } from '../base/command-line.ts';
-import { signerGatewayOptions, withGateway } from '../gateway/signer-options.ts';
+import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { queryParameters } from '../query/command.ts';
 import { amountColumns, amountOf, inTokenUnits } from './amounts.ts';
-import { limitOf, limitOption, readPages } from './pages.ts';
+import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
 import { partiesOf } from './parties.ts';
-import type { Payment } from './responses.ts';
+import type { Payment } from '../gateway/responses.ts';
 import { type Listing, listOutputOption, renderList } from './rows.ts';
 
 export const payments: Runnable = command({

@@ -1,4 +1,4 @@
-import type { Parties } from './responses.ts';
+import type { Parties } from '../gateway/responses.ts';
 
 /** Returns the other parties of a private payment, if they are recorded. */
 export function partiesOf({ privateFor }: Parties): string | undefined {

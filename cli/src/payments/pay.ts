@@ -5,9 +5,9 @@ import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
 import { ForeignResponseError, type GatewayClient, GatewayError } from '../gateway/client.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
-import { signerGatewayOptions, withGateway } from '../gateway/signer-options.ts';
+import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { amountOf, renderWarnings } from './amounts.ts';
-import type { DryRun, Transfer } from './responses.ts';
+import type { DryRun, Transfer } from '../gateway/responses.ts';
 import {
   describeTerms,
   EXIT,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ForeignResponseError, GatewayError, NoResponseError } from '../gateway/client.ts';
-import type { Transfer } from './responses.ts';
+import type { Transfer } from '../gateway/responses.ts';
 import { untilSettled } from './send.ts';
 
 const responses: Record<string, Error | undefined> = {

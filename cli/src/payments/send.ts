@@ -5,7 +5,7 @@ import { printable, printableJson } from '../base/printable.ts';
 import { ForeignResponseError, GatewayError, NoResponseError } from '../gateway/client.ts';
 import { amountOf } from './amounts.ts';
 import { partiesOf } from './parties.ts';
-import type { Terms, Transfer, Warning } from './responses.ts';
+import type { Terms, Transfer, Warning } from '../gateway/responses.ts';
 
 export const EXIT = { mined: 0, refused: 1, awaiting_approval: 3, sent: 4, unknown: 5 } as const;
 

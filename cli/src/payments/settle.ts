@@ -2,8 +2,8 @@ import { command, type Runnable } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
-import { signerGatewayOptions, withGateway } from '../gateway/signer-options.ts';
-import type { Payment } from './responses.ts';
+import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
+import type { Payment } from '../gateway/responses.ts';
 
 export const settle: Runnable = command({
   name: 'settle',

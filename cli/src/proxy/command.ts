@@ -8,7 +8,7 @@ import { readOrCreateSecret, readSession, removeUrl, writeUrl } from './files.ts
 import { originOf } from './guard.ts';
 import type { Credential } from './session.ts';
 import { type ProxyOptions, startProxy } from './start.ts';
-import { tokenOptions, tokenSourceOf } from './tokens.ts';
+import { tokenOptions, tokenSourceOf } from '../login/options.ts';
 
 const DEFAULT_PORT = 8545;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;

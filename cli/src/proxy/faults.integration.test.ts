@@ -10,8 +10,8 @@ import { MAX_REQUEST_BYTES } from './body.ts';
 import { proxy as command } from './command.ts';
 import { readOrCreateSecret } from './files.ts';
 import { type ProxyOptions, startProxy } from './start.ts';
-import { runTokenCommand } from './token-command.ts';
-import { fileTokens } from './token-file.ts';
+import { runTokenCommand } from '../login/token-command.ts';
+import { fileTokens } from '../login/token-file.ts';
 
 const pki = await TestPki.create();
 const folder = mkdtempSync(join(tmpdir(), 'quorum-proxy-'));

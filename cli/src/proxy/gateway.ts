@@ -3,9 +3,9 @@ import { type Agent, request } from 'node:https';
 import { GETH_PATH, reasonOf } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import { WebSocket } from 'ws';
 import { readBody } from './body.ts';
-import { describeForeignResponse, isFromGateway } from './foreign-response.ts';
+import { describeForeignResponse, isFromGateway } from '../gateway/foreign-response.ts';
 import { errorIn, jsonIn, ProxyError, withAdviceInMessage } from './json-rpc.ts';
-import type { TokenSource } from './token.ts';
+import type { TokenSource } from '../login/token.ts';
 
 export interface GatewayRoute {
   /** `https://host:port` */

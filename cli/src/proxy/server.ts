@@ -13,7 +13,7 @@ import { MAX_REQUEST_BYTES, readBody } from './body.ts';
 import { forwardCalls, forwardRest, type Upstream } from './forward.ts';
 import { type Access, admit } from './guard.ts';
 import { failure, join, messageOf, ProxyError, parseMessage } from './json-rpc.ts';
-import type { Log } from './token.ts';
+import type { Log } from '../login/token.ts';
 import { ClientWebSocket } from './websocket.ts';
 
 /** Time for requests in flight when the proxy stops. */

@@ -4,7 +4,7 @@ import { directAgent } from '../route/agent.ts';
 import { Gateway, type GatewayRoute, refusalOf, type Shapes } from './gateway.ts';
 import { listen } from './server.ts';
 import { type Credential, Session } from './session.ts';
-import type { Log, TokenSource } from './token.ts';
+import type { Log, TokenSource } from '../login/token.ts';
 
 export interface ProxyOptions {
   /** A route, or a URL with the CA in PEM. */

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gateway } from './gateway.ts';
 import { type Call, failure, messageOf, responseTo, withAdviceInMessage } from './json-rpc.ts';
 import { Link, type Outcome } from './link.ts';
-import { expiryOf, type Log, RETRY_MS, renewalTime } from './token.ts';
+import { expiryOf, type Log, RETRY_MS, renewalTime } from '../login/token.ts';
 
 const OVERLAP_MS = 10_000;
 const NEXT_TOKEN_MS = 15_000;

@@ -6,7 +6,7 @@ import { WebSocket } from 'ws';
 import { forwardCalls, type Upstream } from './forward.ts';
 import { type Call, failure, join, type Message, parseMessage } from './json-rpc.ts';
 import { Subscriptions } from './subscriptions.ts';
-import type { Log } from './token.ts';
+import type { Log } from '../login/token.ts';
 
 const MAX_UNREAD_BYTES = 64 * 1024 * 1024;
 /** The proxy stops reading from a client that has this many pending messages. */

@@ -7,7 +7,7 @@ import {
 import { command, type Runnable } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
-import { gatewayOptions, withGateway } from '../gateway/signer-options.ts';
+import { gatewayOptions, withGateway } from '../gateway/options.ts';
 
 export const query: Runnable = command({
   name: 'query',

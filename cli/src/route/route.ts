@@ -29,7 +29,7 @@ import {
   type Target,
   type TargetRequest,
 } from './choose.ts';
-import { cleanUpOnSignal } from './cleanup.ts';
+import { cleanUpOnSignal } from '../base/cleanup.ts';
 import { checkRouteValues, type RouteValues } from './options.ts';
 import { FIND_GATEWAY, READ_CA, RUN_RELAY, requirePermissions } from './permissions.ts';
 import { Relay, type RelaySettings } from './relay.ts';

@@ -9,7 +9,7 @@ import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import { cluster } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
-import type { Values } from '../gateway/signer-options.ts';
+import type { Values } from '../gateway/options.ts';
 
 const POLL_MS = 500;
 

@@ -4,7 +4,7 @@ import { printable, printableJson } from '../base/printable.ts';
 import { readNewSecret, readSecret } from '../base/secrets.ts';
 import type { GatewayClient } from '../gateway/client.ts';
 import { passwordOf, withPassword, withProof } from '../gateway/proof.ts';
-import { signerOptions, sourceOf, type Values, withGateway } from '../gateway/signer-options.ts';
+import { signerOptions, sourceOf, type Values, withGateway } from '../gateway/options.ts';
 import { check } from './check.ts';
 import { currentPin } from './pin.ts';
 

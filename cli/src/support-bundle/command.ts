@@ -9,7 +9,7 @@ import { printable } from '../base/printable.ts';
 import { count } from '../base/table.ts';
 import { readFreshness } from '../cluster/freshness.ts';
 import { namespaceOptions, namespacesOf } from '../cluster/namespaces.ts';
-import { LogStreams, streamOptions } from '../logs/stream.ts';
+import { LogStreams, streamOptions } from '../cluster/log-streams.ts';
 import { Collector, type Omission } from './collect.ts';
 import { type BundleFile, bundleFiles } from './files.ts';
 import { credentialsIn } from './redact-object.ts';

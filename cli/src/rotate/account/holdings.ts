@@ -2,8 +2,8 @@
 
 import { printable } from '../../base/printable.ts';
 import { type GatewayClient, GatewayError } from '../../gateway/client.ts';
-import { readPages } from '../../payments/pages.ts';
-import type { Balances } from '../../payments/responses.ts';
+import { readPages } from '../../gateway/pages.ts';
+import type { Balances } from '../../gateway/responses.ts';
 
 export interface Holdings {
   /** The balances above zero. */

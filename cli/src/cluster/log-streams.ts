@@ -2,7 +2,7 @@ import { splitLines } from '@quorum-operator/common/formats/logs/read-lines.ts';
 import { apiError } from '@quorum-operator/common/kube/error-response.ts';
 import { Transport } from '@quorum-operator/common/kube/transport.ts';
 import { accessOf } from '../base/options.ts';
-import type { Source } from './pods.ts';
+import type { Source } from './containers.ts';
 
 export interface StreamOptions {
   readonly follow: boolean;

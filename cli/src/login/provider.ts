@@ -5,8 +5,8 @@ import type { SecureContext } from 'node:tls';
 import * as client from 'openid-client';
 import { outboundRequest } from '../base/outbound.ts';
 import { systemCas } from '../base/system-cas.ts';
-import { readBody } from './body.ts';
-import { jsonIn } from './json-rpc.ts';
+import { readBody } from '../proxy/body.ts';
+import { jsonIn } from '../proxy/json-rpc.ts';
 import { ConnectionError, describe, kindOf, oauthCodeOf, retryAfterMs } from './provider-failure.ts';
 import type { Log } from './token.ts';
 

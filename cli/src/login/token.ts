@@ -1,5 +1,5 @@
 /** Parses JWTs and decides when to renew them. The gateway verifies a token; the proxy only reads its expiry. */
-import { jsonIn, messageOf } from './json-rpc.ts';
+import { jsonIn, messageOf } from '../proxy/json-rpc.ts';
 
 /**
  * Provides the token for each request.

@@ -1,7 +1,7 @@
 import type { ValuesOf } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
-import type { TokenSource } from '../proxy/token.ts';
-import { hasTokenSource, tokenOptions, withTokens } from '../proxy/tokens.ts';
+import type { TokenSource } from '../login/token.ts';
+import { hasTokenSource, tokenOptions, withTokens } from '../login/options.ts';
 import { checkRouteValues, routeOptions } from '../route/options.ts';
 import { type Route, type RouteSettings, withRoute } from '../route/route.ts';
 import { GatewayClient } from './client.ts';

@@ -11,7 +11,7 @@ import { unsignedToken } from '../../test/proxy/clients.ts';
 import { reply, startStandInGateway } from '../../test/proxy/stand-in-gateway.ts';
 import { DEVICE, startStandInProvider } from '../../test/proxy/stand-in-provider.ts';
 import { program } from '../commands.ts';
-import { type GatewayValues, withGateway } from '../gateway/signer-options.ts';
+import { type GatewayValues, withGateway } from '../gateway/options.ts';
 import { signer } from '../signer/command.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorum-token-sources-'));

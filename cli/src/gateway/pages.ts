@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ForeignResponseError, type GatewayClient, GatewayError } from '../gateway/client.ts';
+import { ForeignResponseError, type GatewayClient, GatewayError } from './client.ts';
 
 const PAGE = 200;
 const ATTEMPTS = 10;

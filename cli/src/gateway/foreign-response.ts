@@ -1,6 +1,6 @@
 /** Distinguishes a gateway's responses from those of an ingress controller, load balancer or firewall in front of it. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { jsonIn } from './json-rpc.ts';
+import { jsonIn } from '../proxy/json-rpc.ts';
 
 interface ResponseHead {
   readonly status: number;

@@ -1,7 +1,7 @@
 /** Tokens from an OpenID provider: a device login (RFC 8628), then refresh tokens, which are kept in memory only. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TokenEndpointResponse } from 'openid-client';
-import { jsonIn } from './json-rpc.ts';
+import { jsonIn } from '../proxy/json-rpc.ts';
 import { type Clock, discover, logIn, type OidcSettings, refresh } from './provider.ts';
 import { describe, kindOf } from './provider-failure.ts';
 import { expiryOf, isJwt, type Log } from './token.ts';
