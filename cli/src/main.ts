@@ -1,9 +1,9 @@
+import { cleanUp } from './base/cleanup.ts';
 import { explain } from './base/errors.ts';
 import { printableLines } from './base/printable.ts';
 import { version } from './base/version.ts';
 import { rootCommand } from './commands.ts';
 import { complete } from './completion/command.ts';
-import { cleanUp } from './base/cleanup.ts';
 
 /** Moves global flags behind the command. kubectl accepts them first, as in `kubectl quorum -n demo-alpha status`. */
 function commandFirst(args: readonly string[]): string[] {

@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { anchorData } from '@quorum-operator/common/formats/audit/anchor-data.ts';
 import { KEY, TestLog } from '@quorum-operator/signer-sidecar/test/audit/audit-fixture.ts';
 import { afterAll, expect, test } from 'vitest';
-import { readSignerKeys, renderAudit, verifyAuditFile } from './verify.ts';
+import { readSignerKeys } from '../cluster/signer-keys.ts';
+import { renderAudit, verifyAuditFile } from './verify.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorum-audit-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

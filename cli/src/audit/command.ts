@@ -1,9 +1,10 @@
 import { command, type Runnable } from '../base/command-line.ts';
 import { cluster, outputOption } from '../base/options.ts';
 import { printableJson } from '../base/printable.ts';
+import { readSignerKeys } from '../cluster/signer-keys.ts';
 import { gatewayOptions, withGateway } from '../gateway/options.ts';
 import { exportAuditFile, renderExport } from './export.ts';
-import { readSignerKeys, renderAudit, verifyAuditFile } from './verify.ts';
+import { renderAudit, verifyAuditFile } from './verify.ts';
 
 export const audit: Runnable = command({
   name: 'audit',

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { lstat, open, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { cleanUpOnSignal } from '../base/cleanup.ts';
 import { count } from '../base/table.ts';
 import { type GatewayClient, GatewayError } from '../gateway/client.ts';
-import { cleanUpOnSignal } from '../base/cleanup.ts';
 import { checkpointOf, readCheckpoint, readLines } from './verify.ts';
 
 export interface ExportArguments {

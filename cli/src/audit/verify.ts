@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { type Anchor, findAnchors } from '@quorum-operator/common/formats/audit/anchor-data.ts';
 import type { SignedCheckpoint } from '@quorum-operator/common/formats/audit/chain.ts';
 import {
@@ -9,7 +9,6 @@ import {
   isSignedCheckpoint,
   verifyAudit,
 } from '@quorum-operator/common/formats/audit/verify.ts';
-import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { printable } from '../base/printable.ts';
 import { count } from '../base/table.ts';
 
@@ -90,30 +89,9 @@ export async function readCheckpoint(file: string): Promise<SignedCheckpoint> {
 
 export function checkpointOf(line: string): SignedCheckpoint | undefined {
   if (!line.includes('"checkpoint"')) return undefined;
-  try {
-    const { checkpoint, hash, signature } = JSON.parse(line);
-    const signed = { checkpoint, hash, signature };
-    return isSignedCheckpoint(signed) ? signed : undefined;
-  } catch {
-    // Not a JSON line.
-    return undefined;
-  }
-}
-
-/**
- * Returns the keys that may have signed a signer's checkpoints: the service token's key, and the account keys that were
- * used before the token existed. This trusts the live cluster; --public-key does not.
- * @param name `<namespace>/<name>`
- */
-export async function readSignerKeys(client: KubeClient, name: string): Promise<string[]> {
-  const [namespace, signer, ...more] = name.split('/');
-  if (!namespace || !signer || more.length > 0) throw new Error(`--signer ${name}: expected NAMESPACE/NAME`);
-  const found = await client.get(HSMSIGNERS, { namespace, name: signer });
-  const { service, accounts = [] } = found?.status ?? {};
-  // A copy of an imported key could forge checkpoints and reports.
-  const keys = [service, ...accounts.filter(({ imported }) => !imported)].flatMap((each) => each?.publicKey ?? []);
-  if (keys.length === 0) throw new Error(`HsmSigner ${name} does not exist, or has no keys in its status yet`);
-  return keys;
+  const { checkpoint, hash, signature } = (parseJson(line) ?? {}) as Record<string, unknown>;
+  const signed = { checkpoint, hash, signature };
+  return isSignedCheckpoint(signed) ? signed : undefined;
 }
 
 export function renderAudit(report: AuditReport): string {

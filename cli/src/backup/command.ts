@@ -5,6 +5,7 @@ import type { Condition } from '@quorum-operator/common/api/common.ts';
 import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { command, type Runnable } from '../base/command-line.ts';
+import { IN_SECONDS, timeoutSeconds } from '../base/durations.ts';
 import { cluster, clusterOptions, outputOption } from '../base/options.ts';
 import { printableJson, printableLines } from '../base/printable.ts';
 import { oneLine, table } from '../base/table.ts';
@@ -92,7 +93,7 @@ Permissions: list on quorumbackups. Starting a backup needs patch, and --wait al
     '-n, --namespace <NS>': 'Namespace of the QuorumBackup. Default for list: all namespaces',
     ...allNamespacesOption,
     '--wait': 'Wait for the backup and its restore test. Exit with 1 if either fails',
-    '--timeout <SECONDS>': ['How long to wait with --wait', '900'],
+    '--timeout <DURATION>': [`How long to wait with --wait, ${IN_SECONDS}`, '900'],
     ...outputOption,
     ...clusterOptions,
   },
@@ -100,8 +101,7 @@ Permissions: list on quorumbackups. Starting a backup needs patch, and --wait al
     const [first, ...rest] = positionals;
     const { output } = values;
     const namespace = values['all-namespaces'] ? undefined : values.namespace || undefined;
-    const seconds = Number(values.timeout);
-    if (!(seconds > 0)) throw new Error(`--timeout ${values.timeout}: expected a number of seconds`);
+    const seconds = timeoutSeconds('timeout', values.timeout);
     const [name, ...more] = first === 'create' || first === 'list' ? rest : positionals;
     if (first === 'list' && name !== undefined) throw new Error('usage: kubectl quorum backup list [-n NAMESPACE]');
     const client = cluster(values);

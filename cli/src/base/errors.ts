@@ -1,3 +1,4 @@
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/client.ts';
 
 export interface MissingPermission {
@@ -57,5 +58,5 @@ export function explain(error: unknown): string {
     return 'this cluster does not serve the API group quorum-operator.io. Check that the operator is installed (helm install quorum-operator)';
   }
   if (error instanceof KubeConnectionError) return `the cluster cannot be reached: ${error.message}`;
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }

@@ -25,13 +25,13 @@ export class TunnelError extends Error {
 
 const tunnellingAgent = new TimedAgent({ keepAlive: true, timeout: 5_000 }, environmentTunnel);
 
-/** Like `request` of node:http and node:https, but honours HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
-export function outboundRequest(
-  url: URL,
-  options: RequestOptions &
-    Pick<ConnectionOptions, 'secureContext'> & { readonly headers?: Readonly<Record<string, string>> },
-): ClientRequest {
-  const proxy = proxyFor(url);
+export interface OutboundOptions extends RequestOptions, Pick<ConnectionOptions, 'secureContext'> {
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** Like `request` of node:http and node:https. Without an `agent`, it honours HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
+export function outboundRequest(url: URL, options: OutboundOptions): ClientRequest {
+  const proxy = options.agent ? undefined : proxyFor(url);
   if (proxy === undefined) return requestOf(url)(url, options);
   if (url.protocol === 'https:') return httpsRequest(url, { ...options, agent: tunnellingAgent });
   if (isSocks(proxy)) return httpRequest(url, { ...options, agent: socksAgent(proxy, url) });

@@ -14,11 +14,16 @@ export interface SecretSource {
   option: string;
 }
 
+/** Returns an error handler for the file that an option names. Its message never includes the file's contents. */
+export function fileError(option: string, file: string): (error: NodeJS.ErrnoException) => never {
+  return ({ code }) => {
+    throw new Error(`${option} ${file}: ${code}. Check the path and its permissions.`);
+  };
+}
+
 /** `-` reads standard input. */
 export function readSecretFile(option: string, file: string, input?: Readable): Promise<Buffer> {
-  return (file === '-' ? buffer(input ?? process.stdin) : readFile(file)).catch(({ code }: NodeJS.ErrnoException) => {
-    throw new Error(`${option} ${file}: ${code}. Check the path and its permissions.`);
-  });
+  return (file === '-' ? buffer(input ?? process.stdin) : readFile(file)).catch(fileError(option, file));
 }
 
 /**

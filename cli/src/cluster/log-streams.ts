@@ -1,6 +1,7 @@
 import { splitLines } from '@quorum-operator/common/formats/logs/read-lines.ts';
 import { apiError } from '@quorum-operator/common/kube/error-response.ts';
 import { Transport } from '@quorum-operator/common/kube/transport.ts';
+import { ageSeconds } from '../base/durations.ts';
 import { accessOf } from '../base/options.ts';
 import type { Source } from './containers.ts';
 
@@ -13,8 +14,6 @@ export interface StreamOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-const SECONDS: Record<string, number> = { s: 1, m: 60, h: 3_600, d: 86_400 };
-
 export function streamOptions(values: {
   follow: boolean;
   previous: boolean;
@@ -25,13 +24,11 @@ export function streamOptions(values: {
   const lines = Number(tail);
   if (!Number.isSafeInteger(lines) || lines < -1)
     throw new Error(`--tail ${tail}: expected a number of lines. Use --tail=-1 for all lines`);
-  const found = since === undefined ? undefined : /^(\d{1,6})([smhd])$/.exec(since);
-  if (found === null) throw new Error(`--since ${since}: expected a duration such as 30s, 10m, 3h or 2d`);
   return {
     follow,
     previous,
     tail: lines === -1 ? undefined : lines,
-    sinceSeconds: found === undefined ? undefined : Number(found[1]) * SECONDS[found[2]!]!,
+    sinceSeconds: since === undefined ? undefined : ageSeconds(since),
   };
 }
 

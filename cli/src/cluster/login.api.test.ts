@@ -12,8 +12,8 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { accessOf, cluster } from '../base/options.ts';
-import { LogStreams } from './log-streams.ts';
 import { portForward } from '../route/port-forward.ts';
+import { LogStreams } from './log-streams.ts';
 
 const program = fileURLToPath(new URL('../../bin/kubectl-quorum.mjs', import.meta.url));
 const admin = parse(readFileSync(apiServer().kubeconfig, 'utf8'));

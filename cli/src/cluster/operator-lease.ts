@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { LEASE_NAME } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Lease } from '@quorum-operator/common/kube/manifests.ts';
@@ -92,7 +93,7 @@ function whyStopped(lease: Lease, now: Date): string {
 
 function whyUnknown(error: unknown): string {
   const missing = missingPermission(error);
-  if (!missing) return `the operator's Lease cannot be read: ${(error as Error).message}`;
+  if (!missing) return `the operator's Lease cannot be read: ${messageOf(error)}`;
   const unknown = 'cannot determine whether the operator is running.';
   return missing.namespace === undefined
     ? `${unknown} No status names its namespace, and you lack permission to list Leases in all namespaces.`

@@ -121,3 +121,8 @@ export function selectNetwork(
   );
   return { ...own, consortiums };
 }
+
+/** Size of the chain's validator set. It is the declared set unless a contract or other organizations decide it. */
+export function validatorCount({ spec, status }: Consortium): number {
+  return status?.validatorSet?.length ?? spec.validators.length;
+}

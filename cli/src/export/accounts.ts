@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { BlockLine } from './chain.ts';
 import type { ExportFolder } from './folder.ts';
 import type { Source } from './source.ts';
@@ -68,7 +69,7 @@ export async function exportAccounts(
   { block, alloc }: { readonly block: number; readonly alloc: readonly string[] },
 ): Promise<number> {
   const list = await addresses(folder, alloc);
-  const at = `0x${block.toString(16)}`;
+  const at = hex(block);
   const lines = async function* (): AsyncIterable<string> {
     for (let start = 0; start < list.length; start += STEP) {
       const some = list.slice(start, start + STEP);

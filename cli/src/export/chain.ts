@@ -1,11 +1,10 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { blockRlp, type RpcBlock } from '@quorum-operator/common/ethereum/block-rlp.ts';
 import type { ExportFolder } from './folder.ts';
 import type { Source } from './source.ts';
 
 /** Blocks per batch. */
 const STEP = 25;
-
-const hex = (number: number) => `0x${number.toString(16)}`;
 
 /** A line of `blocks-*.jsonl`. */
 export interface BlockLine {

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ConsortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { decodeGenesisFile, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import { command, INCOMPLETE, type Runnable, type ValuesOf } from '../base/command-line.ts';
@@ -133,7 +134,7 @@ async function writeGenesis(folder: ExportFolder, genesis: string, log: (message
   try {
     await folder.write('besu-genesis.json', [`${JSON.stringify(besuGenesis(genesis), null, 2)}\n`]);
   } catch (error) {
-    log(`Skipped besu-genesis.json: ${(error as Error).message}`);
+    log(`Skipped besu-genesis.json: ${messageOf(error)}`);
   }
 }
 

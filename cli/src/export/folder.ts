@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { mkdir, open, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { z } from 'zod';
 import { checkState, PRIVATE_STATE, PUBLIC_STATE } from './state.ts';
 
@@ -127,15 +128,9 @@ const manifestShape = z.object({
 });
 
 function parseManifest(text: string, path: string): Manifest {
-  try {
-    const manifest: unknown = JSON.parse(text.trim());
-    manifestShape.parse(manifest);
-    return manifest as Manifest;
-  } catch (cause) {
-    throw new Error(`${join(path, MANIFEST)} is damaged. Copy the export again, or export into a new directory`, {
-      cause,
-    });
-  }
+  const manifest = parseJson(text.trim());
+  if (manifestShape.safeParse(manifest).success) return manifest as Manifest;
+  throw new Error(`${join(path, MANIFEST)} is damaged. Copy the export again, or export into a new directory`);
 }
 
 /** Verifies checksums, state roots and the continuity of blocks. */

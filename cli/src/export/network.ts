@@ -1,5 +1,6 @@
 import type { ConsortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import { bannedKeys, permissionsInForce } from '@quorum-operator/common/api/permissioning.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { validatorsInExtraData } from '@quorum-operator/common/ethereum/import.ts';
 import { blockLines } from './accounts.ts';
 import type { ExportFolder } from './folder.ts';
@@ -16,7 +17,7 @@ async function optionalCall<T>(source: Source, method: string, ...params: unknow
 
 /** Writes the validators and pending votes at the head, and every change of the set in the headers. */
 export async function exportValidators(source: Source, folder: ExportFolder, head: number): Promise<void> {
-  const at = `0x${head.toString(16)}`;
+  const at = hex(head);
   const current = await optionalCall<string[]>(source, 'istanbul_getValidators', at);
   const snapshot = await optionalCall<object>(source, 'istanbul_getSnapshot', at);
   const changes: { block: number; validators: string[] }[] = [];

@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { rootOfProof } from '@quorum-operator/common/ethereum/trie.ts';
 import { blockLines } from './accounts.ts';
 import type { BlockLine } from './chain.ts';
@@ -90,7 +91,7 @@ async function payloadOf(source: Source, digest: string): Promise<string | undef
 }
 
 async function contractOf(source: Source, address: string, head: number): Promise<PrivateLine['contract']> {
-  const at = `0x${head.toString(16)}`;
+  const at = hex(head);
   const code = await source.one<string>('eth_getCode', address, at);
   const storageRoot = await source.one<string>('eth_storageRoot', address, at).catch((error: unknown) => {
     if (error instanceof RpcFailure) return undefined;
@@ -101,7 +102,7 @@ async function contractOf(source: Source, address: string, head: number): Promis
 
 /** The proof of any private contract starts at the private state root. */
 async function privateRootOf(source: Source, contract: string, head: number): Promise<string> {
-  const at = `0x${head.toString(16)}`;
+  const at = hex(head);
   const { accountProof } = await source.one<{ accountProof: string[] }>('eth_getProof', contract, [], at);
   return rootOfProof(accountProof);
 }

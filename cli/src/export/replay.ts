@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { blockLines } from './accounts.ts';
 import { ExportFolder, readManifest } from './folder.ts';
 import { openPayloadServer } from './payload-server.ts';
@@ -77,7 +78,7 @@ async function* accountsOf(lines: AsyncIterable<string>): AsyncIterable<DumpedAc
 
 /** geth console script that prints one private account per line. `geth dump` covers only the public state. */
 const dumpScript = (block: number) => `
-  var accounts = debug.dumpBlock("0x${block.toString(16)}", "private").accounts;
+  var accounts = debug.dumpBlock("${hex(block)}", "private").accounts;
   for (var address in accounts) { accounts[address].address = address; console.log(JSON.stringify(accounts[address])); }`;
 
 /** Yields geth's output lines. Throws with the tail of stderr when geth fails. */

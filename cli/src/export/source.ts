@@ -1,8 +1,9 @@
-import { request as plain } from 'node:http';
-import { type Agent, request } from 'node:https';
+import type { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoff } from '@quorum-operator/common/base/backoff.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
+import { readResponse, sendRequest } from '../base/http.ts';
 import { describeForeignResponse } from '../gateway/foreign-response.ts';
-import { jsonIn } from '../proxy/json-rpc.ts';
 import type { TokenSource } from '../login/token.ts';
 
 export interface Call {
@@ -52,7 +53,7 @@ export class Source {
     for (let start = 0; start < calls.length; start += BATCH) {
       const batch = calls.slice(start, start + BATCH);
       const text = JSON.stringify(batch.map((call, id) => ({ jsonrpc: '2.0', id, ...call })));
-      const replies = jsonIn(await this.#send(text)) as
+      const replies = parseJson(await this.#send(text)) as
         | undefined
         | { id: number; result?: T; error?: { code: number; message: string } }[]
         | { error?: { code: number; message: string } };
@@ -69,63 +70,32 @@ export class Source {
   }
 
   async #send(text: string): Promise<string> {
-    const source = this.#endpoint.token;
+    const { url, agent, token: source } = this.#endpoint;
     let isRenewed = false;
     for (let attempt = 1; ; attempt += 1) {
       try {
         const token = await source?.();
-        const { status, body, retryAfter } = await this.#post(text, token);
+        const headers = token === undefined ? undefined : { authorization: `Bearer ${token}` };
+        const request = { method: 'POST', headers, body: text, agent, idleTimeoutMs: 60_000 };
+        const response = await sendRequest(new URL('/', url), request);
+        const [status, body] = [response.statusCode!, await readResponse(response)];
         if (status === 200) return body;
         if (status === 401 && source) {
           isRenewed = !isRenewed && (await source(token).catch(() => token)) !== token;
           if (isRenewed && attempt < TRIES) continue;
           throw new Error(
-            `${this.#endpoint.url} returned HTTP 401: ${body.slice(0, 300)}. Keep a current token in --token-file, or use --token-command or --oidc-issuer, and run the command again to resume`,
+            `${url} returned HTTP 401: ${body.slice(0, 300)}. Keep a current token in --token-file, or use --token-command or --oidc-issuer, and run the command again to resume`,
           );
         }
         if (![429, 502, 503, 504].includes(status) || attempt === TRIES)
-          throw new Error(`${this.#endpoint.url} returned HTTP ${status}: ${body.slice(0, 300)}`);
-        await sleep(Math.min(retryAfter ?? 2 ** attempt, 30) * 1000);
+          throw new Error(`${url} returned HTTP ${status}: ${body.slice(0, 300)}`);
+        const retryAfter = Number(response.headers['retry-after']);
+        await sleep(Math.min(Number.isFinite(retryAfter) ? retryAfter : backoff(attempt - 1, 2), 30) * 1000);
       } catch (error) {
         const code = (error as NodeJS.ErrnoException).code ?? '';
         if (!['ECONNRESET', 'ETIMEDOUT', 'EPIPE', 'ECONNREFUSED'].includes(code) || attempt === TRIES) throw error;
-        await sleep(2 ** attempt * 250);
+        await sleep(backoff(attempt - 1, 500));
       }
     }
-  }
-
-  #post(
-    text: string,
-    token: string | undefined,
-  ): Promise<{ status: number; body: string; retryAfter?: number | undefined }> {
-    const { url, agent } = this.#endpoint;
-    const secure = url.startsWith('https:');
-    const headers = {
-      'content-type': 'application/json',
-      'content-length': Buffer.byteLength(text),
-      ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
-    };
-    const options = { method: 'POST', headers, agent };
-    return new Promise((resolve, reject) => {
-      const outgoing = (secure ? request : plain)(new URL('/', url), options, async (response) => {
-        try {
-          const chunks: Buffer[] = [];
-          for await (const chunk of response) chunks.push(chunk as Buffer);
-          const retryAfter = Number(response.headers['retry-after']);
-          resolve({
-            status: response.statusCode!,
-            body: Buffer.concat(chunks).toString('utf8'),
-            retryAfter: Number.isFinite(retryAfter) ? retryAfter : undefined,
-          });
-        } catch (error) {
-          reject(error);
-        }
-      });
-      outgoing.setTimeout(60_000, () =>
-        outgoing.destroy(Object.assign(new Error('no response within 60 s'), { code: 'ETIMEDOUT' })),
-      );
-      outgoing.on('error', reject);
-      outgoing.end(text);
-    });
   }
 }

@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { basename } from 'node:path';
 import { createInterface } from 'node:readline';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { accountLeaf, type StateAccount, trieRoot } from '@quorum-operator/common/ethereum/trie.ts';
 
 /** State files have a header line with the block and root, then one line per account. */
@@ -54,8 +55,8 @@ function accountOf({ address, balance, nonce, code = '', storage = {} }: DumpedA
   const slots = Object.entries(storage).map(([slot, value]) => [slot, `0x${value.padStart(64, '0')}`]);
   return {
     address,
-    balance: `0x${BigInt(balance).toString(16)}`,
-    nonce: `0x${nonce.toString(16)}`,
+    balance: hex(BigInt(balance)),
+    nonce: hex(nonce),
     code: `0x${code}`,
     storage: Object.fromEntries(slots) as Record<string, string>,
   };

@@ -1,11 +1,11 @@
 import type { IncomingMessage } from 'node:http';
-import { type Agent, request } from 'node:https';
-import { text as readText } from 'node:stream/consumers';
+import type { Agent } from 'node:https';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
+import { ConnectionLostError, readResponse, sendRequest } from '../base/http.ts';
 import { printable } from '../base/printable.ts';
-import { describeForeignResponse, isFromGateway } from './foreign-response.ts';
-import { jsonIn } from '../proxy/json-rpc.ts';
 import type { TokenSource } from '../login/token.ts';
 import { type Address, directAgent } from '../route/agent.ts';
+import { describeForeignResponse, isFromGateway } from './foreign-response.ts';
 
 export type GatewayClientOptions = { readonly token: string | TokenSource } & (
   | { readonly url: string; readonly agent: Agent }
@@ -125,10 +125,8 @@ export class GatewayClient {
 
   async #read(response: IncomingMessage): Promise<unknown> {
     const status = response.statusCode!;
-    const text = await readText(response).catch((error: Error) => {
-      throw new NoResponseError(this.#options.url, error);
-    });
-    const value = jsonIn(text);
+    const text = await readResponse(response).catch(this.#explain);
+    const value = parseJson(text);
     if (!isFromGateway({ status, headers: response.headers }, text) || (value === undefined && status !== 204))
       throw new ForeignResponseError(status);
     if (status >= 300) throw new GatewayError(status, value as Problem);
@@ -142,30 +140,11 @@ export class GatewayClient {
     headers: Record<string, string>,
     seconds: number,
   ): Promise<IncomingMessage> {
-    const { url } = this.#options;
-    const text = body === undefined ? undefined : JSON.stringify(body);
-    return new Promise((resolve, reject) => {
-      let connected = false;
-      const outgoing = request(
-        new URL(path, url),
-        {
-          method,
-          agent: this.#agent,
-          headers: {
-            ...(text === undefined
-              ? {}
-              : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }),
-            ...headers,
-          },
-        },
-        resolve,
-      );
-      outgoing.on('socket', () => {
-        connected = true;
-      });
-      outgoing.setTimeout(seconds * 1000, () => outgoing.destroy(new Error(`timed out after ${seconds} s`)));
-      outgoing.on('error', (error) => reject(connected ? new NoResponseError(url, error) : error));
-      outgoing.end(text);
-    });
+    const request = { method, headers, body: body && JSON.stringify(body), idleTimeoutMs: seconds * 1000 };
+    return sendRequest(new URL(path, this.#options.url), { ...request, agent: this.#agent }).catch(this.#explain);
   }
+
+  readonly #explain = (error: Error): never => {
+    throw error instanceof ConnectionLostError ? new NoResponseError(this.#options.url, error) : error;
+  };
 }

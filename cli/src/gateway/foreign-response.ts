@@ -1,6 +1,7 @@
 /** Distinguishes a gateway's responses from those of an ingress controller, load balancer or firewall in front of it. */
+
 import type { IncomingHttpHeaders } from 'node:http';
-import { jsonIn } from '../proxy/json-rpc.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 interface ResponseHead {
   readonly status: number;
@@ -15,7 +16,7 @@ interface ResponseHead {
 export function isFromGateway({ status, headers }: ResponseHead, body = ''): boolean {
   if (status === 204) return true;
   if (status < 300) return /^application\/(x-nd)?json\b/i.test(headers['content-type'] ?? '');
-  const parsed = jsonIn(body);
+  const parsed = parseJson(body);
   const { type, jsonrpc } = ((Array.isArray(parsed) ? parsed[0] : parsed) ?? {}) as Record<string, unknown>;
   return jsonrpc === '2.0' || (typeof type === 'string' && type.startsWith('urn:quorum-operator:problem:'));
 }

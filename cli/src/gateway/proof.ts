@@ -1,6 +1,7 @@
+import { readFile } from 'node:fs/promises';
+import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import type { ValuesOf } from '../base/command-line.ts';
-import { readSpellings } from '../base/secrets.ts';
-import { readSession } from '../proxy/files.ts';
+import { fileError, readSpellings } from '../base/secrets.ts';
 import { GatewayError } from './client.ts';
 
 export const proofOptions = {
@@ -35,5 +36,13 @@ export async function withProof<T>(
   if (file !== undefined) return call({ 'quorum-session': await readSession(file) });
   return withPassword(await passwordOf(values), (password) =>
     call({ 'quorum-password': encodeURIComponent(password) }),
+  );
+}
+
+export async function readSession(file: string): Promise<string> {
+  const secret = decodeTrimmed(await readFile(file).catch(fileError('--session-file', file)));
+  if (/^[\w-]{20,200}$/.test(secret)) return secret;
+  throw new Error(
+    `--session-file ${file} contains no session secret. Write one with kubectl quorum signer session --secret-file.`,
   );
 }

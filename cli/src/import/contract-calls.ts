@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { Interface, type Result } from 'ethers';
 import { call, type RpcEndpoint } from './rpc.ts';
 
@@ -24,7 +25,7 @@ export async function view(
 
 /** Reads a storage slot at the latest block. */
 export async function storageAt(endpoint: RpcEndpoint, address: string, slot: number): Promise<bigint> {
-  const response = await call(endpoint, 'eth_getStorageAt', [address, `0x${slot.toString(16)}`, 'latest']);
+  const response = await call(endpoint, 'eth_getStorageAt', [address, hex(slot), 'latest']);
   const word = 'result' in response ? String(response.result) : '';
   return /^0x[\da-f]{1,64}$/i.test(word) ? BigInt(word) : 0n;
 }

@@ -1,5 +1,6 @@
 /** Resolves the genesis for the manifests: the given file if it matches the running nodes, or one rebuilt from RPC. */
 
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { configurationDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
 import {
   effectiveConfiguration,
@@ -50,7 +51,7 @@ export function resolveGenesis(file: Uint8Array | undefined, nodes: readonly Obs
   try {
     text = decodeGenesisFile(file ?? Buffer.from(rebuilt!.text));
   } catch (error) {
-    return { findings: [blocker('genesis-invalid', `Cannot use the genesis: ${(error as Error).message}.`)] };
+    return { findings: [blocker('genesis-invalid', `Cannot use the genesis: ${messageOf(error)}.`)] };
   }
   const withoutKeys = text.replace(PRIVATE_KEY, '$1""');
   const genesis = parseImportedGenesis(withoutKeys);

@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { effectiveConfiguration } from '@quorum-operator/common/ethereum/effective-configuration.ts';
 import { validatorContract } from '@quorum-operator/common/ethereum/genesis-validators.ts';
 import type { JsonObject } from '@quorum-operator/common/ethereum/json-members.ts';
@@ -5,32 +6,32 @@ import { z } from 'zod';
 import { view } from './contract-calls.ts';
 import { call, type RpcEndpoint } from './rpc.ts';
 
-const hex = z.string().regex(/^0x[\da-f]*$/i);
+const hexText = z.string().regex(/^0x[\da-f]*$/i);
 const quantity = z.string().regex(/^0x[\da-f]{1,64}$/i);
 const integer = quantity.transform(Number);
-const address = hex.length(42).toLowerCase();
+const address = hexText.length(42).toLowerCase();
 
 const block = z.object({
   number: integer,
   timestamp: integer,
   gasLimit: integer,
-  extraData: hex,
-  mixHash: hex.optional(),
+  extraData: hexText,
+  mixHash: hexText.optional(),
   transactions: z.array(z.unknown()),
 });
 
 const blockZero = z.object({
-  hash: hex.length(66),
-  stateRoot: hex.length(66),
-  parentHash: hex,
+  hash: hexText.length(66),
+  stateRoot: hexText.length(66),
+  parentHash: hexText,
   miner: address,
   nonce: quantity.default('0x0'),
   timestamp: quantity,
   gasLimit: quantity,
   gasUsed: quantity,
   difficulty: quantity,
-  extraData: hex,
-  mixHash: hex.optional(),
+  extraData: hexText,
+  mixHash: hexText.optional(),
 });
 
 const protocol = z.object({
@@ -59,7 +60,7 @@ const dump = z.object({
       balance: z.string().regex(/^\d{1,78}$/),
       nonce: z.int().nonnegative(),
       code: digits.optional(),
-      storage: z.record(hex, digits).optional(),
+      storage: z.record(hexText, digits).optional(),
     }),
   ),
 });
@@ -117,7 +118,6 @@ export async function observe(endpoint: RpcEndpoint, declared: JsonObject | unde
       `cannot read block ${tag} from ${origin}: ${'reason' in response ? response.reason : 'not a block'}`,
     );
   };
-  const tag = (number: number): string => `0x${number.toString(16)}`;
 
   const head = await blockAt(block, 'latest');
   const admin = await optional(nodeInfo, 'admin_nodeInfo');
@@ -128,15 +128,15 @@ export async function observe(endpoint: RpcEndpoint, declared: JsonObject | unde
     ? effective.consensus.map(({ block }) => block)
     : [];
   const blocks: Block[] = [];
-  for (const number of sample(head.number, changes)) blocks.push(await blockAt(block, tag(number)));
+  for (const number of sample(head.number, changes)) blocks.push(await blockAt(block, hex(number)));
   const networkId = z.string().regex(/^\d+$/).transform(Number);
   // With a validator contract, istanbul_getValidators can return the set of an earlier block.
   const contract = validatorContract(effective.config, head.number);
   const selected = contract && (await view(endpoint, contract, 'getValidators() returns (address[])'));
   const validators = selected
     ? z.array(address).parse([...selected[0]])
-    : await optional(z.array(address), 'istanbul_getValidators', tag(head.number));
-  const since = tag(Math.max(1, head.number - TURNS * (validators?.length ?? 0)));
+    : await optional(z.array(address), 'istanbul_getValidators', hex(head.number));
+  const since = hex(Math.max(1, head.number - TURNS * (validators?.length ?? 0)));
   // GoQuorum checks for Tessera first and rejects the empty digest before it contacts Tessera.
   const payload = await call(endpoint, 'eth_getQuorumPayload', ['']);
   const refusal = ('message' in payload && payload.message) || '';
@@ -151,7 +151,7 @@ export async function observe(endpoint: RpcEndpoint, declared: JsonObject | unde
     config,
     peers: await optional(z.array(peer), 'admin_peers'),
     validators,
-    activity: await optional(activity, 'istanbul_status', since, tag(head.number)),
+    activity: await optional(activity, 'istanbul_status', since, hex(head.number)),
     usesTessera: /Invalid digest/.test(refusal) ? true : /is not enabled/.test(refusal) ? false : undefined,
     enforcesPermissions: (await optional(z.array(z.unknown()).min(1), 'quorumPermission_nodeList')) !== undefined,
     blockZero: await blockAt(blockZero, '0x0'),

@@ -15,9 +15,10 @@ import { decodeText } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { oneOf, type ValuesOf } from '../base/command-line.ts';
+import { wholeSeconds } from '../base/durations.ts';
 import { outputOption } from '../base/options.ts';
-import { isJwt, tokenIn } from '../login/token.ts';
 import { hasTokenSource, tokenOptions, withTokens } from '../login/options.ts';
+import { isJwt, tokenIn } from '../login/token.ts';
 import { parseCommandLine } from './command-line.ts';
 import { isRoutable, type PeerOptions } from './peers.ts';
 import { parseDisallowedNodes, parsePermissionConfig } from './permission-options.ts';
@@ -41,7 +42,8 @@ export const importOptions = {
     [],
   ],
   '--permission-config <FILE>': 'The network\'s permission-config.json, or "none". Default: rebuilt from the chain',
-  '--block-period <SECONDS>': "The validators' --istanbul.blockperiod, if the genesis sets none. Default: measured",
+  '--block-period <DURATION>':
+    "The validators' --istanbul.blockperiod, such as 5 or 5s, if the genesis sets none. Default: measured",
   ...tokenOptions,
   '--token-file <FILE>': 'File with a bearer token for every --rpc URL',
   '--header-file <FILE>': 'File with HTTP headers for every --rpc URL, one "Name: value" per line',
@@ -105,8 +107,7 @@ export async function planOptions(values: Values): Promise<PlanOptions> {
   const commandLine = commandLineFile ? parseCommandLine(await readText('command-line', commandLineFile)) : undefined;
   if (commandLineFile && !commandLine) throw new Error(`--command-line ${commandLineFile} contains no geth command`);
   const period = values['block-period'];
-  if (period !== undefined && !(/^[1-9]\d*$/.test(period) && Number(period) <= 3600))
-    throw new Error('--block-period must be a whole number of seconds from 1 to 3600');
+  const declaredPeriod = period === undefined ? undefined : wholeSeconds('block-period', period, 1, 3600);
   const byNode = <T>(option: 'move' | 'stay' | 'node-name' | 'tessera', parse: (value?: string) => T) =>
     new Map(values[option].map((entry) => assignment(option, entry, parse)));
   return {
@@ -123,7 +124,7 @@ export async function planOptions(values: Values): Promise<PlanOptions> {
     peers: await peerOptions(values),
     genesis: values.genesis ? await read('genesis', values.genesis) : undefined,
     commandLine,
-    declaredPeriod: period === undefined ? undefined : Number(period),
+    declaredPeriod,
     permissionConfig: await permissionConfig(values['permission-config']),
     disallowed: await disallowed(values),
   };

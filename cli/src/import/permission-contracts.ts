@@ -1,5 +1,7 @@
 /** Reads GoQuorum's permission contracts (permission/v1/contract and permission/v2/contract) over the eth API. */
+
 import { type PermissionConfig, permissionConfigSchema } from '@quorum-operator/common/api/permissioning.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { id, toBeHex } from 'ethers';
 import { z } from 'zod';
 import { storageAt, view } from './contract-calls.ts';
@@ -37,9 +39,7 @@ const MAX_ENTRIES = 10_000;
 export async function findPermissionContracts(endpoint: RpcEndpoint, head: number): Promise<PermissionContracts> {
   const emitters = new Set<string>();
   for (let first = 0; first <= head; first += BLOCKS_PER_QUERY) {
-    const [fromBlock, toBlock] = [first, Math.min(head, first + BLOCKS_PER_QUERY - 1)].map(
-      (n) => `0x${n.toString(16)}`,
-    );
+    const [fromBlock, toBlock] = [first, Math.min(head, first + BLOCKS_PER_QUERY - 1)].map(hex);
     const filter = { fromBlock, toBlock, topics: [ORG_APPROVED] };
     const response = await call(endpoint, 'eth_getLogs', [filter]).catch(() => ({}));
     const logs = 'result' in response && z.array(z.object({ address: z.string() })).safeParse(response.result).data;

@@ -1,5 +1,7 @@
 /** Parses the permission files of a geth data directory. */
+
 import { type PermissionConfig, permissionConfigSchema } from '@quorum-operator/common/api/permissioning.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { z } from 'zod';
 
 const FIELDS = Object.keys(permissionConfigSchema.shape);
@@ -27,13 +29,4 @@ export function parseDisallowedNodes(text: string, file: string): string[] {
   const { success, data } = urls.safeParse(parseJson(text));
   if (!success) throw new Error(`--disallowed-nodes ${file} must be a JSON list of enode URLs`);
   return (data ?? []).map((url) => /[\da-f]{128}/i.exec(url)![0].toLowerCase());
-}
-
-/** A syntax error would quote the file, which could be a key given by mistake. */
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,7 +1,7 @@
-import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { z } from 'zod';
-import { outboundRequest, proxyFor, TunnelError } from '../base/outbound.ts';
+import { readResponse, sendRequest } from '../base/http.ts';
+import { proxyFor, TunnelError } from '../base/outbound.ts';
 
 export interface RpcEndpoint {
   /** Print only the origin. Any other part can contain credentials. */
@@ -29,14 +29,17 @@ const reply = z.object({
 export async function call(endpoint: RpcEndpoint, method: string, params: readonly unknown[]): Promise<RpcResponse> {
   const proxy = proxyFor(endpoint.url);
   const where = `${endpoint.url.origin}${proxy ? ` through proxy ${proxy.host}` : ''}`;
-  const { status, body } = await post(endpoint, JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })).catch(
-    (error: NodeJS.ErrnoException) => {
-      if (error instanceof TunnelError) throw error;
-      const cause = error.name === 'AbortError' ? `timeout after ${TIMEOUT_SECONDS} s` : (error.code ?? error.message);
-      const hint = /CERT|SIGNATURE/.test(cause) ? "the server's certificate and --ca-file" : 'the --rpc URL';
-      throw new Error(`${method} at ${where} failed (${cause}); check ${hint}`);
-    },
-  );
+  const signal = AbortSignal.timeout(TIMEOUT_SECONDS * 1000);
+  const { status, body } = await post(
+    endpoint,
+    JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
+    signal,
+  ).catch((error: NodeJS.ErrnoException) => {
+    if (error instanceof TunnelError) throw error;
+    const cause = signal.aborted ? `timeout after ${TIMEOUT_SECONDS} s` : (error.code ?? error.message);
+    const hint = /CERT|SIGNATURE/.test(cause) ? "the server's certificate and --ca-file" : 'the --rpc URL';
+    throw new Error(`${method} at ${where} failed (${cause}); check ${hint}`);
+  });
   if (status === 407) throw new Error(`${where} returned HTTP 407. Put the proxy's user and password in HTTP_PROXY`);
   if (status === 429 || status >= 500) throw new Error(`${where} returned HTTP ${status}. Try again`);
   if (status === 401 || status === 403)
@@ -44,29 +47,22 @@ export async function call(endpoint: RpcEndpoint, method: string, params: readon
       reason: `HTTP ${status}; give --token-file or --header-file, or check geth's --http.vhosts${proxy ? ' and NO_PROXY' : ''}`,
     };
   if (status !== 200) return { reason: `HTTP ${status}` };
-  try {
-    const { result, error } = reply.parse(JSON.parse(body));
-    return error ? { reason: `JSON-RPC error ${error.code}`, message: error.message } : { result };
-  } catch {
-    return { reason: 'the response is not JSON-RPC' };
-  }
+  const { data } = reply.safeParse(parseJson(body));
+  if (data === undefined) return { reason: 'the response is not JSON-RPC' };
+  const { result, error } = data;
+  return error ? { reason: `JSON-RPC error ${error.code}`, message: error.message } : { result };
 }
 
-async function post({ url, headers, ca }: RpcEndpoint, text: string): Promise<{ status: number; body: string }> {
-  const request = outboundRequest(url, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', ...headers },
-    signal: AbortSignal.timeout(TIMEOUT_SECONDS * 1000),
-    ...(ca && { ca }),
-  });
-  const [response] = (await once(request.end(text), 'response')) as [IncomingMessage];
-  request.on('error', (error) => response.destroy(error));
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > MAX_RESPONSE_BYTES) return { status: 413, body: '' };
-    chunks.push(chunk);
+async function post(
+  { url, headers, ca }: RpcEndpoint,
+  body: string,
+  signal: AbortSignal,
+): Promise<{ status: number; body: string }> {
+  const response = await sendRequest(url, { method: 'POST', headers, body, signal, ...(ca && { ca }) });
+  try {
+    return { status: response.statusCode!, body: await readResponse(response, MAX_RESPONSE_BYTES) };
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EMSGSIZE') return { status: 413, body: '' };
+    throw error;
   }
-  return { status: response.statusCode!, body: Buffer.concat(chunks).toString() };
 }

@@ -1,7 +1,8 @@
 /** Tokens from an OpenID provider: a device login (RFC 8628), then refresh tokens, which are kept in memory only. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { TokenEndpointResponse } from 'openid-client';
-import { jsonIn } from '../proxy/json-rpc.ts';
 import { type Clock, discover, logIn, type OidcSettings, refresh } from './provider.ts';
 import { describe, kindOf } from './provider-failure.ts';
 import { expiryOf, isJwt, type Log } from './token.ts';
@@ -102,4 +103,4 @@ export async function deviceLogin(
 
 /** An opaque access token can also have three parts. */
 const hasJwtHeader = (token: string | undefined): token is string =>
-  isJwt(token) && jsonIn(Buffer.from(token.split('.')[0]!, 'base64url').toString()) instanceof Object;
+  isJwt(token) && parseJson(Buffer.from(token.split('.')[0]!, 'base64url').toString()) instanceof Object;

@@ -1,6 +1,6 @@
 /** Decides whether a failed request to an OpenID provider is worth repeating. */
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import * as client from 'openid-client';
-import { messageOf } from '../proxy/json-rpc.ts';
 
 /** A request that got no complete response. A TypeError, as from fetch, so that openid-client passes it on unchanged. */
 export class ConnectionError extends TypeError {

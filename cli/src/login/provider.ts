@@ -1,12 +1,11 @@
 /** Requests to an OpenID provider: discovery, the device login (RFC 8628) and the refresh grant. */
-import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
+
 import type { SecureContext } from 'node:tls';
+import { backoff } from '@quorum-operator/common/base/backoff.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import * as client from 'openid-client';
-import { outboundRequest } from '../base/outbound.ts';
+import { readResponse, sendRequest } from '../base/http.ts';
 import { systemCas } from '../base/system-cas.ts';
-import { readBody } from '../proxy/body.ts';
-import { jsonIn } from '../proxy/json-rpc.ts';
 import { ConnectionError, describe, kindOf, oauthCodeOf, retryAfterMs } from './provider-failure.ts';
 import type { Log } from './token.ts';
 
@@ -93,11 +92,7 @@ export async function logIn(
       else if (kindOf(error) === 'refusal') throw error;
       else failures += 1;
       if (failures === 1) log(`${settings.issuer} is not available: ${describe(error)}. The code remains valid.`);
-      delayMs = Math.max(
-        intervalMs,
-        Math.min(intervalMs * 2 ** failures, MAX_BACKOFF_MS),
-        retryAfterMs(error, clock.now()),
-      );
+      delayMs = Math.max(intervalMs, backoff(failures, intervalMs, MAX_BACKOFF_MS), retryAfterMs(error, clock.now()));
     }
   }
   throw new Error('the code expired before the login was complete');
@@ -151,10 +146,14 @@ function providerFetch(stop: AbortSignal): client.CustomFetch {
     try {
       const signal = AbortSignal.any(timeout ? [stop, timeout] : [stop]);
       if (url.startsWith('https:')) secureContext ??= systemCas();
-      const request = outboundRequest(new URL(url), { method, headers, signal, secureContext });
-      const [response] = (await once(request.end(body?.toString()), 'response')) as [IncomingMessage];
-      request.on('error', (error) => response.destroy(error));
-      const text = (await readBody(response, MAX_RESPONSE_BYTES)).toString();
+      const response = await sendRequest(new URL(url), {
+        method,
+        headers,
+        body: body?.toString(),
+        signal,
+        secureContext,
+      });
+      const text = await readResponse(response, MAX_RESPONSE_BYTES);
       return new Response(withVerificationUri(text) || null, {
         status: response.statusCode!,
         headers: Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]),
@@ -168,7 +167,7 @@ function providerFetch(stop: AbortSignal): client.CustomFetch {
 
 /** Google's device endpoint predates RFC 8628, and names the field `verification_url`. */
 function withVerificationUri(text: string): string {
-  const fields = jsonIn(text) as { verification_url?: unknown } | null | undefined;
+  const fields = parseJson(text) as { verification_url?: unknown } | null | undefined;
   return fields?.verification_url === undefined
     ? text
     : JSON.stringify({ verification_uri: fields.verification_url, ...fields });

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
-import { messageOf } from '../proxy/json-rpc.ts';
 import { expiryOf, type TokenSource, tokenIn } from './token.ts';
 
 async function readTokenFile(file: string, isToken?: (value: string) => boolean): Promise<string> {

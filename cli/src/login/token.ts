@@ -1,5 +1,7 @@
-/** Parses JWTs and decides when to renew them. The gateway verifies a token; the proxy only reads its expiry. */
-import { jsonIn, messageOf } from '../proxy/json-rpc.ts';
+/** Parses JWTs and decides when to renew them. The gateway verifies a token; the plugin only reads its claims. */
+
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 /**
  * Provides the token for each request.
@@ -21,19 +23,22 @@ export const isJwt = (text: unknown): text is string =>
  * @param isToken by default, accepts only a JWT
  */
 export function tokenIn(text: string, isToken: (value: string) => boolean = isJwt): string | undefined {
-  const json = jsonIn(text) as { status?: { token?: unknown }; access_token?: unknown } | undefined;
+  const json = parseJson(text) as { status?: { token?: unknown }; access_token?: unknown } | undefined;
   const bare = text.replace(/^(Authorization:\s*)?Bearer\s+/i, '').replace(/\r?\n/g, '');
   return [json, json?.status?.token, json?.access_token, bare].find(
     (value): value is string => typeof value === 'string' && isToken(value),
   );
 }
 
+/** Returns a JWT's claims without verifying them. Empty if the token is not a JWT. */
+export function claimsOf(token: string): Record<string, unknown> {
+  return (parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) ?? {}) as Record<string, unknown>;
+}
+
 /** Returns the `exp` claim in Unix milliseconds, or infinity if it is absent. */
 export function expiryOf(token: string): number {
-  const claims = jsonIn(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as
-    | { exp?: unknown }
-    | undefined;
-  return typeof claims?.exp === 'number' ? claims.exp * 1000 : Number.POSITIVE_INFINITY;
+  const { exp } = claimsOf(token);
+  return typeof exp === 'number' ? exp * 1000 : Number.POSITIVE_INFINITY;
 }
 
 /** In Unix milliseconds: a minute before expiry, or halfway for a short-lived token or session. */

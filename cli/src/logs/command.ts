@@ -3,10 +3,10 @@ import { command, type Runnable } from '../base/command-line.ts';
 import { explain } from '../base/errors.ts';
 import { cluster, clusterOptions } from '../base/options.ts';
 import { printable, report } from '../base/printable.ts';
-import { allNamespacesOption } from '../cluster/namespaces.ts';
-import { LEVELS, type Line, parseLine, renderLine, splitTimestamp } from './line.ts';
 import { type Source, sourcesOf } from '../cluster/containers.ts';
 import { LogStreams, type StreamOptions, streamOptions } from '../cluster/log-streams.ts';
+import { allNamespacesOption } from '../cluster/namespaces.ts';
+import { LEVELS, type Line, parseLine, renderLine, splitTimestamp } from './line.ts';
 import { verifyCommand } from './verify.ts';
 
 export const logs: Runnable = command({
@@ -28,7 +28,7 @@ Permissions: list on pods and get on pods/log in the selected namespaces.`,
     '-c, --container <NAME>': 'Select only this container, such as geth, tessera or door (the gateway)',
     '-f, --follow': 'Stream new lines',
     '--tail <N>': ['Number of recent lines per container. Use --tail=-1 for all lines', '50'],
-    '--since <DURATION>': 'Print only lines newer than this duration, such as 30s, 10m or 3h',
+    '--since <DURATION>': 'Print only lines newer than this duration, such as 90s, 1h30m or 1w',
     '--level <LEVEL>': { help: 'Minimum log level', choices: LEVELS },
     '--grep <TEXT>': 'Print only lines that contain this text',
     '-p, --previous': 'Print the logs of the previous container instance',

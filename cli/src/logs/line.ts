@@ -1,3 +1,4 @@
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { printable } from '../base/printable.ts';
 
 export interface Line {
@@ -64,12 +65,7 @@ export function splitTimestamp(text: string): { readonly runtimeTime: string; re
 }
 
 function object(text: string): Record<string, unknown> | undefined {
-  if (!text.startsWith('{')) return undefined;
-  try {
-    return JSON.parse(text) as Record<string, unknown>;
-  } catch {
-    return undefined;
-  }
+  return text.startsWith('{') ? (parseJson(text) as Record<string, unknown> | undefined) : undefined;
 }
 
 function timeOf(value: unknown): string | undefined {

@@ -1,13 +1,13 @@
 import { command, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
-import { proofOptions, withProof } from '../gateway/proof.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
+import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
+import { proofOptions, withProof } from '../gateway/proof.ts';
+import type { Approval, RestrictedApproval, Transfer } from '../gateway/responses.ts';
 import { amountColumns, amountOf, renderWarnings } from './amounts.ts';
 import { confirmed } from './confirm.ts';
-import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
 import { partiesOf } from './parties.ts';
-import type { Approval, RestrictedApproval, Transfer } from '../gateway/responses.ts';
 import { cellsOf, type Listing, listOutputOption, renderList } from './rows.ts';
 import { EXIT_HELP, reportOutcome, untilSettled, waitOf, waitOption } from './send.ts';
 

@@ -3,9 +3,9 @@ import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
 import { GatewayError } from '../gateway/client.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
-import { inTokenUnits } from './amounts.ts';
 import { queryOf } from '../gateway/pages.ts';
 import type { Balance, Balances } from '../gateway/responses.ts';
+import { inTokenUnits } from './amounts.ts';
 import { type Listing, listOutputOption, renderList } from './rows.ts';
 
 export const balance: Runnable = command({

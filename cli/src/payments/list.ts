@@ -1,10 +1,10 @@
 import { command, type Runnable } from '../base/command-line.ts';
+import { timeRange } from '../base/durations.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
-import { queryParameters } from '../query/command.ts';
-import { amountColumns, amountOf, inTokenUnits } from './amounts.ts';
 import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
-import { partiesOf } from './parties.ts';
 import type { Payment } from '../gateway/responses.ts';
+import { amountColumns, amountOf, inTokenUnits } from './amounts.ts';
+import { partiesOf } from './parties.ts';
 import { type Listing, listOutputOption, renderList } from './rows.ts';
 
 export const payments: Runnable = command({
@@ -36,8 +36,8 @@ Permissions: access to the gateway (docs/route.md). The JWT needs the scope rpc:
     '--operation <NAME>': 'Select only transfer or only mint',
     '--policy-version <HASH>': 'Select payments that this version of the policies allowed',
     '--state <STATE>': 'Select transactions in this state: signed, sent, mined, replaced or failed',
-    '--since <TIME>': 'Start of the time range, as an RFC 3339 time or an age such as 90m, 24h or 7d',
-    '--until <TIME>': 'End of the time range, exclusive',
+    '--since <TIME>': 'Start of the time range, as an RFC 3339 time or an age such as 90s, 1h30m or 1w',
+    '--until <TIME>': 'End of the time range, exclusive, in the same form',
     ...limitOption,
     ...listOutputOption,
     ...signerGatewayOptions,
@@ -53,7 +53,7 @@ Permissions: access to the gateway (docs/route.md). The JWT needs the scope rpc:
       minAmount: values['min-amount'],
       maxAmount: values['max-amount'],
       policyVersion: values['policy-version'],
-      ...Object.fromEntries(queryParameters({ since, until }, new Date())),
+      ...timeRange({ since, until }, new Date()),
     };
     const limit = limitOf(values.limit);
     const found = await withGateway(values, (gateway) => readPages<Payment>(gateway, 'transactions', filters, limit));

@@ -4,10 +4,10 @@ import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
 import { ForeignResponseError, type GatewayClient, GatewayError } from '../gateway/client.ts';
-import { proofOptions, withProof } from '../gateway/proof.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
-import { amountOf, renderWarnings } from './amounts.ts';
+import { proofOptions, withProof } from '../gateway/proof.ts';
 import type { DryRun, Transfer } from '../gateway/responses.ts';
+import { amountOf, renderWarnings } from './amounts.ts';
 import {
   describeTerms,
   EXIT,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { GatewayError } from '../gateway/client.ts';
-import { paymentListing, statusOf } from './list.ts';
 import type { Payment } from '../gateway/responses.ts';
+import { paymentListing, statusOf } from './list.ts';
 import { type Listing, renderList } from './rows.ts';
 
 const listing: Listing<string> = { name: 'texts', columns: { text: (text) => text }, brief: ['text'] };

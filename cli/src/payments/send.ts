@@ -1,23 +1,25 @@
 /** Sends a request that may sign a payment, and reports its outcome. Shared by `pay` and `approvals approve`. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
+import { wholeSeconds } from '../base/durations.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { ForeignResponseError, GatewayError, NoResponseError } from '../gateway/client.ts';
+import type { Terms, Transfer, Warning } from '../gateway/responses.ts';
 import { amountOf } from './amounts.ts';
 import { partiesOf } from './parties.ts';
-import type { Terms, Transfer, Warning } from '../gateway/responses.ts';
 
 export const EXIT = { mined: 0, refused: 1, awaiting_approval: 3, sent: 4, unknown: 5 } as const;
 
 export const EXIT_HELP =
   '0 if the payment is mined and the funds moved, 1 if this run paid nothing, 3 if the payment waits for approval, 4 if it is sent but not mined yet, 5 if its outcome is unknown';
 
-export const waitOption = { '--wait <SECONDS>': ['How long to wait for the receipt, up to 60', '30'] } as const;
+export const waitOption = {
+  '--wait <DURATION>': ['How long to wait for the receipt, in seconds or with units, up to 1m', '30'],
+} as const;
 
-export function waitOf(text: string): number {
-  if (!/^\d+$/.test(text) || Number(text) > 60) throw new Error(`--wait ${text}: expected 0 to 60 seconds`);
-  return Number(text);
-}
+export const waitOf = (text: string): number => wholeSeconds('wait', text, 0, 60);
 
 /** The payment may have been signed. */
 export class UnknownOutcomeError extends Error {
@@ -63,7 +65,7 @@ export async function untilSettled(send: () => Promise<Transfer>, pauseMs = 1_00
       if (isFinal || (attempt === 1 && !inDoubt)) throw error;
       // A repeated wrong password would count towards the user's lockout, even if a proxy's error page hides it.
       const isRefusal = status !== undefined && status < 500;
-      if (isRefusal || attempt === ATTEMPTS) throw new UnknownOutcomeError((error as Error).message, { cause: error });
+      if (isRefusal || attempt === ATTEMPTS) throw new UnknownOutcomeError(messageOf(error), { cause: error });
       await sleep(pauseMs * attempt);
     }
   }

@@ -1,8 +1,8 @@
 import { command, type Runnable } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
-import { proofOptions, withProof } from '../gateway/proof.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
+import { proofOptions, withProof } from '../gateway/proof.ts';
 import type { Payment } from '../gateway/responses.ts';
 
 export const settle: Runnable = command({

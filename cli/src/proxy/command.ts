@@ -2,13 +2,14 @@ import { once } from 'node:events';
 import { command, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { report } from '../base/printable.ts';
 import { promptHidden, readSpellings } from '../base/secrets.ts';
+import { readSession } from '../gateway/proof.ts';
+import { tokenOptions, tokenSourceOf } from '../login/options.ts';
 import { checkRouteValues, routeOptions } from '../route/options.ts';
 import { type Route, withRoute } from '../route/route.ts';
-import { readOrCreateSecret, readSession, removeUrl, writeUrl } from './files.ts';
+import { readOrCreateSecret, removeUrl, writeUrl } from './files.ts';
 import { originOf } from './guard.ts';
 import type { Credential } from './session.ts';
 import { type ProxyOptions, startProxy } from './start.ts';
-import { tokenOptions, tokenSourceOf } from '../login/options.ts';
 
 const DEFAULT_PORT = 8545;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;

@@ -6,12 +6,12 @@ import { rpc, TestPki, until } from '@quorum-operator/signer-sidecar/test/gatewa
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { ProxyProcess, sendRequest, TestSocket, unsignedToken } from '../../test/proxy/clients.ts';
 import { refuse, reply, startStandInGateway } from '../../test/proxy/stand-in-gateway.ts';
+import { runTokenCommand } from '../login/token-command.ts';
+import { fileTokens } from '../login/token-file.ts';
 import { MAX_REQUEST_BYTES } from './body.ts';
 import { proxy as command } from './command.ts';
 import { readOrCreateSecret } from './files.ts';
 import { type ProxyOptions, startProxy } from './start.ts';
-import { runTokenCommand } from '../login/token-command.ts';
-import { fileTokens } from '../login/token-file.ts';
 
 const pki = await TestPki.create();
 const folder = mkdtempSync(join(tmpdir(), 'quorum-proxy-'));

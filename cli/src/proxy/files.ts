@@ -1,13 +1,9 @@
 /** Errors from this module never include file contents. */
+
 import { lstat, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
+import { fileError } from '../base/secrets.ts';
 import { newSecret } from './start.ts';
-
-function fileError(option: string, file: string): (error: NodeJS.ErrnoException) => never {
-  return ({ code }) => {
-    throw new Error(`${option} ${file}: ${code}. Check the path and its permissions.`);
-  };
-}
 
 export async function readOrCreateSecret(file: string): Promise<string> {
   const fail = fileError('--secret-file', file);
@@ -41,12 +37,4 @@ export async function removeUrl(file: string): Promise<void> {
     throw new Error(`--url-file ${file} exists and does not contain a proxy URL. Specify a new file.`);
   }
   await rm(file, { force: true });
-}
-
-export async function readSession(file: string): Promise<string> {
-  const secret = decodeTrimmed(await readFile(file).catch(fileError('--session-file', file)));
-  if (/^[\w-]{20,200}$/.test(secret)) return secret;
-  throw new Error(
-    `--session-file ${file} contains no session secret. Write one with kubectl quorum signer session --secret-file.`,
-  );
 }

@@ -1,11 +1,12 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import { type Agent, request } from 'node:https';
+import type { Agent } from 'node:https';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { GETH_PATH, reasonOf } from '@quorum-operator/common/contracts/gateway-paths.ts';
 import { WebSocket } from 'ws';
-import { readBody } from './body.ts';
+import { ConnectionLostError, readResponse, sendRequest } from '../base/http.ts';
 import { describeForeignResponse, isFromGateway } from '../gateway/foreign-response.ts';
-import { errorIn, jsonIn, ProxyError, withAdviceInMessage } from './json-rpc.ts';
 import type { TokenSource } from '../login/token.ts';
+import { errorIn, ProxyError, withAdviceInMessage } from './json-rpc.ts';
 
 export interface GatewayRoute {
   /** `https://host:port` */
@@ -92,28 +93,14 @@ export class Gateway {
     return attempt('/');
   }
 
-  #request(method: string, path: string, body: string | Buffer | undefined, extraHeaders: Headers): Promise<Reply> {
-    const content = body?.length
-      ? { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) }
-      : {};
-    const headers = Object.fromEntries(Object.entries({ ...extraHeaders, ...content }).filter(([, value]) => value));
-    return new Promise((resolve, reject) => {
-      let sent = false;
-      const fail = (error: Error): void => reject(sent ? lost(error) : unreachable(error));
-      const outgoing = request(this.#url, { method, path, headers, agent: this.#agent }, (response) => {
-        replyOf(response).then(resolve, (error: Error) => {
-          fail(error);
-          outgoing.destroy();
-        });
+  #request(method: string, path: string, body: string | Buffer | undefined, all: Headers): Promise<Reply> {
+    const headers = Object.fromEntries(Object.entries(all).filter((entry): entry is [string, string] => !!entry[1]));
+    const request = { method, path, headers, body, agent: this.#agent, idleTimeoutMs: RESPONSE_TIMEOUT_MS };
+    return sendRequest(new URL(this.#url), request)
+      .then(replyOf)
+      .catch((error: Error) => {
+        throw error instanceof ConnectionLostError ? lost(error) : unreachable(error);
       });
-      outgoing.on('socket', () => {
-        sent = true;
-        outgoing.setTimeout(RESPONSE_TIMEOUT_MS);
-      });
-      outgoing.on('timeout', () => outgoing.destroy(new Error('timed out')));
-      outgoing.on('error', fail);
-      outgoing.end(body);
-    });
   }
 
   #upgrade(path: string, token: string): Promise<Reply & { opened?: { socket: WebSocket; token: string } }> {
@@ -139,7 +126,7 @@ export class Gateway {
 const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
 
 async function replyOf(response: IncomingMessage): Promise<Reply> {
-  const text = (await readBody(response, MAX_RESPONSE_BYTES)).toString();
+  const text = await readResponse(response, MAX_RESPONSE_BYTES);
   return { status: response.statusCode!, headers: response.headers, text };
 }
 
@@ -150,7 +137,7 @@ function refuseForeign(reply: Reply): Reply {
 }
 
 export function refusalOf({ status, text }: Reply): ProxyError {
-  const problem = (jsonIn(text) ?? {}) as { title?: string; code?: number; reason?: string; action?: string };
+  const problem = (parseJson(text) ?? {}) as { title?: string; code?: number; reason?: string; action?: string };
   const { title = describeForeignResponse(status), code = -32000 } = problem;
   const error = errorIn(text) ?? { code, message: title, data: problem };
   const reason = reasonOf(error) ?? 'proxy';

@@ -1,4 +1,6 @@
 /** JSON-RPC messages as text. The proxy never serializes a client's JSON again, which would round numbers above 2^53. */
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { messageWithAdvice } from '@quorum-operator/common/contracts/gateway-paths.ts';
 
 /** An error for the client. The message includes the remedy, because tools display nothing else. */
@@ -17,8 +19,6 @@ export class ProxyError extends Error {
     this.status = status;
   }
 }
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 export interface Call {
   readonly text: string;
@@ -104,16 +104,8 @@ export interface RpcErrorObject {
 /** Extracts a response's error. Avoids parsing successful responses, which can be large. */
 export function errorIn(response: string): RpcErrorObject | undefined {
   if (!response.includes('"error"')) return undefined;
-  const { error } = (jsonIn(response) ?? {}) as { error?: RpcErrorObject };
+  const { error } = (parseJson(response) ?? {}) as { error?: RpcErrorObject };
   return typeof error?.message === 'string' ? error : undefined;
-}
-
-export function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Moves the gateway's advice from `data` into the message, as its geth path does. web3.py reads an object there as a revert. */

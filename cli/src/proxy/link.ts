@@ -1,5 +1,6 @@
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { WebSocket } from 'ws';
-import { jsonIn, ProxyError, type RpcErrorObject } from './json-rpc.ts';
+import { ProxyError, type RpcErrorObject } from './json-rpc.ts';
 
 export type Outcome = { result: unknown } | { error: RpcErrorObject };
 
@@ -25,7 +26,7 @@ export class Link {
     socket.on('ping', () => silence.refresh());
     socket.on('message', (frame) => {
       silence.refresh();
-      const { id, method, params, result, error } = (jsonIn(frame.toString()) ?? {}) as Frame;
+      const { id, method, params, result, error } = (parseJson(frame.toString()) ?? {}) as Frame;
       if (method === 'eth_subscription') return events.notification(params?.subscription, params?.result);
       // A refusal of a whole message, such as a rate limit, has no id. Calls are sent one at a time.
       const key = id ?? this.#lastId;

@@ -7,13 +7,14 @@ import {
   STATUS_CODES,
 } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { WebSocketOnlyRequest } from '@quorum-operator/common/base/http-upgrade.ts';
 import { WebSocketServer } from 'ws';
+import type { Log } from '../login/token.ts';
 import { MAX_REQUEST_BYTES, readBody } from './body.ts';
 import { forwardCalls, forwardRest, type Upstream } from './forward.ts';
 import { type Access, admit } from './guard.ts';
-import { failure, join, messageOf, ProxyError, parseMessage } from './json-rpc.ts';
-import type { Log } from '../login/token.ts';
+import { failure, join, ProxyError, parseMessage } from './json-rpc.ts';
 import { ClientWebSocket } from './websocket.ts';
 
 /** Time for requests in flight when the proxy stops. */

@@ -1,7 +1,8 @@
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { reasonOf } from '@quorum-operator/common/contracts/gateway-paths.ts';
-import { type Gateway, refusalOf } from './gateway.ts';
-import { messageOf, ProxyError, type RpcErrorObject } from './json-rpc.ts';
 import { type Log, renewalTime } from '../login/token.ts';
+import { type Gateway, refusalOf } from './gateway.ts';
+import { ProxyError, type RpcErrorObject } from './json-rpc.ts';
 
 export type Credential =
   /** `spellings` are tried in order, until the gateway accepts one. */

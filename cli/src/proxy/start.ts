@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
+import type { Log, TokenSource } from '../login/token.ts';
 import { directAgent } from '../route/agent.ts';
 import { Gateway, type GatewayRoute, refusalOf, type Shapes } from './gateway.ts';
 import { listen } from './server.ts';
 import { type Credential, Session } from './session.ts';
-import type { Log, TokenSource } from '../login/token.ts';
 
 export interface ProxyOptions {
   /** A route, or a URL with the CA in PEM. */
@@ -50,7 +50,7 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const credential = await credentialFor(gateway, options, log);
   const session = new Session(gateway, credential, log);
   const logOut = async (): Promise<void> => {
-    await Promise.race([session.close(), sleep(LOGOUT_MS, undefined, { ref: false })]);
+    await waitAtMost(session.close(), LOGOUT_MS);
     if (route !== options.gateway) route.agent.destroy();
   };
   const listenOn = (at: number) => listen({ gateway, session, readOnly }, { port: at, secret, origins }, log);

@@ -3,12 +3,15 @@
  * WebSocket beforehand. Both stay open for a while, because they can reach nodes at different blocks. Duplicate events
  * are dropped.
  */
+
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Gateway } from './gateway.ts';
-import { type Call, failure, messageOf, responseTo, withAdviceInMessage } from './json-rpc.ts';
-import { Link, type Outcome } from './link.ts';
+import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { expiryOf, type Log, RETRY_MS, renewalTime } from '../login/token.ts';
+import type { Gateway } from './gateway.ts';
+import { type Call, failure, responseTo, withAdviceInMessage } from './json-rpc.ts';
+import { Link, type Outcome } from './link.ts';
 
 const OVERLAP_MS = 10_000;
 const NEXT_TOKEN_MS = 15_000;
@@ -75,7 +78,12 @@ export class Subscriptions {
     const link = this.#current ?? (await this.#move());
     if (method === 'eth_subscribe') {
       return link.call(method, params, (id) => {
-        this.#subscriptions.set(id, { id, params, idAt: new Map([[link, id]]), delivered: new Map() });
+        this.#subscriptions.set(id, {
+          id,
+          params,
+          idAt: new Map([[link, id]]),
+          delivered: new BoundedMap(REMEMBERED_EVENTS),
+        });
       });
     }
     const ending = method === 'eth_unsubscribe' && Array.isArray(params) && this.#subscriptions.get(params[0]);
@@ -152,7 +160,6 @@ export class Subscriptions {
     const hash = createHash('sha256').update(text).digest('base64');
     if ((delivered.get(hash) ?? link) !== link) return;
     delivered.set(hash, link);
-    if (delivered.size > REMEMBERED_EVENTS) delivered.delete(delivered.keys().next().value!);
     this.#subscriber.notify(text);
   }
 }

@@ -3,10 +3,10 @@
  * outlives both. Only subscriptions need a WebSocket to the gateway.
  */
 import { WebSocket } from 'ws';
+import type { Log } from '../login/token.ts';
 import { forwardCalls, type Upstream } from './forward.ts';
 import { type Call, failure, join, type Message, parseMessage } from './json-rpc.ts';
 import { Subscriptions } from './subscriptions.ts';
-import type { Log } from '../login/token.ts';
 
 const MAX_UNREAD_BYTES = 64 * 1024 * 1024;
 /** The proxy stops reading from a client that has this many pending messages. */

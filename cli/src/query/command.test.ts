@@ -1,16 +1,5 @@
 import { expect, test } from 'vitest';
-import { queryParameters, renderResult } from './command.ts';
-
-const now = new Date('2026-01-31T12:00:00Z');
-
-test('accepts RFC 3339 times, dates and ages, and refuses other values', () => {
-  expect(queryParameters({ since: '24h', until: '2026-01-31T13:00:00+02:00' }, now).toString()).toBe(
-    new URLSearchParams({ since: '2026-01-30T12:00:00.000Z', until: '2026-01-31T11:00:00.000Z' }).toString(),
-  );
-  expect(queryParameters({ since: '2026-01-01' }, now).get('since')).toBe('2026-01-01T00:00:00.000Z');
-  expect(() => queryParameters({ since: 'yesterday' }, now)).toThrow('--since yesterday:');
-  expect(() => queryParameters({ until: '5' }, now)).toThrow('--until 5');
-});
+import { renderResult } from './command.ts';
 
 test('renders results as a table with the time range and the last observed block', () => {
   const rows = [

@@ -5,9 +5,12 @@ import {
   type MissingBlocks,
 } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { command, type Runnable } from '../base/command-line.ts';
+import { timeRange } from '../base/durations.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
+import { table } from '../base/table.ts';
 import { gatewayOptions, withGateway } from '../gateway/options.ts';
+import { queryOf } from '../gateway/pages.ts';
 
 export const query: Runnable = command({
   name: 'query',
@@ -31,8 +34,8 @@ Permissions: access to the gateway (docs/route.md).`,
   },
   options: {
     '--since <TIME>':
-      'Start of the time range, as an RFC 3339 time or an age such as 90m, 24h or 7d. Default: no limit',
-    '--until <TIME>': 'End of the time range, exclusive. Default: now',
+      'Start of the time range, as an RFC 3339 time or an age such as 90s, 1h30m or 1w. Default: no limit',
+    '--until <TIME>': 'End of the time range, exclusive, in the same form. Default: now',
     '--limit <N>': 'Maximum number of rows, up to 10000. Default: 1000',
     ...outputOption,
     '--signer <NAME>': 'Name of the HsmSigner. Default: the only one in the namespace',
@@ -41,7 +44,7 @@ Permissions: access to the gateway (docs/route.md).`,
   async run(values, [name = '', ...rest]) {
     const rescan = name === 'rescan' ? blocksOf(rest) : undefined;
     if (rescan === undefined) checkQueryName(name, rest);
-    const parameters = queryParameters(values, new Date());
+    const parameters = queryOf({ ...timeRange(values, new Date()), limit: values.limit });
     if (rescan !== undefined) {
       await withGateway(values, (gateway) => gateway.call('POST', '/v1/ledger/rescans', rescan));
       process.stdout.write(`Requested a rescan of blocks ${rescan.from} to ${rescan.to}.\n`);
@@ -68,33 +71,6 @@ function blocksOf(rest: string[]): { from: number; to: number } {
   throw new Error('usage: kubectl quorum query rescan FROM TO, where FROM and TO are block numbers');
 }
 
-export function queryParameters(
-  { since, until, limit }: { since?: string | undefined; until?: string | undefined; limit?: string | undefined },
-  now: Date,
-): URLSearchParams {
-  const parameters = new URLSearchParams();
-  for (const [name, value] of [
-    ['since', since],
-    ['until', until],
-  ] as const) {
-    if (value !== undefined) parameters.set(name, timeOf(name, value, now));
-  }
-  if (limit !== undefined) parameters.set('limit', limit);
-  return parameters;
-}
-
-const SECONDS: Record<string, number> = { s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 };
-
-function timeOf(name: string, value: string, now: Date): string {
-  const before = /^(\d{1,6})([smhdw])$/.exec(value);
-  if (before !== null) return new Date(now.getTime() - Number(before[1]) * SECONDS[before[2]!]! * 1000).toISOString();
-  const time = new Date(value);
-  if (!/^\d{4}-\d{2}-\d{2}(T|$)/.test(value) || Number.isNaN(time.getTime())) {
-    throw new Error(`--${name} ${value}: expected a time such as 2026-01-31T12:00:00Z, or an age such as 24h`);
-  }
-  return time.toISOString();
-}
-
 export function renderResult({
   question,
   organization,
@@ -112,14 +88,8 @@ export function renderResult({
   const columns = Object.keys(rows[0]!);
   const cells = rows.map((row) => columns.map((column) => cellOf(row[column])));
   const titles = columns.map((column) => column.toUpperCase().replaceAll('_', ' '));
-  const widths = columns.map((_, at) => Math.max(titles[at]!.length, ...cells.map((row) => row[at]!.length)));
-  const line = (row: string[]) =>
-    row
-      .map((cell, at) => cell.padEnd(widths[at]!))
-      .join('  ')
-      .trimEnd();
-  const tail = more ? ['More rows are available. Raise --limit, or narrow the time range.'] : [];
-  return `${[head, line(titles), ...cells.map(line), ...tail].join('\n')}\n`;
+  const tail = more ? 'More rows are available. Raise --limit, or narrow the time range.\n' : '';
+  return `${head}\n${table([titles, ...cells])}${tail}`;
 }
 
 function describeMissing({ from, to, after, before, pending }: MissingBlocks): string {
@@ -132,5 +102,5 @@ function cellOf(value: unknown): string {
   if (value === null || value === undefined) return '-';
   // Abbreviate node public keys. -o json prints them in full.
   if (typeof value === 'string' && /^[0-9a-f]{128}$/.test(value)) return `${value.slice(0, 16)}…`;
-  return printable(String(value));
+  return String(value);
 }

@@ -6,6 +6,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import { command, type Runnable } from '../base/command-line.ts';
+import { IN_SECONDS, timeoutSeconds } from '../base/durations.ts';
 import { cluster, clusterOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { warnIfStale } from '../cluster/freshness.ts';
@@ -31,14 +32,13 @@ Permissions: get and patch on quorumnodes, and get on pods.`,
   arguments: '<node>',
   options: {
     '-n, --namespace <NS>': 'Namespace of the QuorumNode',
-    '--wait <SECONDS>': 'Wait until the new pod serves, and fail after this many seconds',
+    '--wait <DURATION>': `Wait until the new pod serves, and fail after this time, ${IN_SECONDS}`,
     '--cancel': 'Withdraw the request, unless the pod is already stopping',
     ...clusterOptions,
   },
   async run(values, [target = '']) {
     const key = keyOfTarget(target, values.namespace);
-    const seconds = values.wait === undefined ? undefined : Number(values.wait);
-    if (seconds !== undefined && !(seconds > 0)) throw new Error(`--wait ${values.wait}: expected a number of seconds`);
+    const seconds = values.wait === undefined ? undefined : timeoutSeconds('wait', values.wait);
     if (values.cancel && seconds !== undefined) throw new Error('--cancel cannot be combined with --wait');
     const title = `QuorumNode ${key.namespace}/${key.name}`;
     const client = cluster(values);

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { ARCHIVE_FILE, bytes, type IndexEntry, readArchive } from '@quorum-operator/common/formats/backup/archive.ts';
@@ -54,7 +55,7 @@ export async function readBackup(
       error instanceof IdentityError
         ? `Use --identity with the private key of one of these recipients: ${manifest.recipients.join(', ')}`
         : 'Copy it again, or choose another backup from --list';
-    throw new Error(`backup ${name} cannot be used: ${(error as Error).message}. ${advice}`, { cause: error });
+    throw new Error(`backup ${name} cannot be used: ${messageOf(error)}. ${advice}`, { cause: error });
   }
 }
 
@@ -130,7 +131,7 @@ export async function apply(
   const client = cluster({ kubeconfig, context });
   try {
     const typeOf = ({ kind }: BackupObject): ResourceType<BackupObject> => (kind === 'Secret' ? SECRETS : CONFIGMAPS);
-    const keyOf = ({ metadata }: BackupObject) => ({ namespace: metadata.namespace!, name: metadata.name });
+    const keyOf = ({ metadata }: BackupObject) => ({ namespace: metadata.namespace, name: metadata.name });
     const found = await Promise.all(chosen.map((object) => client.get(typeOf(object), keyOf(object))));
     const recreated = chosen.map((object, index) => found[index] !== undefined && isRecreated(object, found[index]));
     const existing = chosen.filter((_, index) => found[index] !== undefined && !recreated[index]).map(idOf);

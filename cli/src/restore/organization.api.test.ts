@@ -6,8 +6,8 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import {
   prepareCluster,
@@ -37,7 +37,7 @@ const start = () => startOperator(apiServer().kubeconfig, operatorNamespace, [qu
 const resource = (name: string) =>
   testMember(consortium, 'QuorumNode', name, { role: name.endsWith('member') ? 'Member' : 'Validator' });
 const identityOf = (name: string) =>
-  eventually(
+  until(
     async () => {
       const status = (await get(QUORUMNODES, name))?.status;
       return status?.address && status.enode && (await get(STATEFULSETS, name))
@@ -81,7 +81,7 @@ beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await start();
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  await eventually(() => get(SECRETS, `${NODES[0]}-nodekey`), 'the namespace is prepared', 40_000);
+  await until(() => get(SECRETS, `${NODES[0]}-nodekey`), 'the namespace is prepared', 40_000);
   for (const name of NODES) await client.create(QUORUMNODES, resource(name));
   vi.spyOn(console, 'log').mockImplementation(() => undefined);
 }, 120_000);

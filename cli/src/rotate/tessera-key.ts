@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
@@ -7,6 +8,7 @@ import {
   ROTATE_KEY_ANNOTATION,
 } from '@quorum-operator/operator/domain/tessera/key-names.ts';
 import { command, type Runnable } from '../base/command-line.ts';
+import { IN_SECONDS, timeoutSeconds } from '../base/durations.ts';
 import { cluster, clusterOptions, outputOption } from '../base/options.ts';
 import { printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
@@ -66,7 +68,7 @@ async function waitFor(
         `no new key is in use after ${seconds} s. Ready: ${ready?.message ?? 'unknown'} KeysAvailable: ${keys?.message ?? 'unknown'}`,
       );
     }
-    await new Promise((resolve) => setTimeout(resolve, 1000));
+    await sleep(1_000);
   }
 }
 
@@ -92,7 +94,7 @@ Permissions: get and patch on tesseranodes.`,
   options: {
     '-n, --namespace <NS>': 'Namespace of the TesseraNode',
     '--key <KEY>': 'Rotate only this entry of spec.keys. Default: all sealed keys',
-    '--wait <SECONDS>': 'Wait until the new key is in use, and fail after this many seconds',
+    '--wait <DURATION>': `Wait until the new key is in use, and fail after this time, ${IN_SECONDS}`,
     '--list': 'List the keys and their age without rotating them',
     ...outputOption,
     ...clusterOptions,
@@ -100,8 +102,7 @@ Permissions: get and patch on tesseranodes.`,
   async run(values, [name = '']) {
     if (values.namespace === undefined) throw new Error('-n NAMESPACE is required');
     const { output } = values;
-    const seconds = values.wait === undefined ? undefined : Number(values.wait);
-    if (seconds !== undefined && !(seconds > 0)) throw new Error(`--wait ${values.wait}: expected a number of seconds`);
+    const seconds = values.wait === undefined ? undefined : timeoutSeconds('wait', values.wait);
     const client = cluster(values);
     const key = { namespace: values.namespace, name };
     const print = (keys: Keys) =>

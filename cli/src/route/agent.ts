@@ -5,6 +5,8 @@ import { connect as connectTcp, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls';
 import { ports } from '@quorum-operator/common/base/names.ts';
+import { timeoutError } from '@quorum-operator/common/base/timed-agent.ts';
+import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 import { environmentProxy } from '../base/environment-proxy.ts';
 import { environmentTunnel } from '../base/outbound.ts';
 import { describeConnectionFailure } from './connection-failure.ts';
@@ -68,18 +70,13 @@ export async function handshake(
 ): Promise<TLSSocket> {
   const trust = typeof ca === 'string' ? { ca } : { secureContext: ca };
   const socket = connectTls({ socket: stream, ...trust, host: name, ...(isIP(name) ? {} : { servername: name }) });
-  const timer = setTimeout(
-    () => socket.destroy(failure(`no response within ${timeoutMs / 1000} s`, 'ETIMEDOUT')),
-    timeoutMs,
-  );
   try {
-    await once(socket, 'secureConnect');
+    await withTimeout(once(socket, 'secureConnect'), timeoutMs, () => timeoutError('no response', timeoutMs));
     return socket;
   } catch (error) {
+    socket.destroy();
     stream.destroy();
     throw error;
-  } finally {
-    clearTimeout(timer);
   }
 }
 

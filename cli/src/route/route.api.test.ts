@@ -19,8 +19,9 @@ import type { ConfigMap, Job } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PODS, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { testNamespace } from '@quorum-operator/common/test/api-testing.ts';
 import { clusterCommands } from '@quorum-operator/common/test/programs/cluster-commands.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { prepareCluster, testMember } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
@@ -73,7 +74,7 @@ async function echo({ url, agent }: Route, body = 'hello', path = '/'): Promise<
 
 const jobs = async (): Promise<Job[]> => (await client.list(JOBS, { namespace: clients })).items;
 const idle = ({ agent }: Route) =>
-  eventually(() => Object.keys({ ...agent.sockets, ...agent.freeSockets }).length === 0, 'no connection');
+  until(() => Object.keys({ ...agent.sockets, ...agent.freeSockets }).length === 0, 'no connection');
 
 beforeAll(async () => {
   client = await prepareCluster(kubeconfig, `route${Date.now().toString(36)}`);
@@ -124,7 +125,7 @@ test("reaches the signer from a namespace alone, renews the Job's deadline, and 
   expect(route).toMatchObject({ url: `https://signer.${namespace}.svc:8443`, signer: 'signer' });
   const large = 'x'.repeat(2 ** 21);
   expect((await echo(route, large)).length).toBe(large.length);
-  await eventually(async () => (await jobs())[0]!.spec.activeDeadlineSeconds! > LEASE_SECONDS, 'a later deadline');
+  await until(async () => (await jobs())[0]!.spec.activeDeadlineSeconds! > LEASE_SECONDS, 'a later deadline');
   expect(await jobs()).toMatchObject([{ spec: { ttlSecondsAfterFinished: 0 } }]);
   await route.close();
   expect(await jobs()).toEqual([]);
@@ -135,7 +136,7 @@ test('a route survives a broken forward, a new CA and a deleted relay', async ()
   const report = vi.fn();
   const route = await open({}, { report });
   const interrupted = echo(route, '', '/v1/users').catch((error: NodeJS.ErrnoException) => error.code);
-  await eventually(() => held.length === 1, 'a request in progress');
+  await until(() => held.length === 1, 'a request in progress');
   node.breakForwards();
   expect(await interrupted).toBe('ECONNRESET');
   await renewCa();
@@ -191,9 +192,9 @@ test('the commands in the error messages grant all the access that a route needs
   const relay = new RegExp(
     `namespace ${clients} .*: create jobs.batch, patch jobs.batch, delete jobs.batch, list pods, get pods/portforward, create pods/portforward\\.`,
   );
-  await eventually(async () => relay.test(await refusal()), "the relay's permissions to be missing");
+  await until(async () => relay.test(await refusal()), "the relay's permissions to be missing");
   await follow(await refusal());
-  await eventually(async () => (await refusal()) === 'opened', 'the permissions to suffice');
+  await until(async () => (await refusal()) === 'opened', 'the permissions to suffice');
 
   await client.patch(QUORUMNODES, { namespace, name: 'member' }, { spec: { rpc: { clients: null } } });
   await follow(await open({ 'relay-namespace': clients }).then(String, (error: Error) => error.message));
@@ -257,7 +258,7 @@ test.each([
   const options = ['-n', namespace, '--token-file', join(folder, 'token'), '--kubeconfig', kubeconfig];
   const child = execFile(process.execPath, [program, 'signer', 'users', ...options]);
   onTestFinished(() => void child.kill('SIGKILL'));
-  await eventually(async () => ('running' in state ? held : await jobs()).length === 1, 'the command to wait', 110_000);
+  await until(async () => ('running' in state ? held : await jobs()).length === 1, 'the command to wait', 110_000);
   child.kill(signal);
   expect(await once(child, 'exit')).toEqual([null, signal]);
   expect(await jobs()).toEqual([]);

@@ -5,6 +5,7 @@ import { labels, MANAGED_BY, objectNames } from '@quorum-operator/common/base/na
 import { KubeApiError, KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { AccessSource } from '@quorum-operator/common/kube/credentials.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import { cleanUpOnSignal } from '../base/cleanup.ts';
 import { explain } from '../base/errors.ts';
 import { accessOf } from '../base/options.ts';
 import { report as reportLine } from '../base/printable.ts';
@@ -29,7 +30,6 @@ import {
   type Target,
   type TargetRequest,
 } from './choose.ts';
-import { cleanUpOnSignal } from '../base/cleanup.ts';
 import { checkRouteValues, type RouteValues } from './options.ts';
 import { FIND_GATEWAY, READ_CA, RUN_RELAY, requirePermissions } from './permissions.ts';
 import { Relay, type RelaySettings } from './relay.ts';

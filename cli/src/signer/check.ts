@@ -7,9 +7,10 @@ import { type CheckReport, checkNames } from '@quorum-operator/common/contracts/
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
+import { timeoutSeconds } from '../base/durations.ts';
 import { cluster } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
-import type { Values } from '../gateway/options.ts';
+import type { Values } from './options.ts';
 
 const POLL_MS = 500;
 
@@ -19,8 +20,7 @@ export async function check(values: Values, rest: readonly string[]): Promise<nu
   if (name === undefined || namespace === undefined || more.length > 0 || (values.signer ?? name) !== name) {
     throw new Error('usage: kubectl quorum signer check --signer NAME -n NAMESPACE');
   }
-  const seconds = Number(values.timeout);
-  if (!(seconds > 0)) throw new Error(`--timeout ${values.timeout}: expected a number of seconds`);
+  const seconds = timeoutSeconds('timeout', values.timeout);
   const client = cluster(values);
   try {
     const signer = await client.get(HSMSIGNERS, { namespace, name });
@@ -45,7 +45,7 @@ function checkRequest({ apiVersion, kind, metadata: { name, namespace, uid } }: 
     kind: 'ConfigMap',
     metadata: {
       name: checkNames.request(name),
-      namespace: namespace!,
+      namespace,
       // The operator watches only objects with this label.
       labels: { [labels.managedBy]: MANAGED_BY },
       ownerReferences: [{ apiVersion, kind, name, uid: uid! }],

@@ -1,10 +1,12 @@
 /** Runs the CLI against a real gateway and HSM token. */
+
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import {
@@ -65,7 +67,7 @@ async function as(user: string, ...args: string[]): Promise<Output> {
     ]);
     return { code, stdout, stderr: '' };
   } catch (error) {
-    return { code: 1, stdout, stderr: (error as Error).message };
+    return { code: 1, stdout, stderr: messageOf(error) };
   } finally {
     write.mockRestore();
   }

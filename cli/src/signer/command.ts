@@ -1,11 +1,14 @@
 import { chmod, writeFile } from 'node:fs/promises';
 import { command, type Runnable } from '../base/command-line.ts';
+import { wholeSeconds } from '../base/durations.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { readNewSecret, readSecret } from '../base/secrets.ts';
 import type { GatewayClient } from '../gateway/client.ts';
+import { withGateway } from '../gateway/options.ts';
 import { passwordOf, withPassword, withProof } from '../gateway/proof.ts';
-import { signerOptions, sourceOf, type Values, withGateway } from '../gateway/options.ts';
+import { claimsOf } from '../login/token.ts';
 import { check } from './check.ts';
+import { signerOptions, sourceOf, type Values } from './options.ts';
 import { currentPin } from './pin.ts';
 
 interface User {
@@ -101,9 +104,7 @@ async function newPasswordOf(values: Values): Promise<string> {
 }
 
 function seconds({ seconds: text }: Values): { seconds?: number } {
-  if (text === undefined) return {};
-  if (!/^\d+$/.test(text)) throw new Error(`--seconds ${text}: expected a whole number of seconds`);
-  return { seconds: Number(text) };
+  return text === undefined ? {} : { seconds: wholeSeconds('seconds', text) };
 }
 
 async function init({ values, gateway, print }: Run): Promise<void> {
@@ -144,12 +145,8 @@ async function invite(run: Run): Promise<void> {
 
 /** Reads the `iss` claim without verifying the token, which the gateway does. */
 function issuerOf(token: string): string {
-  try {
-    const { iss } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString('utf8'));
-    if (typeof iss === 'string') return iss;
-  } catch {
-    // Reported below.
-  }
+  const { iss } = claimsOf(token);
+  if (typeof iss === 'string') return iss;
   throw new Error('your token is not a JWT with an "iss" claim. Pass --issuer URL');
 }
 

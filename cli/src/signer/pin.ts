@@ -4,7 +4,7 @@ import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { cluster } from '../base/options.ts';
 import { readSecretFile } from '../base/secrets.ts';
 import { type GatewayClient, GatewayError } from '../gateway/client.ts';
-import type { Values } from '../gateway/options.ts';
+import type { Values } from './options.ts';
 
 export interface CurrentPin {
   readonly pin: string;

@@ -2,9 +2,11 @@
  * Renders the chain's state from stored status. While blocks arrive, the operator rewrites `status.lastBlock` only once
  * a minute. Its time gives the age of the node's newest block only while the node reports `BlocksStale`.
  */
+
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { age } from '../base/table.ts';
+import { validatorCount } from '../cluster/read.ts';
 import { conditionOf } from './conditions.ts';
 
 /** `unknown` means that the node is unreachable or is not being checked. */
@@ -50,11 +52,6 @@ export function renderChain(nodes: readonly QuorumNode[], now: Date, isUpdated: 
   if (current) return `new blocks are arriving; height ${current.number} or more (recorded once a minute)`;
   if (stale) return `no new blocks; the newest is block ${stale.number}, ${age(new Date(stale.time), now)} old`;
   return unknown ? `unknown; the last recorded height is ${unknown.number}` : 'no block has been recorded';
-}
-
-/** Size of the chain's validator set. It is the declared set unless a contract or other organizations decide it. */
-export function validatorCount({ spec, status }: Consortium): number {
-  return status?.validatorSet?.length ?? spec.validators.length;
 }
 
 export function renderSealing(consortium: Consortium, nodes: readonly QuorumNode[], isUpdated: boolean): string {

@@ -104,7 +104,7 @@ export class Collector {
     this.#keep([...consortiums, ...reports.filter(({ metadata }) => names.has(metadata.name)), ...members, ...backups]);
     const used = [
       ...consortiums.flatMap((one) => one.spec.organizations.flatMap(({ name }) => namespaceOf(one, name) ?? [])),
-      ...[...members, ...backups].map(({ metadata }) => metadata.namespace!),
+      ...[...members, ...backups].map(({ metadata }) => metadata.namespace),
     ];
     const reported = [...all, ...members].flatMap(({ status }) => status?.operatorNamespace ?? []);
     return [[...new Set(selected.length > 0 ? selected : used)], reported];
@@ -113,7 +113,7 @@ export class Collector {
   /** An operator that never started has written no status, so its Deployment is searched too. */
   async #findOperator(reported: readonly string[]): Promise<string[]> {
     const found = await this.#client.listAll(builtIn.DEPLOYMENTS, { labelSelector: OF_OPERATOR }).then(
-      ({ items }) => items.map(({ metadata }) => metadata.namespace!),
+      ({ items }) => items.map(({ metadata }) => metadata.namespace),
       () => [],
     );
     const namespaces = [...new Set([...reported, ...found])];

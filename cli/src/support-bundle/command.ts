@@ -8,8 +8,8 @@ import { cluster, clusterOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { count } from '../base/table.ts';
 import { readFreshness } from '../cluster/freshness.ts';
-import { namespaceOptions, namespacesOf } from '../cluster/namespaces.ts';
 import { LogStreams, streamOptions } from '../cluster/log-streams.ts';
+import { namespaceOptions, namespacesOf } from '../cluster/namespaces.ts';
 import { Collector, type Omission } from './collect.ts';
 import { type BundleFile, bundleFiles } from './files.ts';
 import { credentialsIn } from './redact-object.ts';
@@ -34,7 +34,7 @@ Permissions: list on the custom resources, workloads, Services, ConfigMaps, even
     ...namespaceOptions,
     '--operator-namespace <NS>': 'Namespace of the operator. Default: detected',
     '--tail <N>': ['Number of recent lines per container. Use --tail=-1 for all lines', '20000'],
-    '--since <DURATION>': 'Include only lines newer than this duration, such as 30s, 10m or 3h',
+    '--since <DURATION>': 'Include only lines newer than this duration, such as 90s, 1h30m or 1w',
     '--check-secrets':
       'Also read the Secrets of these namespaces into memory, and remove their values wherever they occur',
     ...clusterOptions,

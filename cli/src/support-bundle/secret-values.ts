@@ -1,3 +1,4 @@
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CREDENTIAL_NAME } from './redact-text.ts';
 
@@ -26,12 +27,4 @@ function credentialFields(value: unknown, field = ''): string[] {
       : [];
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([name, item]) => credentialFields(item, name));
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -8,8 +8,7 @@ import { printableJson } from '../base/printable.ts';
 import { count, oneLine, table } from '../base/table.ts';
 import { readFreshness, renderFreshness } from '../cluster/freshness.ts';
 import { namespaceOptions, namespacesOf, noneFound, organizationsIn } from '../cluster/namespaces.ts';
-import { type NetworkState, readNetwork, selectNetwork } from '../cluster/read.ts';
-import { validatorCount } from '../status/chain.ts';
+import { type NetworkState, readNetwork, selectNetwork, validatorCount } from '../cluster/read.ts';
 
 /** A validator that is declared, in the set, or both. Unknown fields, as for remote nodes, are undefined. */
 export interface ValidatorRow {

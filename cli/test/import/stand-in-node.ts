@@ -1,8 +1,10 @@
 /** A stand-in for GoQuorum's JSON-RPC server. e2e/src/goquorum/import-plan.integration.test.ts runs the command against the real one. */
+
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
 import { enodeUrl, type NodeIdentity, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import { trieRoot } from '@quorum-operator/common/ethereum/trie.ts';
@@ -77,8 +79,8 @@ export async function standInNode(options: StandInOptions = {}): Promise<StandIn
   const block = (number: number): object => ({
     ...GENESIS,
     ...{ hash: `0x${'ab'.repeat(32)}`, parentHash: ZeroHash, miner: ZeroAddress, stateRoot: trieRoot([]) },
-    ...{ number: `0x${number.toString(16)}`, nonce: '0x0000000000000000', gasUsed: '0x0', transactions: [] },
-    timestamp: `0x${(number && now - 2 * (HEAD - number)).toString(16)}`,
+    ...{ number: hex(number), nonce: '0x0000000000000000', gasUsed: '0x0', transactions: [] },
+    timestamp: hex(number && now - 2 * (HEAD - number)),
     ...(number === 0 ? options.blockZero : options.block),
   });
   const requests: StandInNode['requests'][number][] = [];

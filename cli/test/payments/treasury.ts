@@ -1,8 +1,10 @@
 /** A real signing gateway with SoftHSM, enrolled users and token rules, on anvil with a real token. */
+
 import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { policy } from '@quorum-operator/common/api/policies.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
 import { startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
@@ -108,7 +110,7 @@ export async function quorum(...args: string[]): Promise<Output> {
   try {
     output.code = await (await rootCommand([args[0]]))(args);
   } catch (error) {
-    output.stderr += (error as Error).message;
+    output.stderr += messageOf(error);
   } finally {
     for (const spy of spies) spy.mockRestore();
   }

@@ -17,7 +17,7 @@ export function gatewayPod({ kind, metadata: { name, namespace }, spec }: Untype
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: `${name}-0`, namespace: namespace!, labels },
+    metadata: { name: `${name}-0`, namespace, labels },
     spec: isNode ? { initContainers: [gateway], containers: [geth] } : { containers: [gateway] },
     status: { conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }] },
   };

@@ -81,10 +81,10 @@ Permissions: get on hsmsigners, and patch with --apply. With a JWT, access to th
  */
 async function declare(client: KubeClient, found: HsmSigner, patch: object): Promise<void> {
   const { name, namespace, generation } = found.metadata;
-  for (let live = found; live.metadata.generation === generation; live = await read(client, namespace!, name)) {
+  for (let live = found; live.metadata.generation === generation; live = await read(client, namespace, name)) {
     const guarded = { metadata: { resourceVersion: live.metadata.resourceVersion }, ...patch };
     try {
-      await client.patch(HSMSIGNERS, { namespace: namespace!, name }, guarded, { fieldManager: 'kubectl-quorum' });
+      await client.patch(HSMSIGNERS, { namespace, name }, guarded, { fieldManager: 'kubectl-quorum' });
       return;
     } catch (error) {
       if (!(error instanceof KubeApiError && error.isConflict)) throw error;
