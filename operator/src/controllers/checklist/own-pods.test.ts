@@ -126,6 +126,23 @@ function twoPods(...changes: readonly Change[]): Observations {
   return { ...observed, tesseras: [{ ...tessera!, pods: [first!, second] }] };
 }
 
+/** Returns a control's verdicts when the second pod's observations are missing, and when they are stale. */
+function unobservedVerdicts(id: string): (string | undefined)[] {
+  const readings = ['pod', 'evidence', 'status', 'configuration', 'egress', 'ingressProbe'];
+  const silent = twoPods(...readings.map((reading) => [reading, 'absent'] as const));
+  const old = twoPods();
+  for (const reading of Object.values(old.tesseras[0]!.pods[1]!))
+    if (typeof reading === 'object') Object.assign(reading, { at: new Date(NOW.getTime() - 3_600_000) });
+  return [silent, old].map((observed) => rowsAt(observed, id, 'alpha-tessera')[0]?.verdict);
+}
+
+/** Verdicts of the controls that read no pod of a Tessera without a vault. */
+const NON_POD_CONTROLS = {
+  'tessera.key-backup': 'Attested',
+  'tessera.vault-isolated': 'NotApplicable',
+  'tessera.allowlist-mfa': 'Attested',
+};
+
 const accepted = '{"outcome":"accepted","protocol":"TLSv1.3","notAfter":"2026-07-01T00:00:00Z","trusted":true}';
 const OPEN_PORT = '+ {"address":"0.0.0.0","port":4444,"uid":1}';
 
@@ -165,27 +182,22 @@ describe('a Tessera with a fault in the second of two pods', () => {
   });
 
   const ofTessera = CONTROLS.filter(
-    ({ id }) => id.startsWith('tessera.') && rowsAt(twoPods(), id, 'alpha-tessera').length > 0,
+    ({ id }) =>
+      id.startsWith('tessera.') && !(id in NON_POD_CONTROLS) && rowsAt(twoPods(), id, 'alpha-tessera').length > 0,
   );
 
   it('has rows for the Tessera controls', () => {
-    expect(ofTessera.map(({ id }) => id)).toEqual(expect.arrayContaining(['tessera.mtls', ...NON_POD_CONTROLS]));
+    expect(ofTessera.map(({ id }) => id)).toContain('tessera.mtls');
   });
 
   it.each(ofTessera)("fails $id when the second pod's observations are missing or stale", ({ id }) => {
-    if (NON_POD_CONTROLS.includes(id)) return;
-    const readings = ['pod', 'evidence', 'status', 'configuration', 'egress', 'ingressProbe'];
-    const silent = twoPods(...readings.map((reading) => [reading, 'absent'] as const));
-    expect(rowsAt(silent, id, 'alpha-tessera')[0]?.verdict).toBe('Fail');
-    const old = twoPods();
-    for (const reading of Object.values(old.tesseras[0]!.pods[1]!))
-      if (typeof reading === 'object') Object.assign(reading, { at: new Date(NOW.getTime() - 3_600_000) });
-    expect(rowsAt(old, id, 'alpha-tessera')[0]?.verdict).toBe('Fail');
+    expect(unobservedVerdicts(id)).toEqual(['Fail', 'Fail']);
+  });
+
+  it.each(Object.entries(NON_POD_CONTROLS))("keeps %s at %s without the second pod's observations", (id, verdict) => {
+    expect(unobservedVerdicts(id)).toEqual([verdict, verdict]);
   });
 });
-
-/** Controls that depend on the namespace or on attestations, and not on pods. */
-const NON_POD_CONTROLS = ['tessera.key-backup', 'tessera.vault-isolated', 'tessera.allowlist-mfa'];
 
 describe('a pod that is starting or stopping', () => {
   const ago = (seconds: number) => JSON.stringify(new Date(NOW.getTime() - seconds * 1000).toISOString());

@@ -1,7 +1,9 @@
+import { KubeConnectionError } from '@quorum-operator/common/kube/errors.ts';
 import type { Namespace, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { expect, test, vi } from 'vitest';
 import { consortium, now } from '../../../test/consortium/testing.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
 import { breakGlass } from '../../domain/emergency.ts';
 import { breakGlassDue, breakGlassOpen, emergencies, namespacesOf } from './break-glass.ts';
 import { reconcileConsortium } from './controller.ts';
@@ -128,8 +130,12 @@ test.each([
 
 test('break-glass access expires even when the reconcile fails', async () => {
   const { deps, patches } = fakeDeps([namespace('2026-03-01T11:00:00Z')]);
-  const broken = { ...(deps as object), config: {}, status: { write: async () => {} } } as never;
-  // The dependencies are incomplete, so the reconcile fails at reading the operator's CA.
-  await expect(reconcileConsortium(broken, consortium() as never)).rejects.toThrow();
+  const failure = new KubeConnectionError('GET /secrets', new Error('connection refused'));
+  const client = { ...(deps as { client: object }).client, get: () => Promise.reject(failure) };
+  const informers = {
+    of: (type: object) => ({ ...(deps as ControllerDeps).informers.of(type as never), get: () => undefined }),
+  };
+  const broken = { ...(deps as object), client, informers, config: {}, status: { write: async () => {} } } as never;
+  await expect(reconcileConsortium(broken, consortium() as never)).rejects.toBe(failure);
   expect(patches).toHaveLength(1);
 });

@@ -257,7 +257,7 @@ describe('compatibility with OpenSSL', () => {
     await writeFile(path.join(folder, 'deeper.crt'), deeper.certificatePem);
     await writeFile(path.join(folder, 'issued.crt'), issued.certificatePem);
     const chain = openssl('verify', '-CAfile', 'ca.crt', '-untrusted', 'deeper.crt', 'issued.crt');
-    await expect(chain).rejects.toThrow();
+    await expect(chain).rejects.toThrow(/self.signed certificate in certificate chain/);
   });
 
   it('a CA created by OpenSSL with a custom key identifier can issue certificates', async () => {

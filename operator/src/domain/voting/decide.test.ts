@@ -222,10 +222,12 @@ const anyBallot: fc.Arbitrary<Ballot> = fc
 
 describe('a decision for arbitrary node responses', () => {
   it('never proposes an unconfirmed set below four, or a set that could not seal', () => {
+    const voted = new Set<string>();
     fc.assert(
       fc.property(anyBallot, (input) => {
         const decision = decide(input);
         if (decision.kind !== 'vote') return;
+        voted.add(input.goal);
         if (input.goal === 'in') {
           if (!input.confirmed) expect(decision.set.length + 1).toBeGreaterThanOrEqual(SMALLEST_TOLERANT_SET);
           return;
@@ -243,12 +245,15 @@ describe('a decision for arbitrary node responses', () => {
       }),
       { numRuns: 3000 },
     );
+    expect([...voted]).toEqual(expect.arrayContaining(['in', 'out']));
   });
 
   it('proposes only on consenting validators in the set, once each, and is done only without proposals', () => {
+    const kinds = new Set<string>();
     fc.assert(
       fc.property(anyBallot, (input) => {
         const decision = decide(input);
+        kinds.add(decision.kind);
         if (decision.kind === 'vote') {
           for (const entry of decision.propose) {
             expect(decision.set).toContain(entry.address);
@@ -262,6 +267,7 @@ describe('a decision for arbitrary node responses', () => {
         }
       }),
     );
+    expect([...kinds]).toEqual(expect.arrayContaining(['vote', 'done']));
   });
 });
 

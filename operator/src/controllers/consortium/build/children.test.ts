@@ -85,8 +85,8 @@ describe('children', () => {
   });
 
   it('sets no owner, so deleting a Consortium does not garbage-collect its children', () => {
-    for (const { manifest } of childrenFor(observe()))
-      expect(manifest.metadata.ownerReferences, manifest.metadata.name).toBeUndefined();
+    const owners = childrenFor(observe()).map(({ manifest }) => manifest.metadata.ownerReferences);
+    expect(new Set(owners)).toEqual(new Set([undefined]));
   });
 
   it('builds identical children for the same observation', () => {

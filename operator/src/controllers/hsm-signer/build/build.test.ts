@@ -79,7 +79,8 @@ it.each(Object.entries(manifests))('%s: the manifests match the golden file', as
 });
 
 it("the token Job's configuration matches its schema", () => {
-  for (const each of [plan, vendor]) expect(() => tokenConfigSchema.parse(tokenConfig(parent, each))).not.toThrow();
+  for (const each of [plan, vendor])
+    expect(tokenConfigSchema.safeParse(tokenConfig(parent, each)).error).toBeUndefined();
 });
 
 it('generated PINs are unique and have 32 base64url characters', () => {

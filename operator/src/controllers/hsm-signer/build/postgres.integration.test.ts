@@ -174,7 +174,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
   });
 
   it('passes its probes without a passwd entry, and logs no error for them', async () => {
-    await expect(run('id', ['-un'], asInPod)).rejects.toThrow();
+    await expect(run('id', ['-un'], asInPod)).rejects.toThrow(/cannot find name for user ID/);
     const plan = { image: 'postgres:15', storage: { size: '1Gi' }, regions: [] } as const;
     const [container] = postgresStatefulSet(parentOf(signer()), plan).spec.template.spec.containers;
     const here: Record<string, string> = { [postgresPaths.run]: localPath(postgresPaths.run), 5432: String(port) };
@@ -232,7 +232,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
       await vi.waitFor(() => expect(received.match(/\n/g)).toHaveLength(lines), { timeout: 30_000 });
     };
     await queryBackendPid(1);
-    await expect(once(after)).rejects.toThrow();
+    await expect(once(after)).rejects.toThrow(/certificate verify failed/);
 
     // As in a CA rotation: trust both CAs, then renew the server certificate.
     writeFileSync(localPath(`${postgresPaths.organizationCa}/ca.crt`), fresh.certificatePem + trust.certificatePem);
