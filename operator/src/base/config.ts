@@ -1,4 +1,5 @@
 import { type PodSettings, podSettings } from '@quorum-operator/common/api/pod.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { z } from 'zod';
 
 const image = z.string().min(1);
@@ -10,12 +11,9 @@ const hostAgents = z
   .optional();
 
 const json = z.string().transform((text, context): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    context.addIssue('must be JSON');
-    return z.NEVER;
-  }
+  const value = parseJson(text);
+  if (value === undefined) context.addIssue('must be JSON');
+  return value === undefined ? z.NEVER : value;
 });
 
 const dnsRule = z.strictObject({

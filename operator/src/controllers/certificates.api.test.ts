@@ -7,7 +7,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   prepareCluster,
@@ -35,7 +35,7 @@ const get = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
 const valid = async (type: ResourceType<ResourceWithStatus>, name: string) =>
   (await get(type, name))?.status?.conditions?.find((one) => one.type === 'CertificatesValid');
 const waitForReason = (type: ResourceType<ResourceWithStatus>, name: string, reason: string) =>
-  eventually(async () => {
+  until(async () => {
     const condition = await valid(type, name);
     return condition?.reason === reason ? condition : undefined;
   }, `${type.kind} ${name} reports ${reason}`);

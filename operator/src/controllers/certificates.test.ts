@@ -4,6 +4,7 @@ import * as network from '../../test/consortium/testing.ts';
 import * as signers from '../../test/hsm-signer/fixtures.ts';
 import * as nodes from '../../test/quorum-node/testing.ts';
 import * as tesseras from '../../test/tessera-node/testing.ts';
+import { timestamp } from '../base/timestamp.ts';
 import type { EnsuredCertificate } from '../domain/pki/request.ts';
 import type { UserCertificate } from '../domain/pki/user-certificate.ts';
 import { decide as decideConsortium } from './consortium/decide.ts';
@@ -22,7 +23,7 @@ import { status as tesseraStatus, verdict as tesseraVerdict } from './tessera-no
 
 const { now } = network;
 const day = 86_400_000;
-const text = (days: number) => `${new Date(now.getTime() + days * day).toISOString().slice(0, 19)}Z`;
+const text = (days: number) => timestamp(new Date(now.getTime() + days * day));
 const issued = (secretName: string): EnsuredCertificate => ({
   secretName,
   notAfter: text(90),

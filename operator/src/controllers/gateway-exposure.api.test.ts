@@ -16,9 +16,9 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createdToken } from '../../test/hsm-signer/fixtures.ts';
@@ -108,7 +108,7 @@ beforeAll(async () => {
   });
   await client.create(HSMSIGNERS, signer);
   operator = await startOperator(kubeconfig, `${consortium}-operator`, [quorumNodeController, hsmSignerController]);
-  await eventually(async () => (await workloads()).every(Boolean), 'the workloads exist');
+  await until(async () => (await workloads()).every(Boolean), 'the workloads exist');
   unexposed = await workloads();
 });
 

@@ -13,8 +13,8 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import { controllerReference, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { untilCached } from '../../test/kube/cached.ts';
 import {
@@ -57,7 +57,7 @@ beforeAll(async () => {
   const controllers = [quorumNodeController, tesseraNodeController, hsmSignerController, issuersControllers];
   operator = await startOperator(kubeconfig, consortium, controllers);
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  await eventually(() => get(CONFIGMAPS, `${consortium}-members`), 'the namespace is prepared', 60_000);
+  await until(() => get(CONFIGMAPS, `${consortium}-members`), 'the namespace is prepared', 60_000);
 });
 
 afterAll(async () => {

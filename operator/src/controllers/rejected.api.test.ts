@@ -15,7 +15,7 @@ import {
   type ResourceWithStatus,
 } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
   prepareCluster,
@@ -97,19 +97,19 @@ beforeAll(async () => {
     for (const { name } of directory()?.organizations.flatMap(({ tesseras }) => tesseras) ?? []) everListed.add(name);
   });
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  const until = (what: string, condition: () => unknown) => eventually(async () => condition(), what, WAIT.timeout);
-  await until('the namespace is prepared', directory);
+  await until(directory, 'the namespace is prepared', WAIT.timeout);
   await create(QUORUMNODES, 'member', MEMBER);
   await create(TESSERANODES, 'tessera', tessera('key'));
   await create(QUORUMBACKUPS, 'nightly', BACKUP);
   await create(QUORUMBACKUPS, 'stray', { ...BACKUP, organization: 'bravo' });
   await until(
-    'the workloads exist',
     () => cached(STATEFULSETS, 'member') && cached(STATEFULSETS, 'tessera') && cached(QUORUMBACKUPS, 'stray'),
+    'the workloads exist',
+    WAIT.timeout,
   );
   for (const [type, name, spec] of REJECTED) await create(type, name, spec);
   for (const [type, name, , reason] of REJECTED)
-    await until(`${name} reports ${reason}`, () => reasonOf(type, name) === reason);
+    await until(() => reasonOf(type, name) === reason, `${name} reports ${reason}`, WAIT.timeout);
 });
 
 afterAll(async () => {

@@ -18,10 +18,11 @@ import {
   type ResourceWithStatus,
 } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createdToken } from '../../test/hsm-signer/fixtures.ts';
 import { untilCached } from '../../test/kube/cached.ts';
+import { objectsIn } from '../../test/kube/objects.ts';
 import { shortenRequeues } from '../../test/kube/requeues.ts';
 import {
   podOf,
@@ -59,12 +60,7 @@ const start = () =>
     undefined,
     { DEFAULT_POSTGRES_IMAGE: 'postgres:1' },
   );
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
-const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
-  eventually(() => get(type, name), `${type.kind} ${name} exists`);
-const patch = (type: ResourceType, name: string, change: object) => client.patch(type, { namespace, name }, change);
-const setStatus = (type: ResourceType, name: string, status: object) =>
-  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+const { get, exists, setStatus, patch } = objectsIn(() => client, namespace);
 const createSecret = (name: string, data: Record<string, string>) =>
   client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data });
 const setRecord = (type: ResourceType, name: string, value: string | null) =>
@@ -249,7 +245,7 @@ describe.each([
       Promise.all([destroy(SECRETS, key), destroy(SECRETS, password), setRecord(CLAIMS, claim, null)]),
     );
     const createdAt = Date.parse((await get(CLAIMS, claim))!.metadata.creationTimestamp!);
-    await eventually(() => Date.now() > createdAt + 1000, 'a new object gets a later creation time');
+    await until(() => Date.now() > createdAt + 1000, 'a new object gets a later creation time');
     await create(name);
     await reasonOf(type, name).toBe('KeyLost');
     await client.delete(CLAIMS, { namespace, name: claim });

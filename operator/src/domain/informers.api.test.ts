@@ -10,7 +10,8 @@ import {
   SECRETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { countRequests, eventually, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { countRequests, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ChangeEvent } from '../runtime/informer.ts';
 import { Informers } from './informers.ts';
@@ -123,7 +124,7 @@ it('gives handlers and indexes one view over all namespaces, including those add
   await informers.secrets.synced;
 
   await put(two, 'c');
-  await eventually(() => informers.secrets.get({ namespace: two, name: 'c' }), 'the new secret');
+  await until(() => informers.secrets.get({ namespace: two, name: 'c' }), 'the new secret');
   expect(informers.secrets.hasSynced).toBe(true);
 });
 
@@ -133,7 +134,7 @@ it('adds a namespace idempotently, and removes it without delete events', async 
   await Promise.all([grant(namespace), put(namespace, 'a')]);
   informers.start(stop.signal);
   await informers.addNamespace(namespace);
-  await eventually(async () => (await client.metrics.watchStarts.get()).values.length === 3, 'all watches');
+  await until(async () => (await client.metrics.watchStarts.get()).values.length === 3, 'all watches');
   const before = await countRequests(client);
   await Promise.all([informers.addNamespace(namespace), informers.addNamespace(namespace)]);
   expect((await countRequests(client)) - before).toBeLessThanOrEqual(3);
@@ -162,7 +163,7 @@ it('stops following a deleted namespace', async () => {
   const path = `/api/v1/namespaces/${namespace}`;
   const live = await admin.get(NAMESPACES, { name: namespace });
   await admin.send({ method: 'PUT', path: `${path}/finalize`, body: { ...live, spec: { finalizers: [] } } });
-  await eventually(async () => !informers.isFollowing(namespace), 'the namespace is no longer followed');
+  await until(async () => !informers.isFollowing(namespace), 'the namespace is no longer followed');
 });
 
 it('reports the cause when a namespace does not sync in time, and keeps retrying', async () => {

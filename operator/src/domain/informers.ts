@@ -10,6 +10,7 @@ import {
 } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { FIELD_MANAGER, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
+import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type {
   Job,
@@ -220,16 +221,9 @@ export class Informers {
       return;
     }
     followed.stop.signal.throwIfAborted(); // stopped caches never sync
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(notFollowed(namespace, waiting, timeoutMs)), timeoutMs);
-    });
     const removed = new Promise<void>((resolve) => followed.stop.signal.addEventListener('abort', () => resolve()));
-    try {
-      await Promise.race([Promise.all(waiting.map(({ synced }) => synced)), removed, late]);
-    } finally {
-      clearTimeout(timer);
-    }
+    const settled = Promise.race([Promise.all(waiting.map(({ synced }) => synced)), removed]);
+    await withTimeout(settled, timeoutMs, () => notFollowed(namespace, waiting, timeoutMs));
   }
 
   /** Stops following a namespace and drops its objects without emitting delete events. */

@@ -1,7 +1,7 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 
 /** Stands in for the Job controller and the kubelet: gives the adoption Job a pod that exits with this report. */
 export async function reportAdoption(
@@ -11,7 +11,7 @@ export async function reportAdoption(
   lines: readonly string[],
 ): Promise<void> {
   const list = async <T extends KubeObject>(type: ResourceType<T>) => (await client.list(type, { namespace })).items;
-  const job = await eventually(async () => {
+  const job = await until(async () => {
     const pods = (await list(PODS)).map(({ metadata }) => metadata.name);
     return (await list(JOBS)).find(
       ({ metadata: { name } }) => name.startsWith(`${node}-adopt-`) && !pods.includes(`${name}-1`),

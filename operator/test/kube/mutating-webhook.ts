@@ -7,8 +7,8 @@ import type { Container, PodSpec } from '@quorum-operator/common/kube/manifests.
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { createCa } from '@quorum-operator/common/test/api-server/certificates.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { onTestFinished } from 'vitest';
 
 const WEBHOOKS: ResourceType<UntypedObject> = {
@@ -81,8 +81,8 @@ export async function mutatePods(
   };
   onTestFinished(async () => {
     await client.delete(WEBHOOKS, { name: namespace });
-    await eventually(async () => !(await isInForce()), 'the API server no longer calls the webhook');
+    await until(async () => !(await isInForce()), 'the API server no longer calls the webhook');
     server.close().closeAllConnections();
   });
-  await eventually(isInForce, 'the API server calls the webhook');
+  await until(isInForce, 'the API server calls the webhook');
 }

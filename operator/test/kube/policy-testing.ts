@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
 import { apiVersionOf, type KubeObject, type ResourceType } from '@quorum-operator/common/kube/types.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { onTestFinished } from 'vitest';
 
 const admission = (plural: string, kind: string): ResourceType => ({
@@ -54,11 +54,11 @@ export async function deny(
       () => true,
       () => false,
     );
-  await eventually(async () => !(await isAllowed()), 'the policy is in force');
+  await until(async () => !(await isAllowed()), 'the policy is in force');
   const remove = async (): Promise<void> => {
     await client.delete(BINDINGS, metadata);
     await client.delete(POLICIES, metadata);
-    await eventually(isAllowed, 'the policy is gone');
+    await until(isAllowed, 'the policy is gone');
   };
   onTestFinished(remove);
   return remove;

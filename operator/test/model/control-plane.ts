@@ -6,8 +6,8 @@ import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts
 import { type ApiServer, dieWithParent, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
 import { type AuditEntry, parseAuditLog } from '@quorum-operator/common/test/api-server/audit.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { TEST_IMAGES } from '../workload/operator-testing.ts';
 
@@ -62,7 +62,7 @@ export class ControlPlane {
       ...['--use-service-account-credentials', '--leader-elect=false', '--secure-port=0', '--kube-api-qps=500'],
     ]);
     const account = `/api/v1/namespaces/${SYSTEM}/serviceaccounts/default`;
-    await until(async () => (await this.api.request('GET', account)).status === 200, {
+    await poll(async () => (await this.api.request('GET', account)).status === 200, {
       timeoutMs: 120_000,
       what: 'kube-controller-manager',
     });
@@ -86,7 +86,7 @@ export class ControlPlane {
         HEALTH_PORT: String(health),
         METRICS_PORT: String(metrics),
       });
-      await until(async () => (await fetch(`http://127.0.0.1:${health}/readyz`)).ok, {
+      await poll(async () => (await fetch(`http://127.0.0.1:${health}/readyz`)).ok, {
         timeoutMs: 120_000,
         what: 'the operator',
       });

@@ -7,6 +7,7 @@ import {
   type Reply,
 } from '@quorum-operator/common/test/api-server/api-client.ts';
 import type { AuditEntry } from '@quorum-operator/common/test/api-server/audit.ts';
+import { timestamp } from '../../src/base/timestamp.ts';
 import { createdToken } from '../hsm-signer/fixtures.ts';
 import type { ControlPlane } from './control-plane.ts';
 
@@ -95,7 +96,7 @@ export class Network {
       if (labels['quorum-operator.io/component'] !== 'signer-token' || job.status.succeeded) continue;
       const secret = await this.get({ apiVersion: 'v1', kind: 'Secret', metadata: job.metadata });
       if (secret && !secret.data) await this.patch(secret, { stringData: randomToken(name.replace(/-token$/, '')) });
-      const time = `${new Date().toISOString().slice(0, 19)}Z`;
+      const time = timestamp(new Date());
       const conditions = ['SuccessCriteriaMet', 'Complete'].map((type) => ({
         type,
         status: 'True',

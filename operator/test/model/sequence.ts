@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Manifest, Reply } from '@quorum-operator/common/test/api-server/api-client.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { unexplained } from './completeness.ts';
 import { type ControlPlane, OPERATOR_USER } from './control-plane.ts';
 import { COLLIDING, copyOf, EDITS, FOREIGN_LABEL, foreignObject, INITIAL, type Pick, resource } from './manifests.ts';
@@ -183,7 +183,7 @@ export class Sequence {
 
   #gone(object: Manifest): Promise<void> {
     const what = `the deletion of ${idOf(object)} after:\n${this.trace.join('\n')}`;
-    return until(async () => !(await this.#network.get(object)), { timeoutMs: SETTLE_MS, everyMs: 200, what });
+    return poll(async () => !(await this.#network.get(object)), { timeoutMs: SETTLE_MS, everyMs: 200, what });
   }
 
   #log(action: string, { status }: Reply): boolean {

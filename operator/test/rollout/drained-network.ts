@@ -14,8 +14,8 @@ import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { dieWithParent } from '@quorum-operator/common/test/api-server/api-server.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { quorumNodeController } from '../../src/controllers/quorum-node/controller.ts';
 import { tesseraNodeController } from '../../src/controllers/tessera-node/controller.ts';
 import {
@@ -71,7 +71,7 @@ export class DrainedNetwork {
     const address = async (name: string) =>
       (await this.client.get(QUORUMNODES, this.key(name)))?.status?.address?.toLowerCase();
     const [own, ...others] = await Promise.all(
-      VALIDATORS.map((name) => eventually(() => address(name), `${name} has an address`, 60_000)),
+      VALIDATORS.map((name) => until(() => address(name), `${name} has an address`, 60_000)),
     );
     Object.assign(this.gateways, { own, others });
     await Promise.all(WORKLOADS.map((name) => this.#startPod(name)));
@@ -107,7 +107,7 @@ export class DrainedNetwork {
     await this.client.delete(PODS, this.key(`${name}-0`), { gracePeriodSeconds: 0 });
     // A budget records an eviction by the pod's name, and would count an instant replacement as evicted too.
     const isRecorded = async () => (await this.client.get(PODDISRUPTIONBUDGETS, this.key(name)))?.status?.disruptedPods;
-    await eventually(async () => !(await isRecorded()), `the budget of ${name} has seen the pod go`);
+    await until(async () => !(await isRecorded()), `the budget of ${name} has seen the pod go`);
     await this.#startPod(name, ready);
   }
 
@@ -158,7 +158,7 @@ export class DrainedNetwork {
   async evict(names: readonly string[], query: { dryRun?: 'All' } = {}): Promise<string[]> {
     const accepted = names.map(async (name) => {
       // Any budget refuses until the disruption controller has seen its latest spec.
-      await eventually(
+      await until(
         async () => {
           const budget = await this.client.get(PODDISRUPTIONBUDGETS, this.key(name));
           return budget?.status?.observedGeneration === budget?.metadata.generation;
@@ -179,7 +179,7 @@ export class DrainedNetwork {
   async #create(type: ResourceType, name: string, spec: object): Promise<void> {
     const organization = organizationOf(name);
     const metadata = this.key(name);
-    await eventually(
+    await until(
       () => this.client.get(SECRETS, this.key(`${organization}-validator-nodekey`)),
       `the namespace of ${name} is prepared`,
       60_000,
@@ -187,7 +187,7 @@ export class DrainedNetwork {
     const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { ...metadata, name: 'default' } };
     if (VALIDATORS.includes(name)) await this.client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
     await this.client.create(type, { ...testMember(this.name, type.kind, name, { ...spec, organization }), metadata });
-    await eventually(() => this.client.get(STATEFULSETS, metadata), `the StatefulSet of ${name} exists`, 60_000);
+    await until(() => this.client.get(STATEFULSETS, metadata), `the StatefulSet of ${name} exists`, 60_000);
   }
 
   async #setStatus(type: ResourceType, name: string, status: object): Promise<void> {

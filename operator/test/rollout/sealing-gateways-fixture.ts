@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { GatewayClient, type GatewayTarget } from '../../src/domain/gateway-client/client.ts';
 import { nodeStatus } from '../quorum-node/testing.ts';
@@ -48,7 +49,7 @@ export class SealingGateways extends GatewayClient {
     if (method !== 'eth_getBlockByNumber') return null;
     const block = number === 'latest' ? this.#head : Number(number);
     const timestamp = Math.floor(Date.now() / 1000) - this.periodSeconds * (this.#head - block);
-    return { number: `0x${block.toString(16)}`, hash: '0x1', timestamp: `0x${timestamp.toString(16)}`, miner: '0xb' };
+    return { number: hex(block), hash: '0x1', timestamp: hex(timestamp), miner: '0xb' };
   }
 
   override async metrics(): Promise<string> {

@@ -17,7 +17,7 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { untilCached } from '../../../test/kube/cached.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
@@ -28,6 +28,7 @@ import {
   testConsortium,
   testMember,
 } from '../../../test/workload/operator-testing.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import { backupSelector } from '../../domain/backup/parent.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
 import { getCondition } from '../../runtime/conditions.ts';
@@ -48,7 +49,7 @@ let operator: TestOperator;
 const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
 const state = async (name = 'nightly') => (await get(QUORUMBACKUPS, name))?.status;
 const becomes = (reason: string, type = 'Ready', name = 'nightly') =>
-  eventually(
+  until(
     async () => {
       const condition = getCondition((await state(name))?.conditions, type);
       return condition?.reason === reason ? condition : undefined;
@@ -78,7 +79,7 @@ async function finishJob(job: Job, report: object, container: 'write' | 'prove')
   // A destination check that completes before its pod is cached counts as lost, and is repeated.
   await untilCached(operator, PODS, { namespace, name });
   const ok = (report as { ok?: boolean }).ok !== false;
-  const now = new Date().toISOString().replace(/\.\d{3}Z$/, 'Z');
+  const now = timestamp(new Date());
   const message = JSON.stringify(report);
   const terminated = { exitCode: ok ? 0 : 1, reason: ok ? 'Completed' : 'Error', finishedAt: now, message };
   const status = { name: container, image: 'i', imageID: '', ready: false, restartCount: 0, state: { terminated } };
@@ -177,7 +178,7 @@ describe('a QuorumBackup', () => {
       metadata: { name: 'backups', namespace },
       spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
     });
-    const [job] = await eventually(async () => ((await jobsOf()).length > 0 ? jobsOf() : undefined), 'a Job', 30_000);
+    const [job] = await until(async () => ((await jobsOf()).length > 0 ? jobsOf() : undefined), 'a Job', 30_000);
     const volumes = job!.spec.template.spec.volumes!;
     expect(volumes.flatMap((volume) => volume.secret?.secretName ?? []).sort()).toEqual([
       'member-nodekey',
@@ -209,7 +210,7 @@ describe('a QuorumBackup', () => {
       const observation = await gather(operator.deps, backup, true);
       return observation.leaving?.length === 1 && observation;
     };
-    expect(await eventually(read, 'the deletion is cached')).toMatchObject({ missing: [] });
+    expect(await until(read, 'the deletion is cached')).toMatchObject({ missing: [] });
     await secret('leaving-nodekey', { nodekey: 'YQ==' });
     const { nodes, sources } = await gather(operator.deps, backup, true);
     expect(nodes.map(({ metadata }) => metadata.name)).toEqual(['member']);
@@ -248,11 +249,7 @@ describe('a QuorumBackup', () => {
     expect(containers[0]!.volumeMounts).toMatchObject([{ name: 'destination', readOnly: true }]);
     await finishJob(job!, { damaged: ['nightly-1'] }, 'prove');
     await untilCached(operator, JOBS, { namespace, name: job!.metadata.name });
-    const observed = await eventually(
-      () => observeDestination(operator.deps, backup),
-      'the result of the check',
-      30_000,
-    );
+    const observed = await until(() => observeDestination(operator.deps, backup), 'the result of the check', 30_000);
     expect(observed).toEqual({ at: expect.any(Date), value: { damaged: ['nightly-1'] } });
     // The check Job does not count as a backup Job.
     expect(await jobsOf()).toHaveLength(1);
@@ -278,7 +275,7 @@ describe('a QuorumBackup', () => {
       { namespace, name: 'nightly' },
       { metadata: { annotations: { [REQUEST_ANNOTATION]: 'r1' } } },
     );
-    const job = await eventually(
+    const job = await until(
       async () => (await jobsOf()).find(({ metadata }) => metadata.name !== before && !metadata.deletionTimestamp),
       'another Job',
       30_000,
@@ -299,7 +296,7 @@ describe('a QuorumBackup', () => {
     const before = (await state())?.lastFailure?.name;
     const annotations = { 'quorum-operator.io/backup-requested': 'retention' };
     await client.patch(QUORUMBACKUPS, { namespace, name: 'nightly' }, { metadata: { annotations } });
-    const job = await eventually(
+    const job = await until(
       async () => (await jobsOf()).find(({ metadata }) => metadata.name !== before),
       'a Job',
       30_000,
@@ -310,7 +307,7 @@ describe('a QuorumBackup', () => {
     expect(await state()).toMatchObject(retention);
     expect((await state())?.conditions).toContainEqual(expect.objectContaining({ type: 'RetentionFailed' }));
     const events = async () => (await client.list(EVENTS, { namespace })).items;
-    await eventually(async () => JSON.stringify(await events()).includes('RetentionFailed'), 'the event');
+    await until(async () => JSON.stringify(await events()).includes('RetentionFailed'), 'the event');
   });
 
   it('waits for a future schedule without a Job, and stalls on a schedule that never fires', async () => {
@@ -397,7 +394,7 @@ describe('a QuorumBackup', () => {
     const account = () => get(SERVICEACCOUNTS, 'role.backup-token');
     expect(await account()).toMatchObject({ metadata: { ownerReferences: [{ uid: metadata.uid }] } });
     await client.delete(SERVICEACCOUNTS, { namespace, name: 'role.backup-token' }, {});
-    await eventually(account, 'the ServiceAccount is created again');
+    await until(account, 'the ServiceAccount is created again');
     expect(await get(SERVICEACCOUNTS, 'nightly.backup-token')).toBeUndefined();
   });
 

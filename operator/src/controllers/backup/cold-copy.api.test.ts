@@ -1,6 +1,7 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Job } from '@quorum-operator/common/kube/manifests.ts';
@@ -13,10 +14,11 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { nodeStatus, servingPodStatus } from '../../../test/quorum-node/testing.ts';
 import {
@@ -64,7 +66,7 @@ class TestGateways extends GatewayClient {
     if (method !== 'eth_getBlockByNumber') return null;
     const block = number === 'latest' ? this.head : Number(number);
     const timestamp = Math.floor(Date.now() / 1000) - 2 * (this.head - block);
-    return { number: `0x${block.toString(16)}`, hash: '0x1', timestamp: `0x${timestamp.toString(16)}`, miner: '0xb' };
+    return { number: hex(block), hash: '0x1', timestamp: hex(timestamp), miner: '0xb' };
   }
   override async metrics(): Promise<string> {
     return 'chain_reorg_executes 0\n';
@@ -75,15 +77,12 @@ const gateways = new TestGateways({ credentials: () => undefined });
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string, where = namespace) =>
-  client.get(type, { namespace: where, name });
-const setStatus = (type: ResourceType, name: string, status: object) =>
-  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+const { get, setStatus } = objectsIn(() => client, namespace);
 const reason = async (type: ResourceType<QuorumNode | QuorumBackup>, name: string) =>
   getCondition((await get(type, name))?.status?.conditions, 'Ready')?.reason;
 const holder = async () => (await get(LEASES, leaseName(consortium), operatorNamespace))?.spec?.holderIdentity ?? '';
 const replicas = (wanted: number) =>
-  eventually(
+  until(
     async () => (await get(STATEFULSETS, MEMBER))?.spec.replicas === wanted,
     `the member has ${wanted} pods`,
     40_000,
@@ -91,7 +90,7 @@ const replicas = (wanted: number) =>
 const start = () =>
   startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController, quorumBackupController], gateways);
 const jobOf = (backup: string) =>
-  eventually(
+  until(
     async () => {
       const name = (await get(QUORUMBACKUPS, backup))?.status?.copy?.name;
       return name === undefined ? undefined : get(JOBS, name);
@@ -112,7 +111,7 @@ async function createPod(name: string): Promise<void> {
   pod.spec.terminationGracePeriodSeconds = 0;
   await client.create(PODS, pod);
   await setStatus(PODS, `${name}-0`, servingPodStatus);
-  await eventually(async () => (await reason(QUORUMNODES, name)) === 'Serving', `${name} serves`, 60_000);
+  await until(async () => (await reason(QUORUMNODES, name)) === 'Serving', `${name} serves`, 60_000);
 }
 async function stopPod(): Promise<void> {
   await replicas(0);
@@ -152,7 +151,7 @@ beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await start();
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  await eventually(() => client.get(SECRETS, { namespace, name: `${VALIDATOR}-nodekey` }), 'the namespace is prepared');
+  await until(() => client.get(SECRETS, { namespace, name: `${VALIDATOR}-nodekey` }), 'the namespace is prepared');
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', VALIDATOR, { role: 'Validator' }));
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', MEMBER, { role: 'Member' }));
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
@@ -164,7 +163,7 @@ beforeAll(async () => {
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
   });
   for (const name of [VALIDATOR, MEMBER]) {
-    await eventually(() => get(STATEFULSETS, name), `StatefulSet ${name}`, 30_000);
+    await until(() => get(STATEFULSETS, name), `StatefulSet ${name}`, 30_000);
     await createPod(name);
   }
 }, 180_000);
@@ -176,7 +175,7 @@ afterAll(async () => {
 describe('a cold copy of chain data', { timeout: 180_000 }, () => {
   it('refuses to stop a validator when a member node exists', async () => {
     await wanted('wrong', VALIDATOR);
-    await eventually(async () => (await reason(QUORUMBACKUPS, 'wrong')) === 'ChainCopyNotReady', 'refused', 30_000);
+    await until(async () => (await reason(QUORUMBACKUPS, 'wrong')) === 'ChainCopyNotReady', 'refused', 30_000);
     expect((await get(QUORUMBACKUPS, 'wrong'))?.status?.copy).toBeUndefined();
     expect((await get(STATEFULSETS, VALIDATOR))?.spec.replicas).toBe(1);
     await client.delete(QUORUMBACKUPS, { namespace, name: 'wrong' });
@@ -209,11 +208,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
   it('restarts the node when the copy finishes, even if the operator was down at that time', async () => {
     const job = await jobOf('cold');
     await setCopyState(job, { running: {} });
-    await eventually(
-      async () => (await reason(QUORUMBACKUPS, 'cold')) === 'BackupRunning',
-      'the backup is running',
-      30_000,
-    );
+    await until(async () => (await reason(QUORUMBACKUPS, 'cold')) === 'BackupRunning', 'the backup is running', 30_000);
     expect((await get(STATEFULSETS, MEMBER))?.spec.replicas).toBe(0);
     expect((await get(QUORUMBACKUPS, 'cold'))?.status?.copy?.name).toBe(job.metadata.name);
     await operator.stop();
@@ -222,7 +217,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await replicas(1);
     expect((await get(QUORUMBACKUPS, 'cold'))?.status?.copy).toBeUndefined();
     await createPod(MEMBER);
-    await eventually(async () => (await holder()) === '', 'the lock is released', 60_000);
+    await until(async () => (await holder()) === '', 'the lock is released', 60_000);
   });
 
   it('restarts the node when the QuorumBackup is deleted during the copy', async () => {
@@ -233,7 +228,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await client.delete(QUORUMBACKUPS, { namespace, name: 'dropped' });
     await replicas(1);
     await createPod(MEMBER);
-    await eventually(async () => (await holder()) === '', 'the lock is released', 60_000);
+    await until(async () => (await holder()) === '', 'the lock is released', 60_000);
   });
 
   it('aborts the copy when the chain has halted and recovery needs the rollout lock', async () => {
@@ -263,7 +258,7 @@ describe('a cold copy of chain data', { timeout: 180_000 }, () => {
     await progress('True', 'BlocksArrive');
     await client.delete(QUORUMBACKUPS, { namespace, name: 'halted' });
     await createPod(MEMBER);
-    await eventually(async () => (await holder()) === '', 'the lock is released', 60_000);
+    await until(async () => (await holder()) === '', 'the lock is released', 60_000);
   });
 
   it('restarts the node when the node is suspended during the copy', async () => {

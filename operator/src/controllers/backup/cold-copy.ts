@@ -1,7 +1,9 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { JOBS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { haltReasons, PROGRESS_CONDITION } from '../../domain/reasons/consortium.ts';
@@ -61,7 +63,7 @@ export async function requestNodeStop(
       : {
           node: node.metadata.name,
           name: nextBackupName(observation, now),
-          since: seconds(now),
+          since: timestamp(now),
           block: node.status!.lastBlock!.number,
         };
   if (before === copy && (await isStopped(deps, node)))
@@ -162,7 +164,7 @@ function startTimeoutSeconds({ trouble }: JobObservation): number {
 }
 
 export function jobRefused(backup: QuorumBackup, name: string, error: unknown, now: Date): Failure {
-  const message = `the Job could not be created, so the node is being restarted: ${(error as Error).message}`;
+  const message = `the Job could not be created, so the node is being restarted: ${messageOf(error)}`;
   return failureOf(backup, name, { reason: reasons.BackupFailed, message }, now);
 }
 
@@ -203,8 +205,4 @@ export async function abortJob(
       : `the backup pod has waited ${WAIT_HOURS} hours for a container to start`;
   const message = `${description}${!harmful && job.trouble ? `: ${job.trouble}` : ''}`;
   return { gone: job.name, lastFailure: failureOf(backup, job.name, { reason: reasons.BackupFailed, message }, now) };
-}
-
-function seconds(time: Date): string {
-  return time.toISOString().replace(/\.\d{3}Z$/, 'Z');
 }

@@ -11,6 +11,7 @@ import { certificateUri } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { CONFIGMAPS, JOBS, NETWORKPOLICIES, PODS, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import { backupLabels, backupSelector, parentOf } from '../../domain/backup/parent.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import { retentionEvent } from '../../domain/backup/retention.ts';
@@ -196,7 +197,7 @@ async function start(
   chosenName?: string,
 ): Promise<JobObservation> {
   const name = chosenName ?? nextBackupName(observation, now);
-  const time = now.toISOString().replace(/\.\d{3}Z$/, 'Z');
+  const time = timestamp(now);
   const plan = planOf(observation, name, time);
   await deletePreviousJobs(deps, observation);
   return createJob(deps, observation, plan, time);

@@ -1,6 +1,8 @@
 import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
 import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
 import { membershipFinding } from '@quorum-operator/common/api/membership.ts';
+import { backoff } from '@quorum-operator/common/base/backoff.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { isRecipient } from '@quorum-operator/common/formats/backup/recipient.ts';
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
 import { type Reason, reasons } from '../../domain/reasons/backup.ts';
@@ -58,7 +60,7 @@ function scheduleProblem({ spec }: QuorumBackup): string | undefined {
   try {
     return nextAfter(parseSchedule(spec.schedule), new Date(0)) ? undefined : 'the schedule matches no date';
   } catch (error) {
-    return (error as Error).message;
+    return messageOf(error);
   }
 }
 
@@ -91,7 +93,7 @@ export function decide({ backup, jobs }: Pick<BackupObservation, 'backup' | 'job
 
 /** Backs off, because each attempt uses space at the destination and, with a cold copy, stops a node. */
 function retryAt({ time, times = 1 }: NonNullable<QuorumBackupStatus['lastFailure']>): Date {
-  const seconds = Math.min(RETRY_SECONDS * 2 ** (times - 1), LONGEST_RETRY_SECONDS);
+  const seconds = backoff(times - 1, RETRY_SECONDS, LONGEST_RETRY_SECONDS);
   return new Date(Date.parse(time) + seconds * 1000);
 }
 

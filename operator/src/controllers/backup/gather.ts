@@ -4,6 +4,7 @@ import { CONFIRM_DELETION } from '@quorum-operator/common/api/marks.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { ConfigMap, Job, PersistentVolumeClaim, Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
@@ -301,11 +302,9 @@ function terminationOutcome(pod: Pod): Outcome | undefined {
 }
 
 function parse(message: string): Outcome {
-  try {
-    return JSON.parse(message) as Outcome;
-  } catch {
-    return { ok: false, reason: 'BackupFailed', message: message.slice(0, 500) };
-  }
+  return (
+    (parseJson(message) as Outcome | undefined) ?? { ok: false, reason: 'BackupFailed', message: message.slice(0, 500) }
+  );
 }
 
 export function instanceOf(child: KubeObject): Key[] {

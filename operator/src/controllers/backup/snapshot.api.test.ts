@@ -13,7 +13,7 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { installSnapshots, setSnapshot, VOLUMESNAPSHOTS } from '../../../test/snapshots/stand-in.ts';
@@ -51,7 +51,7 @@ const state = async () => (await client.get(QUORUMBACKUPS, backup))!.status!;
 const snapshots = async () => (await client.list(VOLUMESNAPSHOTS, { namespace })).items;
 const names = async () => (await snapshots()).map(({ metadata }) => metadata.name).sort();
 const awaited = (besides: readonly string[] = []) =>
-  eventually(
+  until(
     async () => {
       const name = (await state())?.snapshotAwaited;
       return (await snapshots()).find(({ metadata }) => metadata.name === name && !besides.includes(metadata.name));
@@ -59,7 +59,7 @@ const awaited = (besides: readonly string[] = []) =>
     'a snapshot for the next backup',
     30_000,
   );
-const jobNamed = (name: string) => eventually(() => client.get(JOBS, { namespace, name }), `Job ${name}`, 30_000);
+const jobNamed = (name: string) => until(() => client.get(JOBS, { namespace, name }), `Job ${name}`, 30_000);
 const READ = 'found=\nhead=00000000000003e8\nstate=read\n';
 async function finishRestoreTest({ metadata: { name } }: KubeObject, report = READ): Promise<Job> {
   const restoreTest = await jobNamed(restoreTestName(name));
@@ -80,7 +80,7 @@ async function succeed(job: Job, gone: readonly string[] = []): Promise<void> {
   const time = new Date().toISOString();
   const written = { name, time, size: 1, sha256: 'a'.repeat(64), verified: true, contents: ['Authority'] };
   await finishJob(job, { ok: true, backup: written, kept: [{ name, verified: true }], snapshots: gone });
-  await eventually(async () => (await state()).lastBackup?.name === name, `${name} is recorded`, 30_000);
+  await until(async () => (await state()).lastBackup?.name === name, `${name} is recorded`, 30_000);
 }
 
 /** Stands in for the kubelet and the Job controller. */
@@ -111,10 +111,10 @@ shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, `vs-operator-${unique}`);
-  removeCrd = await installSnapshots(client, (condition, description) => eventually(condition, description, 30_000));
+  removeCrd = await installSnapshots(client, (condition, description) => until(condition, description, 30_000));
   operator = await startOperator(apiServer().kubeconfig, `vs-operator-${unique}`, [quorumBackupController]);
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  await eventually(() => client.get(SECRETS, { namespace, name: 'organization-ca' }), 'the namespace is ready', 30_000);
+  await until(() => client.get(SECRETS, { namespace, name: 'organization-ca' }), 'the namespace is ready', 30_000);
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
   await client.create(PERSISTENTVOLUMECLAIMS, {
@@ -140,7 +140,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     expect(claimOf(snapshot)).toBe('data-own-0');
     await setSnapshot(client, snapshot, { readyToUse: false, error: { message: 'no class for this driver' } });
     const readyMessage = async () => getCondition((await state()).conditions, 'Ready')?.message;
-    await eventually(
+    await until(
       async () => (await readyMessage())?.includes('no class for this driver'),
       'the error is reported',
       30_000,
@@ -153,7 +153,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     await client.patch(QUORUMBACKUPS, backup, { spec: { chainData: { nodeRef: { name: 'adopted' } } } });
     const snapshot = await awaited([before.metadata.name]);
     expect(claimOf(snapshot)).toBe('old-chain');
-    await eventually(async () => (await names()).length === 1, 'the unused snapshot is deleted', 30_000);
+    await until(async () => (await names()).length === 1, 'the unused snapshot is deleted', 30_000);
     await setSnapshot(client, snapshot, { readyToUse: true });
     await succeed(await jobOf(snapshot));
     expect(await state()).toMatchObject({ snapshot: snapshot.metadata.name });
@@ -190,7 +190,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     const snapshot = await awaited([oldest!, second!]);
     await setSnapshot(client, snapshot, { readyToUse: true });
     await succeed(await jobOf(snapshot), [oldest!]);
-    await eventually(async () => !(await names()).includes(oldest!), 'the oldest is gone', 30_000);
+    await until(async () => !(await names()).includes(oldest!), 'the oldest is gone', 30_000);
     expect(await names()).toEqual([second!, snapshot.metadata.name].sort());
   });
 
@@ -211,11 +211,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
       shown: 'ChainData (VolumeSnapshot, opened at block 1000)',
     });
     const { name } = restoreTest.metadata;
-    await eventually(
-      async () => !(await client.get(JOBS, { namespace, name })),
-      'the restore test Job is deleted',
-      30_000,
-    );
+    await until(async () => !(await client.get(JOBS, { namespace, name })), 'the restore test Job is deleted', 30_000);
     await succeed(job);
   });
 
@@ -241,13 +237,9 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     const snapshot = await awaited(before);
     await setSnapshot(client, snapshot, { readyToUse: true });
     const { name } = (await finishRestoreTest(snapshot, 'state=unreadable\nwords=Fatal: corrupted\n')).metadata;
-    const failure = await eventually(async () => (await state()).lastFailure, 'the failure is recorded', 30_000);
+    const failure = await until(async () => (await state()).lastFailure, 'the failure is recorded', 30_000);
     expect(failure).toMatchObject({ reason: 'RestoreFailed', message: expect.stringContaining('Fatal: corrupted') });
-    await eventually(
-      async () => !(await client.get(JOBS, { namespace, name })),
-      'the restore test Job is deleted',
-      30_000,
-    );
+    await until(async () => !(await client.get(JOBS, { namespace, name })), 'the restore test Job is deleted', 30_000);
     expect(await client.get(JOBS, { namespace, name: snapshot.metadata.name })).toBeUndefined();
     expect(await names()).toEqual(before);
   });
@@ -258,7 +250,7 @@ describe('a snapshot of chain data (with a stand-in snapshot controller)', { tim
     const failed = await awaited(before);
     await setSnapshot(client, failed, { readyToUse: true });
     await finishJob(await jobOf(failed), { ok: false, reason: 'RestoreFailed', message: 'one byte' });
-    await eventually(
+    await until(
       async () => (await state()).lastFailure?.name === failed.metadata.name,
       'the failure is recorded',
       30_000,

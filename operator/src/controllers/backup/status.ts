@@ -1,5 +1,6 @@
 import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import { withRetention } from '../../domain/backup/retention.ts';
 import { type Reason, reasons } from '../../domain/reasons/backup.ts';
 import { implausibleResources, withSettingWarnings } from '../../domain/workload/sizing/setting-warnings.ts';
@@ -20,7 +21,7 @@ export function failureOf(
 ): Failure {
   const before = status?.lastFailure;
   const times = before ? (before.times ?? 1) + 1 : 1;
-  return { name, time: seconds(now), reason, message: message.slice(0, 2048), times };
+  return { name, time: timestamp(now), reason, message: message.slice(0, 2048), times };
 }
 
 /** Merges the result of the newest finished Job into the recorded status. Each Job is recorded once. */
@@ -30,7 +31,7 @@ export function recorded(backup: QuorumBackup, jobs: readonly JobObservation[], 
   if (!done || done.name === before.lastFailure?.name || done.name === before.lastBackup?.name) return before;
   // A failure recorded without a Job may be newer than this Job. Job timestamps have a resolution of one second.
   const known = before.lastFailure ?? before.lastBackup;
-  if (known && !isInFuture(known.time, now) && Date.parse(done.createdAt) < Date.parse(seconds(new Date(known.time))))
+  if (known && !isInFuture(known.time, now) && Date.parse(done.createdAt) < Date.parse(timestamp(new Date(known.time))))
     return before;
   const { running: ___, ...rest } = before;
   const { outcome } = done;
@@ -107,7 +108,7 @@ export function verdict(
         reason: reasons.BackupSuspended,
         message: 'Backups are suspended. No backup has been taken yet.',
       };
-    const due = step.kind === 'wait' && step.until ? ` The first is scheduled for ${seconds(step.until)}.` : '';
+    const due = step.kind === 'wait' && step.until ? ` The first is scheduled for ${timestamp(step.until)}.` : '';
     // Waiting for the first scheduled run counts as ready.
     return step.kind === 'wait' && step.until
       ? { kind: 'ready', reason: reasons.BackupPending, message: `No backup has been taken yet.${due}` }
@@ -212,7 +213,7 @@ export function status(
   return {
     ...rest,
     ...(step.kind === 'running' ? { running: { name: step.job.name, since: step.job.createdAt } } : {}),
-    ...(next ? { nextSchedule: seconds(next) } : {}),
+    ...(next ? { nextSchedule: timestamp(next) } : {}),
     ...readyFrom(
       { ...backup.status, conditions: withRetention(warned, record, generation, now) },
       result,
@@ -220,8 +221,4 @@ export function status(
       now,
     ),
   };
-}
-
-function seconds(time: Date): string {
-  return time.toISOString().replace(/\.\d{3}Z$/, 'Z');
 }

@@ -14,8 +14,8 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { createdToken } from '../../../test/hsm-signer/fixtures.ts';
@@ -62,7 +62,7 @@ let operator: TestOperator;
 let loadedVersion: string | undefined;
 
 const child = <T extends KubeObject>(type: ResourceType<T>, name: string): Promise<T> =>
-  eventually(() => client.get(type, { namespace, name }), `${type.kind} ${name}`);
+  until(() => client.get(type, { namespace, name }), `${type.kind} ${name}`);
 const create = (type: ResourceType, name: string, spec: object): Promise<UntypedObject> =>
   client.create(type, testMember(consortium, type.kind, name, spec));
 const edit = (type: ResourceType, name: string, spec: object): Promise<unknown> =>
@@ -151,7 +151,7 @@ beforeAll(async () => {
   await create(TESSERANODES, 'tessera', { keys, database: { embedded: {} } });
   const database = { provision: { image: 'test.local/postgres:1' } };
   await create(HSMSIGNERS, 'signer', { placement: 'Deployment', database, issuers, rpc: { clients } });
-  await eventually(async () => (await client.list(JOBS, { namespace })).items[0], 'the token Job');
+  await until(async () => (await client.list(JOBS, { namespace })).items[0], 'the token Job');
   const signer = await child(HSMSIGNERS, 'signer');
   const service = { ...createdToken.file.service, label: serviceTokenLabel(signer) };
   const token = JSON.stringify({ ...createdToken.file, label: tokenLabel(signer), service });
@@ -262,7 +262,7 @@ it('fails while a pod of release 0.1.0 keeps a removed issuer', async () => {
   const key = { namespace, name: 'signer-old' };
   await startPod({ ...pod, metadata: { ...key, labels: metadata.labels! }, spec: { ...spec, volumes } });
   await edit(HSMSIGNERS, 'signer', { issuers: [] });
-  await eventually(
+  await until(
     async () =>
       !secretText(operator.deps.informers.secrets.get({ namespace, name: 'signer-issuers' }), ISSUERS_KEY)!.includes(
         'login',

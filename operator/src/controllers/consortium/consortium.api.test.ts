@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { GROUP, labels } from '@quorum-operator/common/base/names.ts';
@@ -22,6 +21,7 @@ import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/au
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { settledWrites } from '../../../test/kube/writes.ts';
 import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
 import { allNodes, parseDirectory } from '../../domain/directory/directory.ts';
 import { nodeKeySecret } from '../../domain/directory/node-key-secret.ts';
@@ -104,15 +104,7 @@ async function writesOf(name: string): Promise<string[]> {
     .map(({ verb, resource, namespace, name: object }) => `${verb} ${resource} ${namespace}/${object}`);
 }
 
-/** Waits for two seconds without writes, so that reconciles triggered by the operator's own writes have finished. */
-async function waitForNoWrites(name: string): Promise<string[]> {
-  for (let last = -1; ; ) {
-    const recorded = await writesOf(name);
-    if (recorded.length === last) return recorded;
-    last = recorded.length;
-    await sleep(2000);
-  }
-}
+const waitForNoWrites = (name: string) => settledWrites(() => writesOf(name));
 
 async function nodesReady(name: string): Promise<void> {
   for (const organization of organizations) {

@@ -2,6 +2,7 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { configMapFile, decodeGenesisFile, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { type NodeIdentity, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
@@ -270,6 +271,6 @@ function tryParse<T>(value: () => T): Exclude<SecretState<T>, { kind: 'absent' }
   try {
     return { kind: 'present', value: value() };
   } catch (error) {
-    return { kind: 'invalid', message: error instanceof Error ? error.message : String(error) };
+    return { kind: 'invalid', message: messageOf(error) };
   }
 }

@@ -1,3 +1,5 @@
+import { parseJson } from '@quorum-operator/common/base/json.ts';
+
 /** Key of ConfigMap `<consortium>-genesis` that records the validators declared when the genesis was created. */
 export const GENESIS_VALIDATORS_KEY = 'validators.json';
 
@@ -25,15 +27,11 @@ export function renderGenesisValidators(validators: GenesisValidators | undefine
 /** Returns undefined if `validators.json` is malformed or absent (stored by an older version, or not restored). */
 export function parseGenesisValidators(text: unknown): GenesisValidators | undefined {
   if (typeof text !== 'string') return undefined;
-  try {
-    const value: unknown = JSON.parse(text);
-    const valid =
-      typeof value === 'object' &&
-      value !== null &&
-      !Array.isArray(value) &&
-      Object.values(value).every((address) => typeof address === 'string' && /^0x[0-9a-f]{40}$/.test(address));
-    return valid ? (value as GenesisValidators) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(text);
+  const valid =
+    typeof value === 'object' &&
+    value !== null &&
+    !Array.isArray(value) &&
+    Object.values(value).every((address) => typeof address === 'string' && /^0x[0-9a-f]{40}$/.test(address));
+  return valid ? (value as GenesisValidators) : undefined;
 }

@@ -5,7 +5,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, PODS, SECRETS, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { prepareCluster, testConsortium } from '../../../test/workload/operator-testing.ts';
@@ -86,7 +86,7 @@ async function reconcileOnce(): Promise<string> {
 async function cachesSynced(): Promise<void> {
   const types: ResourceType[] = [SECRETS, CONFIGMAPS, PODS];
   for (const type of types) {
-    await eventually(async () => {
+    await until(async () => {
       const { items } = await client.list(type, {
         namespace,
         labelSelector: `${labels.managedBy}=${MANAGED_BY}`,
@@ -132,7 +132,7 @@ beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   deps = await startProcess();
   await client.create(CONSORTIUMS, testConsortium(name));
-  await eventually(() => deps.informers.consortiums.get({ name }) !== undefined, 'the Consortium is in the cache');
+  await until(() => deps.informers.consortiums.get({ name }) !== undefined, 'the Consortium is in the cache');
   await reconcileConsortium(deps, (await get(CONSORTIUMS, { name })) as Consortium);
   await client.create(SERVICEACCOUNTS, {
     apiVersion: 'v1',

@@ -1,7 +1,9 @@
 import type { Consortium, ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
 import { declaresValidators } from '@quorum-operator/common/api/validator-selection.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/errors.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import { ATTESTATIONS, attestationsCurrent } from '../../domain/directory/attestations.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { type DomainCondition, PROGRESS_CONDITION, reasons } from '../../domain/reasons/consortium.ts';
@@ -140,7 +142,7 @@ function withReadiness(consortium: Consortium, verdict: Verdict, now: Date): Con
 /** An Invalid response can quote the submitted object, so only the request is named. */
 function failureMessage(error: unknown): string | undefined {
   if (error instanceof KubeConnectionError) return undefined;
-  if (!(error instanceof KubeApiError)) return error instanceof Error ? error.message : String(error);
+  if (!(error instanceof KubeApiError)) return messageOf(error);
   if (error.isForbidden) return error.message;
   return error.isInvalid
     ? `${error.request}: the API server rejected the object as invalid. See the operator's log.`
@@ -276,7 +278,7 @@ function organizationRecords(observation: Observation): ConsortiumStatus['organi
     // `caNotAfter` is how a lost CA is detected. Omit it under cert-manager, so that `spec.issuerRef` can be removed
     // later.
     const hostedExpiry = ca?.kind !== 'present' ? recorded : managed ? undefined : expiry(ca.value);
-    const caNotAfter = remote ? remote.notAfter && seconds(remote.notAfter) : hostedExpiry;
+    const caNotAfter = remote ? remote.notAfter && timestamp(remote.notAfter) : hostedExpiry;
     return {
       name,
       ...(claim ? { namespace: claim.namespace } : {}),
@@ -298,11 +300,7 @@ function certificateRecords(observation: Observation): ConsortiumStatus['certifi
 }
 
 function expiry(pem: string): string {
-  return seconds(inspect(pem).notAfter);
-}
-
-function seconds(time: Date): string {
-  return `${time.toISOString().slice(0, 19)}Z`;
+  return timestamp(inspect(pem).notAfter);
 }
 
 function summary(observation: Observation): string {

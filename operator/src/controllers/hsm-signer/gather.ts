@@ -1,5 +1,6 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { dnsFailureIn } from '@quorum-operator/common/contracts/dns.ts';
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
@@ -115,13 +116,10 @@ export function readToken(found: Secret | undefined, packed: boolean): TokenRead
       message: `it must contain ${packed ? 'both token.json and token.tar.gz' : 'token.json'}`,
     };
   }
-  try {
-    const file = JSON.parse(text) as TokenFile;
-    const complete = (record: Partial<TokenFile>) =>
-      typeof record.label === 'string' && typeof record.serial === 'string' && Array.isArray(record.keys);
-    if (file.version === 1 && complete(file) && file.service && complete(file.service)) return { kind: 'made', file };
-    return { kind: 'invalid', message: 'token.json has a format that this operator version does not support' };
-  } catch {
-    return { kind: 'invalid', message: 'token.json is not valid JSON' };
-  }
+  const file = parseJson(text) as TokenFile | null | undefined;
+  if (file === undefined || file === null) return { kind: 'invalid', message: 'token.json is not valid JSON' };
+  const complete = (record: Partial<TokenFile>) =>
+    typeof record.label === 'string' && typeof record.serial === 'string' && Array.isArray(record.keys);
+  if (file.version === 1 && complete(file) && file.service && complete(file.service)) return { kind: 'made', file };
+  return { kind: 'invalid', message: 'token.json has a format that this operator version does not support' };
 }

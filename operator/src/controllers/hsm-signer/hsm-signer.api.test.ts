@@ -31,6 +31,7 @@ import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts
 import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { initToken } from '@quorum-operator/signer-sidecar/domain/token/init.ts';
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import pino from 'pino';
@@ -39,6 +40,7 @@ import { parse } from 'yaml';
 import { createdToken } from '../../../test/hsm-signer/fixtures.ts';
 import { mirrored, mutatePods } from '../../../test/kube/mutating-webhook.ts';
 import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { hsmSignerController } from './controller.ts';
@@ -147,14 +149,7 @@ const get = <T extends KubeObject>(type: ResourceType<T>, namespace: string, nam
   client.get(type, { namespace, name });
 
 function appears<T extends KubeObject>(type: ResourceType<T>, namespace: string, name: string): Promise<T> {
-  return vi.waitFor(
-    async () => {
-      const found = await get(type, namespace, name);
-      expect(found, `${type.plural} ${name}`).toBeDefined();
-      return found!;
-    },
-    { timeout: 30_000, interval: 50 },
-  );
+  return until(() => get(type, namespace, name), `${type.plural} ${name}`, 30_000, 50);
 }
 
 async function serviceAccountToken(namespace: string, name: string): Promise<string> {
@@ -195,7 +190,7 @@ async function runJob(namespace: string): Promise<string> {
 }
 
 async function endJob(namespace: string, type: 'Complete' | 'Failed', at = new Date(), reason = 'Test'): Promise<void> {
-  const time = `${at.toISOString().slice(0, 19)}Z`;
+  const time = timestamp(at);
   const before = type === 'Complete' ? 'SuccessCriteriaMet' : 'FailureTarget';
   const conditions = [before, type].map((each) => ({
     type: each,

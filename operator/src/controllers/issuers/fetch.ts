@@ -1,3 +1,4 @@
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { type Dispatcher, EnvHttpProxyAgent, request } from 'undici';
 import { type IssuerSpec, readConfigMapText } from '../../domain/gateway/issuers.ts';
@@ -97,6 +98,6 @@ function explain(error: unknown, timedOut: boolean): string {
   if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
     return `has a certificate that cannot be verified (${code}). For a private CA, set caConfigMapRef`;
   }
-  if (/^Proxy response/.test((error as Error).message)) return `was refused by the proxy: ${(error as Error).message}`;
+  if (/^Proxy response/.test(messageOf(error))) return `was refused by the proxy: ${messageOf(error)}`;
   return `cannot be reached (${code})`;
 }

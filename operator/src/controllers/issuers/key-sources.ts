@@ -1,5 +1,5 @@
 /** Rate-limits reads of each key source, regardless of how many gateways use it. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 import type { Jwks } from '../../domain/gateway/jwks.ts';
 
 export type KeysResult =
@@ -42,7 +42,7 @@ export class KeySources {
     if (!source.reading && (!last || now - last.at >= dueMs)) {
       source.reading = this.#read(source, read);
     }
-    if (source.reading) await Promise.race([source.reading, sleep(this.#maxWaitMs, undefined, { ref: false })]);
+    if (source.reading) await waitAtMost(source.reading, this.#maxWaitMs);
     return source.last?.result;
   }
 

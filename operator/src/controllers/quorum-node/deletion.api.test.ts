@@ -12,7 +12,7 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilCached } from '../../../test/kube/cached.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
@@ -40,13 +40,13 @@ let operator: TestOperator;
 
 const validator = (spec: object = {}) => testMember(consortium, 'QuorumNode', NAME, { role: 'Validator', ...spec });
 const live = () => client.get(QUORUMNODES, key);
-const gone = () => eventually(async () => (await live()) === undefined, 'the QuorumNode is gone');
+const gone = () => until(async () => (await live()) === undefined, 'the QuorumNode is gone');
 const nodeKey = () => client.get(SECRETS, { namespace, name: `${NAME}-nodekey` });
 const annotate = (value: string) =>
   client.patch(QUORUMNODES, key, { metadata: { annotations: { 'quorum-operator.io/confirm-removal': value } } });
 
 const waitForFinalizer = () =>
-  eventually(async () => {
+  until(async () => {
     const node = await live();
     return node?.metadata.finalizers?.includes(VOTE_OUT_FINALIZER) && node.status?.address ? node : undefined;
   }, 'the QuorumNode has its finalizer and address');
@@ -55,7 +55,7 @@ const waitForFinalizer = () =>
 async function markAsRun(): Promise<void> {
   const status = { validator: true, lastBlock: { number: 7, time: '2026-01-01T00:00:00Z' } };
   await client.patch(QUORUMNODES, key, { status }, { subresource: 'status' });
-  await eventually(
+  await until(
     () => operator.deps.informers.of(QUORUMNODES).get(key)?.status?.validator === true,
     'the cache shows that the node ran',
   );
@@ -71,9 +71,9 @@ const at = (name: string) => ({ namespace, name });
 const ownersOf = async (type: ResourceType, name: string) =>
   ((await client.get(type, at(name)))!.metadata.ownerReferences ?? []).map(({ uid }) => uid);
 const statusOf = async (name: string) => (await client.get(QUORUMNODES, at(name)))?.status;
-const addressOf = (name: string) => eventually(async () => (await statusOf(name))?.address, `${name} has an address`);
+const addressOf = (name: string) => until(async () => (await statusOf(name))?.address, `${name} has an address`);
 const reports = (name: string, reason: string, type = 'Ready') =>
-  eventually(
+  until(
     async () => getCondition((await statusOf(name))?.conditions, type)?.reason === reason,
     `${name} reports ${reason}`,
   );
@@ -82,7 +82,7 @@ const createMember = (name: string, spec: object = {}) =>
 
 async function createClaim(node: string, name: string): Promise<void> {
   await client.create(PERSISTENTVOLUMECLAIMS, testClaim(consortium, node, name));
-  await eventually(() => operator.deps.informers.of(PERSISTENTVOLUMECLAIMS).get(at(name)), 'the claim is cached');
+  await until(() => operator.deps.informers.of(PERSISTENTVOLUMECLAIMS).get(at(name)), 'the claim is cached');
 }
 
 shortenRequeues();
@@ -91,7 +91,7 @@ beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, `rm-operator-${unique}`);
   operator = await startOperator(apiServer().kubeconfig, `rm-operator-${unique}`, [quorumNodeController]);
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  await eventually(() => nodeKey(), 'the Consortium has prepared the namespace');
+  await until(() => nodeKey(), 'the Consortium has prepared the namespace');
 });
 
 afterAll(async () => {
@@ -102,7 +102,7 @@ afterAll(async () => {
 describe('a member with deletionPolicy Delete', () => {
   it('owns its key, peer Service and claims until the policy is Retain, even if it is suspended then', async () => {
     const { uid } = (await createMember('brief', { deletionPolicy: 'Delete' })).metadata;
-    await eventually(() => client.get(STATEFULSETS, at('brief')), 'the member has a StatefulSet');
+    await until(() => client.get(STATEFULSETS, at('brief')), 'the member has a StatefulSet');
     await createClaim('brief', 'brief-signer-database');
     await createClaim('brief', 'data-brief-0');
     const state = async () => [
@@ -137,7 +137,7 @@ describe('a member whose volume remains', () => {
   it('refuses a different key until the record on the volume is cleared', async () => {
     const record = async () =>
       (await client.get(PERSISTENTVOLUMECLAIMS, claim))?.metadata.annotations?.[USED_KEYS_ANNOTATION];
-    expect(await eventually(record, 'the claim records the key')).toContain(first.address);
+    expect(await until(record, 'the claim records the key')).toContain(first.address);
     await untilCached(operator, PERSISTENTVOLUMECLAIMS, claim);
     await client.delete(QUORUMNODES, at('again'));
     await client.delete(SECRETS, secret);
@@ -159,7 +159,7 @@ describe('a member whose volume remains', () => {
 describe('a deleted QuorumNode', () => {
   it('has no finalizer if it is a member', async () => {
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'alpha-member', { role: 'Member' }));
-    await eventually(
+    await until(
       async () => (await client.get(QUORUMNODES, { namespace, name: 'alpha-member' }))?.status?.address,
       'the member has an address',
     );
@@ -182,7 +182,7 @@ describe('a deleted QuorumNode', () => {
     await markAsRun();
     await client.delete(QUORUMNODES, key);
     const waits = () =>
-      eventually(async () => {
+      until(async () => {
         const condition = getCondition((await live())?.status?.conditions, 'Ready');
         return condition?.reason === 'VotersUnreachable' ? condition : undefined;
       }, 'the QuorumNode waits for voters');
@@ -223,10 +223,10 @@ describe('a deleted QuorumNode', () => {
       if (propagationPolicy !== 'Background') expect(await client.get(SECRETS, at(`${NAME}-tls`))).toBeUndefined();
       await client.patch(QUORUMNODES, key, { metadata: { finalizers: [VOTE_OUT_FINALIZER] } });
 
-      await eventually(() => client.get(SECRETS, at(`${NAME}-tls`)), 'the certificate is issued again');
+      await until(() => client.get(SECRETS, at(`${NAME}-tls`)), 'the certificate is issued again');
       const peers = async () => JSON.stringify((await client.get(CONFIGMAPS, at(`${NAME}-peers`)))?.data);
       await expect.poll(peers, { timeout: 20_000 }).toContain((await statusOf(peer))?.nodeId);
-      const { spec } = await eventually(() => client.get(STATEFULSETS, key), 'the StatefulSet exists');
+      const { spec } = await until(() => client.get(STATEFULSETS, key), 'the StatefulSet exists');
       await annotate('force');
       await gone();
       expect(spec.persistentVolumeClaimRetentionPolicy?.whenDeleted).toBe('Retain');
@@ -250,7 +250,7 @@ describe('a deleted QuorumNode', () => {
     await waitForFinalizer();
     await markAsRun();
     await client.delete(QUORUMNODES, key);
-    await eventually(async () => (await live())?.metadata.deletionTimestamp, 'the QuorumNode is being deleted');
+    await until(async () => (await live())?.metadata.deletionTimestamp, 'the QuorumNode is being deleted');
     expect(await live()).toBeDefined();
     await client.delete(CONSORTIUMS, { name: consortium });
     await gone();

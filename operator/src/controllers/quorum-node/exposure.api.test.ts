@@ -4,8 +4,8 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { NAMESPACES, NETWORKPOLICIES, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   prepareCluster,
@@ -35,7 +35,7 @@ const get = <T extends KubeObject>(type: ResourceType<T>, object: string) =>
 const expose = (exposure: object | null) => client.patch(QUORUMNODES, { namespace, name }, { spec: { exposure } });
 const flags = async () => (await get(STATEFULSETS, name))?.spec.template.spec.containers[0]?.args?.join(' ');
 const enode = (endpoint: RegExp) =>
-  eventually(
+  until(
     async () => endpoint.test((await get(QUORUMNODES, name))?.status?.externalEnode ?? ''),
     `status.externalEnode matches ${endpoint}`,
   );
@@ -68,7 +68,7 @@ describe('a node exposed outside the cluster', () => {
     const annotations = { 'example.com/scheme': 'internal', 'example.com/old': 'yes' };
     const exposure = { type: 'LoadBalancer', loadBalancerClass: 'example.com/a', annotations };
     await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', name, { role: 'Validator', exposure }));
-    const condition = await eventually(async () => {
+    const condition = await until(async () => {
       const found = getCondition((await get(QUORUMNODES, name))?.status?.conditions, 'Ready');
       return found?.reason === 'ExposurePending' ? found : undefined;
     }, 'the node waits');
@@ -86,7 +86,7 @@ describe('a node exposed outside the cluster', () => {
     const loadBalancer = { ingress: [{ ip: '203.0.113.9' }] };
     await client.patch(SERVICES, { namespace, name: service }, { status: { loadBalancer } }, { subresource: 'status' });
     await enode(/@203\.0\.113\.9:30303\?discport=0$/);
-    await eventually(async () => (await flags())?.includes('--nat extip:203.0.113.9'), 'geth has the address');
+    await until(async () => (await flags())?.includes('--nat extip:203.0.113.9'), 'geth has the address');
   });
 
   it('allows ingress from remote ranges and egress to the ports of remote enodes', async () => {
@@ -105,7 +105,7 @@ describe('a node exposed outside the cluster', () => {
     await client.patch(SERVICES, { namespace, name: service }, { metadata }, { fieldManager: 'cloud' });
     await expose({ annotations: { 'example.com/old': null } });
     const annotations = async () => (await get(SERVICES, service))!.metadata.annotations!;
-    await eventually(async () => !('example.com/old' in (await annotations())), 'the annotation is removed');
+    await until(async () => !('example.com/old' in (await annotations())), 'the annotation is removed');
     expect(await annotations()).toMatchObject({ 'example.com/scheme': 'internal', 'cloud.example/id': '7' });
   });
 
@@ -114,7 +114,7 @@ describe('a node exposed outside the cluster', () => {
       getCondition((await get(QUORUMNODES, name))?.status?.conditions, 'LoadBalancerClassApplied');
     const { uid } = (await get(SERVICES, service))!.metadata;
     await expose({ loadBalancerClass: 'example.com/b', annotations: { 'example.com/new': 'yes' } });
-    expect((await eventually(condition, 'the change is reported')).message).toContain(`delete service ${service}`);
+    expect((await until(condition, 'the change is reported')).message).toContain(`delete service ${service}`);
     expect(await get(SERVICES, service)).toMatchObject({
       metadata: { uid, annotations: { 'example.com/new': 'yes' } },
       spec: { loadBalancerClass: 'example.com/a' },
@@ -122,18 +122,18 @@ describe('a node exposed outside the cluster', () => {
     await enode(/@203\.0\.113\.9:30303/);
 
     await client.delete(SERVICES, { namespace, name: service });
-    await eventually(
+    await until(
       async () => (await get(SERVICES, service))?.spec.loadBalancerClass === 'example.com/b',
       'the Service has the new load balancer class',
     );
-    await eventually(async () => (await condition()) === undefined, 'the condition is removed');
+    await until(async () => (await condition()) === undefined, 'the condition is removed');
   });
 
   it('publishes the host name of a load balancer that has no IP address', async () => {
     const loadBalancer = { ingress: [{ hostname: 'a-1.elb.example.com' }] };
     await client.patch(SERVICES, { namespace, name: service }, { status: { loadBalancer } }, { subresource: 'status' });
     await enode(/@a-1\.elb\.example\.com:30303/);
-    await eventually(async () => (await flags())?.includes('--nat none'), 'geth has no address');
+    await until(async () => (await flags())?.includes('--nat none'), 'geth has no address');
   });
 
   it('publishes the node port in its enode with type NodePort', async () => {
@@ -142,14 +142,14 @@ describe('a node exposed outside the cluster', () => {
     const { spec } = (await get(SERVICES, service))!;
     expect(spec.type).toBe('NodePort');
     expect(spec.loadBalancerSourceRanges).toBeUndefined();
-    await eventually(async () => (await flags())?.includes('--nat extip:203.0.113.7'), 'geth has the address');
+    await until(async () => (await flags())?.includes('--nat extip:203.0.113.7'), 'geth has the address');
   });
 
   it('loses its external Service, enode and ingress rule when exposure is removed', async () => {
     await expose(null);
-    await eventually(async () => !(await get(SERVICES, service)), 'the Service is gone');
-    await eventually(async () => !(await get(QUORUMNODES, name))?.status?.externalEnode, 'the enode is gone');
-    await eventually(async () => {
+    await until(async () => !(await get(SERVICES, service)), 'the Service is gone');
+    await until(async () => !(await get(QUORUMNODES, name))?.status?.externalEnode, 'the enode is gone');
+    await until(async () => {
       const policy = JSON.stringify((await get(NETWORKPOLICIES, name))!.spec.ingress);
       return !policy.includes('198.51.100.0/24');
     }, 'the policy allows no external ingress');

@@ -9,6 +9,7 @@ import {
   QUORUMNODES,
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { gethReadsKey, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import { CONFIGMAPS, PODS, SECRETS, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
@@ -182,6 +183,6 @@ function parseNodeKey(node: QuorumNode, nodekey: string | undefined): NodeKeyRea
   try {
     return { identity: nodeIdentity(nodekey), keyNeedsCleaning: !gethReadsKey(nodekey) };
   } catch (error) {
-    return { keyProblem: (error as Error).message };
+    return { keyProblem: messageOf(error) };
   }
 }

@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
@@ -19,8 +19,10 @@ import {
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { objectsIn } from '../../../test/kube/objects.ts';
+import { settledWrites } from '../../../test/kube/writes.ts';
 import { PERMISSION_CONFIG } from '../../../test/quorum-node/permission-config.ts';
 import { jwks, nodeStatus, servingPodStatus } from '../../../test/quorum-node/testing.ts';
 import {
@@ -61,7 +63,7 @@ class TestGateways extends GatewayClient {
     if (method === 'istanbul_getValidators') return fewValidators ? ['0xa', '0xb'] : ['0xa', '0xb', '0xc', '0xd'];
     if (method === 'istanbul_status') return { sealerActivity: { '0xa': 2, '0xb': 2, '0xc': 2, '0xd': 2 } };
     if (method === 'eth_getBlockByNumber')
-      return { number: '0x3e8', hash: '0x1', timestamp: `0x${Math.floor(Date.now() / 1000).toString(16)}` };
+      return { number: '0x3e8', hash: '0x1', timestamp: hex(Math.floor(Date.now() / 1000)) };
     return true;
   }
 }
@@ -73,17 +75,13 @@ let client: KubeClient;
 let operator: TestOperator;
 
 const node = (name: string, spec: object) => testMember(consortium, 'QuorumNode', name, spec);
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
+const { get, exists, setStatus } = objectsIn(() => client, namespace);
 const ready = async (name: string) => getCondition((await get(QUORUMNODES, name))?.status?.conditions, 'Ready');
 const waitForReason = (name: string, reason: string) =>
-  eventually(async () => {
+  until(async () => {
     const condition = await ready(name);
     return condition?.reason === reason ? condition : undefined;
   }, `QuorumNode ${name} has reason ${reason}`);
-const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
-  eventually(() => get(type, name), `${type.kind} ${name} exists`);
-const setStatus = (type: ResourceType, name: string, status: object) =>
-  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 
 function createTessera(name: string) {
   const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
@@ -117,15 +115,7 @@ async function recordedWrites(): Promise<string[]> {
     .map(({ verb, resource, name }) => `${verb} ${resource} ${name}`);
 }
 
-async function waitForNoWrites(): Promise<number> {
-  for (let last = -1, attempt = 0; attempt < 15; attempt++) {
-    const { length } = await recordedWrites();
-    if (length === last) return length;
-    last = length;
-    await sleep(2000);
-  }
-  throw new Error(`still writing after 30 s: ${(await recordedWrites()).slice(-12).join('; ')}`);
-}
+const waitForNoWrites = async () => (await settledWrites(recordedWrites, 30_000)).length;
 
 const startController = () =>
   startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], gateways, OTHER_CLUSTER);
@@ -230,7 +220,7 @@ describe('a member with a signer, Tessera and a token issuer', () => {
 
   it("appears in the validator's list of allowed peers", async () => {
     const publicKey = Buffer.from((await get(SECRETS, 'alpha-member-nodekey'))!.data!.publicKey!, 'base64').toString();
-    await eventually(
+    await until(
       async () =>
         (await get(CONFIGMAPS, 'alpha-validator-peers'))!.data!['permissioned-nodes.json']!.includes(publicKey),
       "the member is in the validator's list of allowed peers",
@@ -292,13 +282,10 @@ describe('a manually edited or deleted child', () => {
     // A forged generation annotation must not prevent the restore.
     const metadata = { annotations: { [GENERATION_ANNOTATION]: '99' } };
     await client.patch(STATEFULSETS, { namespace, name: 'alpha-validator' }, { metadata, spec: { replicas: 0 } });
-    await eventually(
-      async () => (await get(STATEFULSETS, 'alpha-validator'))!.spec.replicas === 1,
-      'replicas are 1 again',
-    );
+    await until(async () => (await get(STATEFULSETS, 'alpha-validator'))!.spec.replicas === 1, 'replicas are 1 again');
     const policy = (await get(NETWORKPOLICIES, 'alpha-validator'))!;
     await client.delete(NETWORKPOLICIES, { namespace, name: 'alpha-validator' });
-    await eventually(async () => {
+    await until(async () => {
       const now = await get(NETWORKPOLICIES, 'alpha-validator');
       return now !== undefined && now.metadata.uid !== policy.metadata.uid;
     }, 'the policy exists again');
@@ -339,7 +326,7 @@ describe('a validator with a running pod', () => {
     expect((await waitForReason('alpha-validator', 'Serving')).status).toBe('True');
     const { status } = (await get(QUORUMNODES, 'alpha-validator'))!;
     expect(status).toMatchObject({ peers: 3, validator: true, lastBlock: { number: 1000 } });
-    await eventually(() => calls.some((call) => /^admin_addPeer enode:/.test(call)), 'a missing peer is added');
+    await until(() => calls.some((call) => /^admin_addPeer enode:/.test(call)), 'a missing peer is added');
   });
 
   it('gets a new template, but restarts only with allow-halt when that would halt the chain', async () => {
@@ -347,7 +334,7 @@ describe('a validator with a running pod', () => {
     const before = await template();
     const cors = ['https://app.example.com'];
     await client.patch(QUORUMNODES, { namespace, name: 'alpha-validator' }, { spec: { rpc: { cors } } });
-    await eventually(async () => (await template()) !== before, 'the template names another configuration');
+    await until(async () => (await template()) !== before, 'the template names another configuration');
     fewValidators = true;
     await revision('two');
     const condition = await waitForReason('alpha-validator', 'RolloutWaiting');
@@ -356,7 +343,7 @@ describe('a validator with a running pod', () => {
 
     const annotations = { 'quorum-operator.io/allow-halt': 'true' };
     await client.patch(QUORUMNODES, { namespace, name: 'alpha-validator' }, { metadata: { annotations } });
-    await eventually(async () => (await get(PODS, 'alpha-validator-0')) === undefined, 'the pod is deleted', 30_000);
+    await until(async () => (await get(PODS, 'alpha-validator-0')) === undefined, 'the pod is deleted', 30_000);
   });
 });
 
@@ -382,7 +369,7 @@ describe('a member that switches to another Tessera', () => {
     await client.patch(QUORUMNODES, { namespace, name }, { spec: { tesseraRef: { name: 'trunk' } } });
     await waitForReason(name, 'TesseraNotReady');
     const after = await markTesseraReady('trunk');
-    const next = await eventually(async () => {
+    const next = await until(async () => {
       const now = await mounted();
       return now === old ? undefined : now;
     }, 'the next pod has a certificate of its own');
@@ -390,7 +377,7 @@ describe('a member that switches to another Tessera', () => {
 
     await client.delete(PODS, { namespace, name: `${name}-0` });
     await runPod(name, 'two');
-    await eventually(async () => (await get(SECRETS, old)) === undefined, `the unused Secret ${old} is deleted`);
+    await until(async () => (await get(SECRETS, old)) === undefined, `the unused Secret ${old} is deleted`);
     expect(await isIssuedBy(after, next!)).toBe(true);
   });
 });
@@ -422,7 +409,7 @@ describe('a restarted operator', () => {
     await operator.stop();
     const before = await recordedWrites();
     operator = await startController();
-    await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is watched');
+    await until(() => operator.deps.informers.isFollowing(namespace), 'the namespace is watched');
     await waitForNoWrites();
     expect((await recordedWrites()).slice(before.length)).toEqual([]);
   });

@@ -1,6 +1,7 @@
 import type { QuorumNode, QuorumNodeStatus } from '@quorum-operator/common/api/quorum-node.ts';
 import { isRestartRequested } from '@quorum-operator/common/api/restart-request.ts';
 import { enodeUrl } from '@quorum-operator/common/ethereum/node-key.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import { freshBlockLimit } from '../../domain/consensus/block-age.ts';
 import { withIssuerKeysCondition } from '../../domain/gateway/issuer-status.ts';
 import { withExposedCondition } from '../../domain/gateway-exposure/status.ts';
@@ -305,7 +306,7 @@ function lastBlock(observation: NodeObservation, ready: boolean): QuorumNodeStat
   if (previous && isFresh(observation) && ready === wasReady && age < LAST_BLOCK_SECONDS && age >= 0) return previous;
   return {
     number: observed.blockNumber,
-    time: new Date(observed.blockTime * 1000).toISOString().replace('.000Z', 'Z'),
+    time: timestamp(new Date(observed.blockTime * 1000)),
   };
 }
 

@@ -22,8 +22,9 @@ import { type ModulePlan, moduleFile, moduleMounts, moduleVolumes } from '../../
 import { moduleContainers } from '../../domain/gateway/module-containers.ts';
 import { pinSecretName, serviceTokenLabel, tokenLabel } from '../../domain/gateway/token-names.ts';
 import { secret } from '../../domain/gateway/volumes.ts';
+import { secretData } from '../../domain/pki/secrets.ts';
 import { childLabels } from '../../domain/workload/children/labels.ts';
-import { base64Values, manifest } from '../../domain/workload/children/manifest.ts';
+import { manifest } from '../../domain/workload/children/manifest.ts';
 import { policySpec } from '../../domain/workload/networking/network-policy.ts';
 import { podDefaults, SECRET_MODE } from '../../domain/workload/pod-template/security.ts';
 import { initSidecarContainer } from '../../domain/workload/pod-template/sidecar.ts';
@@ -95,7 +96,7 @@ export function checkConfig(
 
 /** Records rejected PINs. Also holds the Job's configuration, which contains the salt and fingerprints. */
 export function memorySecret(signer: HsmSigner, memory: PinMemory, config?: CheckConfig): Secret {
-  const data = base64Values({ [MEMORY_KEY]: JSON.stringify(memory), [CONFIG_KEY]: JSON.stringify(config ?? {}) });
+  const data = secretData({ [MEMORY_KEY]: JSON.stringify(memory), [CONFIG_KEY]: JSON.stringify(config ?? {}) });
   return manifest(head(signer, 'v1', 'Secret', checkNames.memory(signer.metadata.name)), { type: 'Opaque', data });
 }
 

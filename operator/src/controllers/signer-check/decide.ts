@@ -1,4 +1,5 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { HSM_DAEMON } from '@quorum-operator/common/base/names.ts';
 import {
   CHECK_STEPS,
@@ -67,17 +68,9 @@ function outcomeFromTermination({ message = '', reason, exitCode }: Terminated):
     `The check was interrupted (${reason ?? 'no reason given'}, exit code ${exitCode}).`,
     'See the log of the Job, and run the check again.',
   );
-  const progress = parseProgress(message);
+  const progress = checkProgressSchema.safeParse(parseJson(message)).data;
   if (!progress) return interrupted;
   return { pins: progress.pins, findings: [...progress.findings, ...(progress.complete ? [] : interrupted.findings)] };
-}
-
-function parseProgress(message: string): CheckProgress | undefined {
-  try {
-    return checkProgressSchema.parse(JSON.parse(message));
-  } catch {
-    return undefined;
-  }
 }
 
 export function reportOf({ metadata }: HsmSigner, found: readonly CheckFinding[], now: Date): CheckReport {

@@ -10,8 +10,8 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   prepareCluster,
@@ -40,7 +40,7 @@ const get = <T extends KubeObject>(type: ResourceType<T>, object: string, namesp
 const expose = (exposure: object | null) =>
   client.patch(TESSERANODES, { namespace: alpha, name }, { spec: { exposure } });
 const url = (expected: RegExp) =>
-  eventually(async () => {
+  until(async () => {
     const found = (await get(TESSERANODES, name))?.status?.url;
     return found !== undefined && expected.test(found) ? found : undefined;
   }, `status.url matches ${expected}`);
@@ -56,8 +56,8 @@ async function configOf(namespace: string): Promise<{ own: string; peers: string
 }
 
 async function expectUrlInUse(expected: string): Promise<void> {
-  await eventually(async () => (await configOf(alpha))?.own === expected, `its own URL is ${expected}`);
-  await eventually(
+  await until(async () => (await configOf(alpha))?.own === expected, `its own URL is ${expected}`);
+  await until(
     async () => (await configOf(bravo))?.peers.includes(expected),
     `the other Tessera has the peer ${expected}`,
   );
@@ -104,13 +104,13 @@ afterAll(async () => {
 describe('a Tessera exposed outside the cluster', () => {
   it("waits for its load balancer's address without blocking other Tesseras", async () => {
     await client.create(TESSERANODES, tesseraNode('alpha', { type: 'LoadBalancer' }));
-    const condition = await eventually(async () => {
+    const condition = await until(async () => {
       const found = getCondition((await get(TESSERANODES, name))?.status?.conditions, 'Ready');
       return found?.reason === 'ExposurePending' ? found : undefined;
     }, 'the TesseraNode reports ExposurePending');
     expect(condition.message).toMatch(new RegExp(`Service ${service} .*load balancer`));
     await client.create(TESSERANODES, tesseraNode('bravo'));
-    await eventually(() => get(STATEFULSETS, name, bravo), 'the other Tessera starts');
+    await until(() => get(STATEFULSETS, name, bravo), 'the other Tessera starts');
     expect(await get(STATEFULSETS, name)).toBeUndefined();
     expect((await get(SERVICES, service))!.spec).toMatchObject({
       type: 'LoadBalancer',
@@ -139,7 +139,7 @@ describe('a Tessera exposed outside the cluster', () => {
     const found = await url(/^https:\/\/tm\.alpha\.example:3[0-9]{4}\/$/);
     await expectUrlInUse(found);
     const port = Number(new URL(found).port);
-    const { clusterIP, ports } = await eventually(async () => {
+    const { clusterIP, ports } = await until(async () => {
       const { spec } = (await get(SERVICES, service))!;
       return spec.ports![0]!.port === port ? spec : undefined;
     }, 'the Service has the port of the URL');
@@ -151,9 +151,9 @@ describe('a Tessera exposed outside the cluster', () => {
 
   it('loses its external Service and ingress rule when exposure is removed', async () => {
     await expose(null);
-    await eventually(async () => !(await get(SERVICES, service)), 'the Service is gone');
+    await until(async () => !(await get(SERVICES, service)), 'the Service is gone');
     await expectUrlInUse(await url(/^https:\/\/tessera\..+\.svc\.cluster\.local:9000\/$/));
-    await eventually(async () => {
+    await until(async () => {
       const policy = JSON.stringify((await get(NETWORKPOLICIES, name))!.spec.ingress);
       return !policy.includes('198.51.100.0/24');
     }, 'the NetworkPolicy admits no remote range');

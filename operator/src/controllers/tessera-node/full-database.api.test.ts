@@ -3,10 +3,10 @@ import { labels } from '@quorum-operator/common/base/names.ts';
 import type { DatabaseState, TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { EVENTS, NAMESPACES, PODS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import {
   podOf,
@@ -18,7 +18,6 @@ import {
 } from '../../../test/workload/operator-testing.ts';
 import { GatewayClient } from '../../domain/gateway-client/client.ts';
 import { PairedStops } from '../../domain/rollout/paired-stops.ts';
-import { getCondition } from '../../runtime/conditions.ts';
 import { quorumNodeController } from '../quorum-node/controller.ts';
 import { tesseraNodeController } from './controller.ts';
 
@@ -33,14 +32,7 @@ let database: DatabaseState = { state: 'readOnly', message: 'it answered 500: No
 /** Offset added to the operator's clock. */
 let aheadSeconds = 0;
 
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
-const setStatus = (type: ResourceType, name: string, status: object) =>
-  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
-const becomes = (reason: string) =>
-  eventually(async () => {
-    const ready = getCondition((await get(TESSERANODES, 'box'))?.status?.conditions, 'Ready');
-    return ready?.reason === reason ? ready : undefined;
-  }, `the TesseraNode has reason ${reason}`);
+const { get, setStatus, becomes } = objectsIn(() => client, namespace);
 
 async function setRevision(updateRevision: string): Promise<void> {
   const { generation } = (await get(STATEFULSETS, 'box'))!.metadata;
@@ -100,7 +92,7 @@ beforeAll(async () => {
   const keys = [{ name: 'default', secretRef: { name: 'box-key', generate: true } }];
   await client.create(TESSERANODES, testMember(consortium, 'TesseraNode', 'box', { keys, database: { embedded: {} } }));
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  await eventually(() => get(STATEFULSETS, 'box'), 'the StatefulSet exists');
+  await until(() => get(STATEFULSETS, 'box'), 'the StatefulSet exists');
   await setRevision('one');
   await startPod('one');
 });
@@ -111,8 +103,8 @@ afterAll(async () => {
 });
 
 it('a TesseraNode with a full database is not Ready and emits a Warning event', async () => {
-  expect((await becomes('DatabaseNotWritable')).status).toBe('False');
-  await eventually(async () => {
+  expect((await becomes(TESSERANODES, 'box', 'DatabaseNotWritable')).status).toBe('False');
+  await until(async () => {
     const { items } = await client.list(EVENTS, { namespace });
     return items.some(({ type, reason }) => type === 'Warning' && reason === 'DatabaseNotWritable');
   }, 'the event exists');
@@ -121,19 +113,19 @@ it('a TesseraNode with a full database is not Ready and emits a Warning event', 
 it("a GoQuorum node starts although its Tessera's database is full", async () => {
   const spec = { role: 'Member', tesseraRef: { name: 'box' } };
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'member', spec));
-  await eventually(() => get(STATEFULSETS, 'member'), 'the StatefulSet of the node exists');
+  await until(() => get(STATEFULSETS, 'member'), 'the StatefulSet of the node exists');
 });
 
 it('a full database does not block a Tessera rollout', async () => {
   await setRevision('two');
-  await eventually(async () => (await get(PODS, 'box-0')) === undefined, 'the outdated pod is deleted');
-  await becomes('PodStarting');
+  await until(async () => (await get(PODS, 'box-0')) === undefined, 'the outdated pod is deleted');
+  await becomes(TESSERANODES, 'box', 'PodStarting');
   await startPod('two');
-  await becomes('DatabaseNotWritable');
+  await becomes(TESSERANODES, 'box', 'DatabaseNotWritable');
 });
 
 it('a TesseraNode becomes Ready when its database accepts writes again', async () => {
   database = { state: 'reachable' };
   aheadSeconds += 30;
-  await becomes('Serving');
+  await becomes(TESSERANODES, 'box', 'Serving');
 });

@@ -1,3 +1,4 @@
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { PodTemplateSpec, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
@@ -41,7 +42,7 @@ export function readNodesCa(
     };
     return { kind: 'usable', rotation, untrusting: untrusting(deps, state.current, workload) };
   } catch (error) {
-    return { kind: 'unusable', problem: `cannot be used: ${error instanceof Error ? error.message : String(error)}` };
+    return { kind: 'unusable', problem: `cannot be used: ${messageOf(error)}` };
   }
 }
 

@@ -12,11 +12,12 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Condition, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { untilCached } from '../../../test/kube/cached.ts';
+import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import {
   podOf,
@@ -58,14 +59,11 @@ function start(): Promise<TestOperator> {
   ]);
 }
 
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
-const patch = (type: ResourceType, name: string, change: object) => client.patch(type, { namespace, name }, change);
-const setStatus = (type: ResourceType, name: string, status: object) =>
-  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+const { get, setStatus, patch } = objectsIn(() => client, namespace);
 const peersFile = async (file: string): Promise<string | undefined> =>
   (await get(CONFIGMAPS, 'member-peers'))?.data?.[file];
 const isTerminating = async (name: string) => (await get(PODS, `${name}-0`))?.metadata.deletionTimestamp !== undefined;
-const terminates = (name: string) => eventually(() => isTerminating(name), `pod ${name}-0 terminates`);
+const terminates = (name: string) => until(() => isTerminating(name), `pod ${name}-0 terminates`);
 const keyEntry = (name: string) => ({ name, secretRef: { name: `${name}-key`, generate: true } });
 
 async function readyOf(type: ResourceType<QuorumNode | TesseraNode>, name: string): Promise<Condition | undefined> {
@@ -78,7 +76,7 @@ function reports(
   reason: string,
   term = '',
 ): Promise<unknown> {
-  return eventually(async () => {
+  return until(async () => {
     const ready = await readyOf(type, name);
     return ready?.reason === reason && ready.message.includes(term);
   }, `${name} reports ${reason} ${term}`);
@@ -91,7 +89,7 @@ async function reconcileWith(
   change: object,
 ): Promise<void> {
   const { metadata } = await patch(type, name, change);
-  await eventually(
+  await until(
     async () => (await readyOf(type, name))?.observedGeneration === metadata.generation,
     `${name} is reconciled`,
   );
@@ -105,7 +103,7 @@ async function setRevision(name: string, updateRevision: string): Promise<void> 
 /** Removes a terminating pod's finalizer, and creates the StatefulSet's next pod. */
 async function replacePod(name: string, revision: string): Promise<void> {
   if (await get(PODS, `${name}-0`)) await patch(PODS, `${name}-0`, { metadata: { finalizers: null } });
-  const pod = podOf(await eventually(() => get(STATEFULSETS, name), `StatefulSet ${name} exists`));
+  const pod = podOf(await until(() => get(STATEFULSETS, name), `StatefulSet ${name} exists`));
   const held = { ...pod.metadata.labels, 'controller-revision-hash': revision };
   await client.create(PODS, { ...pod, metadata: { ...pod.metadata, labels: held, finalizers: [KUBELET] } });
   await setRevision(name, revision);
@@ -156,10 +154,7 @@ it('keeps the pod template of a Tessera when an organization without Tessera joi
   const organizations = [...testConsortium(consortium).spec.organizations, { name: 'charlie' }];
   await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations } });
   const cached = () => operator.deps.informers.of(CONFIGMAPS).get({ namespace, name: 'members-ca' });
-  await eventually(
-    async () => certificatesOf(cached()?.data?.['ca.crt'] ?? '').length === 3,
-    'members-ca has the new CA',
-  );
+  await until(async () => certificatesOf(cached()?.data?.['ca.crt'] ?? '').length === 3, 'members-ca has the new CA');
   // The reconcile of this change sees the new CA.
   await reconcileWith(TESSERANODES, 'box', { spec: { keyRotation: { scheduleDays: 300 } } });
   expect((await get(STATEFULSETS, 'box'))!.spec.template).toEqual(before);
@@ -172,7 +167,7 @@ it("does not restart a single-pod Tessera while its node's rollout is paused", a
   await untilCached(operator, PODS, { namespace, name: 'box-0' });
   await setRevision('box', 'two');
   await reports(TESSERANODES, 'box', 'RolloutWaiting', 'spec.rollout.paused');
-  await eventually(async () => (await peersFile(HOLD_FILE)) === undefined, 'the node is not held');
+  await until(async () => (await peersFile(HOLD_FILE)) === undefined, 'the node is not held');
   expect([await isTerminating('box'), await isTerminating('member')]).toEqual([false, false]);
 });
 
@@ -193,7 +188,7 @@ it('stops geth before Tessera and holds it until the new Tessera is Ready, acros
   expect(await peersFile(HOLD_FILE)).toBe('box');
 
   await run('box', 'tessera');
-  await eventually(async () => (await peersFile(HOLD_FILE)) === undefined, 'the hold ends');
+  await until(async () => (await peersFile(HOLD_FILE)) === undefined, 'the hold ends');
   expect(await isTerminating('member')).toBe(false);
   await run('member', 'geth');
 });
@@ -202,7 +197,7 @@ it('releases geth when the change to the Tessera is reverted', async () => {
   await setRevision('box', 'three');
   await terminates('member');
   await setRevision('box', 'two');
-  await eventually(async () => (await peersFile(HOLD_FILE)) === undefined, 'the hold ends');
+  await until(async () => (await peersFile(HOLD_FILE)) === undefined, 'the hold ends');
   expect(await isTerminating('box')).toBe(false);
 });
 
@@ -214,7 +209,7 @@ it('gives gateways the new default sender, and relays Q2T, when a key is forgott
     metadata: { annotations: { [FORGET_KEY_ANNOTATION]: 'first' } },
     spec: { keys: [keyEntry('second')] },
   });
-  await eventually(async () => (await sender()) !== old, 'the sender changes');
+  await until(async () => (await sender()) !== old, 'the sender changes');
   expect(await sender()).toBe(secretText(await get(SECRETS, 'second-key'), 'publicKey'));
   const configuration = await get(SECRETS, configSecretNameOf((await get(STATEFULSETS, 'box'))!.spec.template)!);
   const { q2tRelay } = JSON.parse(secretText(configuration, 'companion.json')!);

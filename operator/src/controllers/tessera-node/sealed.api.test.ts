@@ -15,11 +15,11 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { objectsIn } from '../../../test/kube/objects.ts';
 import {
   podOf,
   prepareCluster,
@@ -29,7 +29,6 @@ import {
   testMember,
 } from '../../../test/workload/operator-testing.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
-import { getCondition } from '../../runtime/conditions.ts';
 import { tesseraNodeController } from './controller.ts';
 
 const unique = Date.now().toString(36);
@@ -42,15 +41,8 @@ const sealingKey = publicKey.export({ format: 'pem', type: 'spki' }).toString();
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
-const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
-  eventually(() => get(type, name), `${type.kind} ${name} exists`);
+const { get, exists, becomes } = objectsIn(() => client, namespace);
 const statusOf = async () => (await get(TESSERANODES, 'vault'))?.status;
-const becomes = (reason: string) =>
-  eventually(async () => {
-    const condition = getCondition((await statusOf())?.conditions, 'Ready');
-    return condition?.reason === reason ? condition : undefined;
-  }, `TesseraNode has reason ${reason}`);
 const annotate = (value: string) =>
   client.patch(
     TESSERANODES,
@@ -86,10 +78,10 @@ describe('a sealed key', () => {
       TESSERANODES,
       testMember(consortium, 'TesseraNode', 'vault', { keys, database: { embedded: {} } }),
     );
-    expect((await becomes('SignerNotFound')).message).toContain('alpha-signer');
+    expect((await becomes(TESSERANODES, 'vault', 'SignerNotFound')).message).toContain('alpha-signer');
     const signer = { keys: [{ name: 'main' }], database: { provision: {} } };
     await client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', 'alpha-signer', signer));
-    expect((await becomes('SealingKeyNotReady')).message).toContain('alpha-signer');
+    expect((await becomes(TESSERANODES, 'vault', 'SealingKeyNotReady')).message).toContain('alpha-signer');
     expect(await get(SECRETS, 'vault-default-sealed')).toBeUndefined();
   });
 
@@ -114,7 +106,7 @@ describe('a sealed key', () => {
     const { key, sealed } = opened(secret, 'default');
     expect(sealed).toMatchObject({ organization: 'alpha', tesseraNode: 'vault', name: 'default' });
     await exists(STATEFULSETS, 'vault');
-    await eventually(async () => (await statusOf())?.keys?.length === 1, 'the status lists the key');
+    await until(async () => (await statusOf())?.keys?.length === 1, 'the status lists the key');
     // No object that the operator wrote contains the plaintext key.
     const [one, two] = [key.toString('base64'), key.toString('hex')];
     for (const type of [SECRETS, STATEFULSETS, NETWORKPOLICIES, TESSERANODES, EVENTS]) {
@@ -148,7 +140,7 @@ describe('rotation of a sealed key', () => {
     await annotate('first');
     const secret = await exists(SECRETS, 'vault-default-sealed-g2');
     const { sealed } = opened(secret, 'default-g2');
-    const { publicKeys, keys } = await eventually(async () => {
+    const { publicKeys, keys } = await until(async () => {
       const status = await statusOf();
       return status?.publicKeys?.length === 2 ? status : undefined;
     }, 'the status lists both keys');
@@ -157,7 +149,7 @@ describe('rotation of a sealed key', () => {
       { name: 'default-g2', current: true, source: 'hsmSealed', createdAt: expect.any(String) },
       { name: 'default', current: false },
     ]);
-    await eventually(async () => (await configName()) !== config, 'the pod template has a new configuration');
+    await until(async () => (await configName()) !== config, 'the pod template has a new configuration');
     const { items } = await client.list(EVENTS, { namespace });
     expect(items.some(({ reason }) => reason === 'KeyRotated')).toBe(true);
   });
@@ -165,19 +157,19 @@ describe('rotation of a sealed key', () => {
   it('generates one key per annotation value, even after an operator restart', async () => {
     await operator.stop();
     operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [tesseraNodeController]);
-    await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is followed');
+    await until(() => operator.deps.informers.isFollowing(namespace), 'the namespace is followed');
     await annotate('second');
     await exists(SECRETS, 'vault-default-sealed-g3');
-    await eventually(async () => (await statusOf())?.keys?.length === 3, 'the status lists three keys');
+    await until(async () => (await statusOf())?.keys?.length === 3, 'the status lists three keys');
     expect(await get(SECRETS, 'vault-default-sealed-g4')).toBeUndefined();
   });
 
   it('reports a deleted key as lost, and neither regenerates nor rotates it until it is restored', async () => {
     const secret = (await get(SECRETS, 'vault-default-sealed'))!;
     await client.delete(SECRETS, { namespace, name: secret.metadata.name });
-    expect((await becomes('KeyLost')).message).toContain('vault-default-sealed');
+    expect((await becomes(TESSERANODES, 'vault', 'KeyLost')).message).toContain('vault-default-sealed');
     await annotate('third');
-    await becomes('KeyLost');
+    await becomes(TESSERANODES, 'vault', 'KeyLost');
     expect(await get(SECRETS, 'vault-default-sealed')).toBeUndefined();
     expect(await get(SECRETS, 'vault-default-sealed-g4')).toBeUndefined();
     const { name, labels: kept } = secret.metadata;

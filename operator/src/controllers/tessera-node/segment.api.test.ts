@@ -1,7 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import {
@@ -17,11 +15,12 @@ import {
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { objectsIn } from '../../../test/kube/objects.ts';
 import {
   podOf,
   prepareCluster,
@@ -31,7 +30,6 @@ import {
   testMember,
 } from '../../../test/workload/operator-testing.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
-import { getCondition } from '../../runtime/conditions.ts';
 import { quorumNodeController } from '../quorum-node/controller.ts';
 import { tesseraNodeController } from './controller.ts';
 
@@ -44,16 +42,7 @@ const operatorNamespace = `ts-operator-${unique}`;
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string, namespace = segment) =>
-  client.get(type, { namespace, name });
-const exists = <T extends KubeObject>(type: ResourceType<T>, name: string, namespace = segment) =>
-  eventually(() => get(type, name, namespace), `${type.kind} ${namespace}/${name} exists`);
-const becomes = (type: ResourceType<QuorumNode | TesseraNode>, name: string, reason: string, namespace = segment) =>
-  eventually(async () => {
-    const conditions = (await get(type, name, namespace))?.status?.conditions;
-    const condition = getCondition(conditions, 'Ready');
-    return condition?.reason === reason ? condition : undefined;
-  }, `${type.kind} ${name} has reason ${reason}`);
+const { get, exists, becomes } = objectsIn(() => client, segment);
 
 function tesseraNode(name: string, namespace: string, segmentOf: string): UntypedObject {
   const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
@@ -132,7 +121,7 @@ describe('a TesseraNode in a dedicated namespace', () => {
   it('lists the Tessera with its URL in the member directory of every namespace', async () => {
     const url = `https://box.${segment}.svc.cluster.local:9000/`;
     for (const namespace of [organizationNamespace, segment, `${consortium}-bravo`])
-      await eventually(async () => {
+      await until(async () => {
         const found = await get(CONFIGMAPS, `${consortium}-members`, namespace);
         return String(found?.data?.['members.json']).includes(url);
       }, `the directory in ${namespace} lists the Tessera`);
@@ -174,7 +163,7 @@ describe('a TesseraNode in a dedicated namespace', () => {
   it('blocks a later TesseraNode of the same name in the organization', async () => {
     // creationTimestamp, which decides which is older, has a resolution of one second.
     const createdAt = Date.parse((await get(TESSERANODES, 'box'))!.metadata.creationTimestamp!);
-    await eventually(() => Date.now() - createdAt > 1_000, 'a second later');
+    await until(() => Date.now() - createdAt > 1_000, 'a second later');
     await client.create(TESSERANODES, tesseraNode('box', organizationNamespace, 'Shared'));
     expect((await becomes(TESSERANODES, 'box', 'NameTaken', organizationNamespace)).message).toContain(
       `${segment}/box`,

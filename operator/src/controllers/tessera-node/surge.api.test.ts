@@ -11,10 +11,11 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import {
   podOf,
@@ -26,7 +27,6 @@ import {
 } from '../../../test/workload/operator-testing.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { PairedStops } from '../../domain/rollout/paired-stops.ts';
-import { getCondition } from '../../runtime/conditions.ts';
 import { PASSWORD_ANNOTATION, PASSWORD_RECORD_ANNOTATION } from './build/stateful-set.ts';
 import { tesseraNodeController } from './controller.ts';
 import { payloadAccess } from './payloads.ts';
@@ -47,9 +47,7 @@ const start = () =>
       return tesseraNodeController(deps, paired);
     },
   ]);
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
-const setStatus = (type: ResourceType, name: string, status: object) =>
-  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+const { get, setStatus, becomes } = objectsIn(() => client, namespace);
 
 /** Stands in for the StatefulSet controller: marks the current template as observed, with this revision name. */
 async function markObserved(updateRevision: string, name = 'box'): Promise<void> {
@@ -70,13 +68,7 @@ async function createServingPod(name: string, revision: string): Promise<Pod> {
 }
 
 const replicasBecome = (replicas: number) =>
-  eventually(async () => (await get(STATEFULSETS, 'box'))?.spec.replicas === replicas, `${replicas} replicas`);
-const becomes = (name: string, reason: string) =>
-  eventually(async () => {
-    const conditions = (await get(TESSERANODES, name))?.status?.conditions;
-    const condition = getCondition(conditions, 'Ready');
-    return condition?.reason === reason ? condition : undefined;
-  }, `TesseraNode ${name} has reason ${reason}`);
+  until(async () => (await get(STATEFULSETS, 'box'))?.spec.replicas === replicas, `${replicas} replicas`);
 
 /** Freezes the operator's StatefulSet cache at revision `two`. The returned function counts cache reads. */
 function stopCache(): () => number {
@@ -112,10 +104,10 @@ beforeAll(async () => {
   // Create the Consortium last, so that each Tessera starts with both in the directory.
   await client.create(CONSORTIUMS, testConsortium(consortium));
   for (const name of ['box', 'other']) {
-    await eventually(() => get(STATEFULSETS, name), `the StatefulSet of ${name} exists`);
+    await until(() => get(STATEFULSETS, name), `the StatefulSet of ${name} exists`);
     await createServingPod(`${name}-0`, 'one');
     await markObserved('one', name);
-    await becomes(name, 'Serving');
+    await becomes(TESSERANODES, name, 'Serving');
   }
 });
 
@@ -137,24 +129,24 @@ it('a single-replica Tessera has a second pod during its restart, across an oper
   for (const look of ['first', 'second']) {
     const last = reads();
     await client.patch(TESSERANODES, { namespace, name: 'box' }, { metadata: { labels: { look } } });
-    await eventually(() => reads() > last, 'another reconcile reads the cache');
+    await until(() => reads() > last, 'another reconcile reads the cache');
   }
   await operator.stop();
   operator = await start();
   await markObserved('two', 'other');
-  expect((await becomes('other', 'RolloutWaiting')).message).toMatch(/TesseraNode box.*restarting/);
+  expect((await becomes(TESSERANODES, 'other', 'RolloutWaiting')).message).toMatch(/TesseraNode box.*restarting/);
   await createServingPod('box-1', 'two');
   expect((await get(PODS, 'box-0'))?.metadata.uid).toBe(old.metadata.uid);
 
   await markObserved('two');
-  await eventually(async () => (await get(PODS, 'box-0')) === undefined, 'the outdated pod is deleted');
+  await until(async () => (await get(PODS, 'box-0')) === undefined, 'the outdated pod is deleted');
   expect((await get(STATEFULSETS, 'box'))!.spec.replicas).toBe(2);
   await createServingPod('box-0', 'two');
   await replicasBecome(1);
 
   await client.delete(PODS, { namespace, name: 'box-1' });
   await markObserved('two');
-  await becomes('box', 'Serving');
+  await becomes(TESSERANODES, 'box', 'Serving');
   const { spec, metadata } = (await get(STATEFULSETS, 'box'))!;
   expect(spec.replicas).toBe(1);
   // Scaled to two replicas and back exactly once.
@@ -170,18 +162,18 @@ it('a new key becomes the sender only after every pod has it, across an operator
     };
   };
   const become = (expected: string[]) =>
-    eventually(async () => {
+    until(async () => {
       const { starts, published } = await keys();
       return `${starts}` === `${expected}` && `${published}` === `${expected}`;
     }, `the keys are ${expected}`);
   // The other Tessera has been waiting for its turn since the previous test.
-  await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the other Tessera restarts');
+  await until(async () => (await get(PODS, 'other-0')) === undefined, 'the other Tessera restarts');
   await createServingPod('other-0', 'two');
-  await becomes('other', 'Serving');
+  await becomes(TESSERANODES, 'other', 'Serving');
   const [old] = (await keys()).starts as [string];
   const rotation = { 'quorum-operator.io/rotate-key': 'now' };
   await client.patch(TESSERANODES, { namespace, name: 'box' }, { metadata: { annotations: rotation } });
-  const secret = await eventually(() => get(SECRETS, 'box-key-g2'), 'the new key exists');
+  const secret = await until(() => get(SECRETS, 'box-key-g2'), 'the new key exists');
   const newKey = secretText(secret, 'publicKey')!;
   await become([old, newKey]);
 
@@ -191,7 +183,7 @@ it('a new key becomes the sender only after every pod has it, across an operator
   await operator.stop();
   operator = await start();
   await markObserved('three');
-  await eventually(async () => (await get(PODS, 'box-0')) === undefined, 'the pod without the new key is deleted');
+  await until(async () => (await get(PODS, 'box-0')) === undefined, 'the pod without the new key is deleted');
   expect((await keys()).starts).toEqual([old, newKey]);
   await createServingPod('box-0', 'three');
   await become([newKey, old]);
@@ -202,16 +194,13 @@ it('two pods stop together when their database changes', async () => {
   const before = payloadAccess(await template())!.database;
   const spec = { replicas: 2, database: { postgres: { host: 'other.data.svc' } } };
   await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec });
-  await eventually(
-    async () => payloadAccess(await template())!.database !== before,
-    'the template has the new database',
-  );
+  await until(async () => payloadAccess(await template())!.database !== before, 'the template has the new database');
   await markObserved('four');
-  await eventually(async () => {
+  await until(async () => {
     const pods = await Promise.all(['box-0', 'box-1'].map((name) => get(PODS, name)));
     return pods.every((pod) => pod === undefined);
   }, 'both pods are deleted');
-  await eventually(async () => {
+  await until(async () => {
     const { items } = await client.list(EVENTS, { namespace });
     return items.some(({ note }) => /^Restarting.*box-0.*box-1/.test(note ?? ''));
   }, 'an event names both pods');
@@ -219,27 +208,27 @@ it('two pods stop together when their database changes', async () => {
 
 it('a Tessera without a second pod and its node each wait while the other restarts', async () => {
   for (const name of ['box-0', 'box-1']) await createServingPod(name, 'four');
-  await becomes('box', 'Serving');
+  await becomes(TESSERANODES, 'box', 'Serving');
   const spec = { role: 'Member', tesseraRef: { name: 'other' } };
   const node = (await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'member', spec))) as QuorumNode;
   const pod = podOf((await get(STATEFULSETS, 'other'))!);
   const held = { ...pod.metadata.labels, [labels.component]: 'node', [labels.instance]: 'member' };
   await client.create(PODS, { ...pod, metadata: { ...pod.metadata, name: 'member-0', labels: held } });
-  await eventually(() => operator.deps.informers.of(PODS).get({ namespace, name: 'member-0' }), 'the pod is cached');
+  await until(() => operator.deps.informers.of(PODS).get({ namespace, name: 'member-0' }), 'the pod is cached');
 
   await markObserved('five', 'other');
-  expect((await becomes('other', 'RolloutWaiting')).message).toMatch(/node member\b.*restarting/);
+  expect((await becomes(TESSERANODES, 'other', 'RolloutWaiting')).message).toMatch(/node member\b.*restarting/);
   expect(await get(PODS, 'other-0')).toBeDefined();
   expect(paired.restartingTessera(node)).toBeUndefined();
 
   await setStatus(PODS, 'member-0', { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
-  await eventually(async () => (await get(PODS, 'other-0')) === undefined, 'the Tessera restarts', 30_000);
+  await until(async () => (await get(PODS, 'other-0')) === undefined, 'the Tessera restarts', 30_000);
   expect(paired.restartingTessera(node)).toBe('other');
 });
 
 it('does not renew its turn for a second pod that never appears while its node must not be stopped', async () => {
   await createServingPod('other-0', 'five');
-  await becomes('other', 'Serving');
+  await becomes(TESSERANODES, 'other', 'Serving');
   await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec: { replicas: 1 } });
   await replicasBecome(1);
   await client.delete(PODS, { namespace, name: 'box-1' });
@@ -249,7 +238,7 @@ it('does not renew its turn for a second pod that never appears while its node m
   const annotations = { 'quorum-operator.io/surge-since': new Date(Date.now() - 90_000).toISOString() };
   await client.patch(STATEFULSETS, { namespace, name: 'box' }, { metadata: { annotations } });
   await markObserved('six');
-  await becomes('box', 'RolloutWaiting');
+  await becomes(TESSERANODES, 'box', 'RolloutWaiting');
   expect((await get(STATEFULSETS, 'box'))!.metadata.annotations).toMatchObject(annotations);
 });
 
@@ -258,9 +247,9 @@ it('keeps updating a database certificate that the spec no longer uses, so that 
   const passwordSecretRef = { name: 'pg-password', key: 'password' };
   const database = { postgres: { certificate: null, passwordSecretRef } };
   await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec: { database } });
-  await becomes('box', 'DatabaseCredentialsNotFound');
+  await becomes(TESSERANODES, 'box', 'DatabaseCredentialsNotFound');
   await client.patch(SECRETS, key, { data: { 'ca.crt': '' } });
-  await eventually(async () => secretText(await get(SECRETS, key.name), 'ca.crt'), 'ca.crt is restored');
+  await until(async () => secretText(await get(SECRETS, key.name), 'ca.crt'), 'ca.crt is restored');
 });
 
 it('changes the pod template for a new password, but not for an upgrade or a rewritten Secret', async () => {
@@ -271,7 +260,7 @@ it('changes the pod template for a new password, but not for an upgrade or a rew
   const versionAfter = async (step: string): Promise<string | undefined> => {
     await client.patch(TESSERANODES, box, { spec: { pod: { labels: { step } } } });
     const metadata = async () => (await get(STATEFULSETS, 'box'))?.spec.template.metadata;
-    await eventually(async () => (await metadata())?.labels?.step === step, `the template has step ${step}`);
+    await until(async () => (await metadata())?.labels?.step === step, `the template has step ${step}`);
     return (await metadata())?.annotations?.[PASSWORD_ANNOTATION];
   };
   const { resourceVersion } = (await client.create(SECRETS, secret)).metadata;

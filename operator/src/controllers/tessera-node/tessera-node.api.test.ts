@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { CONSORTIUMS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
@@ -12,11 +11,13 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { Condition, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { objectsIn } from '../../../test/kube/objects.ts';
+import { settledWrites } from '../../../test/kube/writes.ts';
 import {
   OTHER_CLUSTER,
   podOf,
@@ -42,32 +43,12 @@ const operatorNamespace = `tn-operator-${unique}`;
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
-const becomes = (reason: string) =>
-  eventually(async () => {
-    const conditions = (await get(TESSERANODES, 'box'))?.status?.conditions;
-    const condition = getCondition(conditions, 'Ready');
-    return condition?.reason === reason ? condition : undefined;
-  }, `TesseraNode box has reason ${reason}`);
-const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
-  eventually(() => get(type, name), `${type.kind} ${name} exists`);
-const setStatus = (type: ResourceType, name: string, status: object) =>
-  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+const { get, exists, setStatus, becomes } = objectsIn(() => client, namespace);
 
 async function auditedWrites(): Promise<string[]> {
   return writes(await readAuditLog(apiServer().auditLog))
     .filter((entry) => entry.namespace?.startsWith(`${consortium}-`) || entry.name?.startsWith(consortium))
     .map(({ verb, resource, name }) => `${verb} ${resource} ${name}`);
-}
-
-async function untilIdle(): Promise<void> {
-  for (let last = -1, attempt = 0; attempt < 15; attempt++) {
-    const { length } = await auditedWrites();
-    if (length === last) return;
-    last = length;
-    await sleep(2000);
-  }
-  throw new Error(`still writing after 30 s: ${(await auditedWrites()).slice(-12).join('; ')}`);
 }
 
 const startController = () =>
@@ -92,13 +73,13 @@ describe('a TesseraNode', () => {
       TESSERANODES,
       testMember(consortium, 'TesseraNode', 'box', { keys, database: { embedded: {} } }),
     );
-    expect((await becomes('ConsortiumNotFound')).message).toContain(`Consortium ${consortium}`);
+    expect((await becomes(TESSERANODES, 'box', 'ConsortiumNotFound')).message).toContain(`Consortium ${consortium}`);
   });
 
   it('gets its key, configuration and StatefulSet when the Consortium appears', async () => {
     await client.create(CONSORTIUMS, testConsortium(consortium));
     const statefulSet = await exists(STATEFULSETS, 'box');
-    const { publicKeys, url } = (await eventually(async () => {
+    const { publicKeys, url } = (await until(async () => {
       const { status } = (await get(TESSERANODES, 'box'))!;
       return status?.publicKeys && status;
     }, 'the status has public keys')) as { publicKeys: string[]; url: string };
@@ -130,9 +111,9 @@ describe('a TesseraNode', () => {
     const observedGeneration = statefulSet.metadata.generation;
     await setStatus(STATEFULSETS, 'box', { observedGeneration, updateRevision: 'one', replicas: 1 });
     await setStatus(PODS, 'box-0', { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
-    await becomes('Serving');
+    await becomes(TESSERANODES, 'box', 'Serving');
     await setStatus(STATEFULSETS, 'box', { observedGeneration, updateRevision: 'two', replicas: 1 });
-    await eventually(async () => {
+    await until(async () => {
       const now = await get(PODS, 'box-0');
       return (
         now === undefined || now.metadata.deletionTimestamp !== undefined || now.metadata.uid !== created.metadata.uid
@@ -143,10 +124,10 @@ describe('a TesseraNode', () => {
   it('stalls when its key is lost, and does not regenerate the key', async () => {
     const key = (await get(SECRETS, 'box-key'))!;
     await client.delete(SECRETS, { namespace, name: 'box-key' });
-    expect((await becomes('KeyLost')).message).toContain('box-key');
+    expect((await becomes(TESSERANODES, 'box', 'KeyLost')).message).toContain('box-key');
     expect(await get(SECRETS, 'box-key')).toBeUndefined();
     await client.create(SECRETS, { ...key, metadata: { name: 'box-key', namespace, labels: key.metadata.labels! } });
-    await becomes('PodStarting');
+    await becomes(TESSERANODES, 'box', 'PodStarting');
   });
 
   it("starts rotating the nodes' CA on request, and the next pod trusts both CAs", async () => {
@@ -154,14 +135,14 @@ describe('a TesseraNode', () => {
     const old = secretText(await caSecret(), 'tls.crt')!;
     const annotations = { [ROTATE_ANNOTATION]: 'one' };
     await client.patch(SECRETS, { namespace, name: 'box-nodes-ca' }, { metadata: { annotations } });
-    const trusted = await eventually(async () => {
+    const trusted = await until(async () => {
       const name = configSecretNameOf((await get(STATEFULSETS, 'box'))!.spec.template)!;
       const all = certificatesOf(secretText(await get(SECRETS, name), 'nodes-ca.crt') ?? '');
       return all.length === 2 ? all : undefined;
     }, 'the next pod trusts two CAs');
     expect(new Set(trusted)).toEqual(new Set([old, secretText(await caSecret(), 'next.crt')]));
     expect(secretText(await caSecret(), 'tls.crt')).toBe(old);
-    const { certificates } = await eventually(async () => {
+    const { certificates } = await until(async () => {
       const status = (await get(TESSERANODES, 'box'))!.status as { conditions: Condition[]; certificates: object[] };
       const rotating = getCondition(status.conditions, 'CertificatesValid')?.reason === 'AuthorityRotating';
       return rotating ? status : undefined;
@@ -178,7 +159,7 @@ describe('a TesseraNode', () => {
       spec: spec!,
     });
     await client.patch(TESSERANODES, { namespace, name: 'box' }, { spec: { storage: { size: '6Gi' } } });
-    await eventually(async () => {
+    await until(async () => {
       const { items } = await client.list(EVENTS, { namespace });
       return items.find(({ reason, note }) => reason === 'VolumeNotGrown' && /data-box-0.* 5Gi/.test(note ?? ''));
     }, 'an event reports the refused resize');
@@ -187,13 +168,10 @@ describe('a TesseraNode', () => {
   it('lets a refused size be lowered to that of the volume, and no further', async () => {
     const resize = (size: string) =>
       client.patch(TESSERANODES, { namespace, name: 'box' }, { spec: { storage: { size } } });
-    await eventually(
-      async () => (await get(TESSERANODES, 'box'))!.status!.volumeSize === '5Gi',
-      'the size is reported',
-    );
+    await until(async () => (await get(TESSERANODES, 'box'))!.status!.volumeSize === '5Gi', 'the size is reported');
     await expect(resize('4Gi')).rejects.toThrow(/spec\.storage\.size.*shrink/);
     await resize('5Gi');
-    await eventually(async () => {
+    await until(async () => {
       const { conditions, volumeSize } = (await get(TESSERANODES, 'box'))!.status!;
       return volumeSize === undefined && conditions!.every(({ reason }) => reason !== 'VolumeNotGrown');
     }, 'the status no longer reports the claim');
@@ -211,20 +189,20 @@ describe('a TesseraNode', () => {
     const spec = { containers: containers.with(0, { ...containers[0]!, resources }) };
     const released = await client.patch(STATEFULSETS, key, { spec: { template: { spec } } });
     operator = await startController();
-    await eventually(async () => (await warning()) === 'CpuDefaultsMissing', 'the status warns');
+    await until(async () => (await warning()) === 'CpuDefaultsMissing', 'the status warns');
     expect((await get(STATEFULSETS, 'box'))!.spec.template).toEqual(released.spec.template);
     await client.patch(TESSERANODES, key, { spec: { resources: { requests: { cpu: '100m' } } } });
-    await eventually(async () => (await warning()) === undefined, 'the warning is gone');
+    await until(async () => (await warning()) === undefined, 'the warning is gone');
     expect(await running()).toEqual({ ...resources, requests: { cpu: '100m' } });
   });
 
   it('causes no writes after an operator restart', async () => {
-    await untilIdle();
+    await settledWrites(auditedWrites, 30_000);
     await operator.stop();
     const before = (await auditedWrites()).length;
     operator = await startController();
-    await eventually(() => operator.deps.informers.isFollowing(namespace), 'the namespace is followed');
-    await untilIdle();
+    await until(() => operator.deps.informers.isFollowing(namespace), 'the namespace is followed');
+    await settledWrites(auditedWrites, 30_000);
     expect((await auditedWrites()).slice(before)).toEqual([]);
   });
 });

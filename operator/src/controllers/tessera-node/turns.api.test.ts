@@ -9,11 +9,11 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import {
   podOf,
@@ -43,13 +43,11 @@ const start = (sidecarImage: string = TEST_IMAGES.SIDECAR_IMAGE): Promise<TestOp
   startOperator(apiServer().kubeconfig, operatorNamespace, [
     (deps) => tesseraNodeController({ ...deps, now, config: { ...deps.config, sidecarImage } }),
   ]);
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
-const setStatus = (type: ResourceType, name: string, status: object) =>
-  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
+const { get, setStatus } = objectsIn(() => client, namespace);
 const cordon = (name: string, unschedulable = true) =>
   client.patch(NODES, { name: `${name}-${unique}` }, { spec: { unschedulable } });
 const reports = (name: string, pattern: RegExp) =>
-  eventually(async () => {
+  until(async () => {
     const ready = getCondition((await get(TESSERANODES, name))?.status?.conditions, 'Ready');
     return pattern.test(`${ready?.reason}: ${ready?.message}`);
   }, `TesseraNode ${name} reports ${pattern}`);
@@ -96,7 +94,7 @@ async function evictable(): Promise<string | undefined> {
 }
 
 const stopped = (names: readonly string[]) =>
-  eventually(async () => {
+  until(async () => {
     const pods = await Promise.all(names.map((name) => get(PODS, `${name}-0`)));
     return names.find((_, index) => pods[index]?.metadata.deletionTimestamp);
   }, `the pod of one of ${names} is deleted`);
@@ -106,7 +104,7 @@ async function release(image: string): Promise<void> {
   operator = await start(image);
   for (const name of NAMES) {
     const template = async () => JSON.stringify((await get(STATEFULSETS, name))!.spec.template);
-    await eventually(async () => (await template()).includes(image), `the template of ${name} has image ${image}`);
+    await until(async () => (await template()).includes(image), `the template of ${name} has image ${image}`);
   }
 }
 
@@ -129,7 +127,7 @@ beforeAll(async () => {
   }
   await client.create(CONSORTIUMS, testConsortium(consortium));
   for (const name of NAMES) {
-    await eventually(() => get(STATEFULSETS, name), `the StatefulSet of ${name} exists`);
+    await until(() => get(STATEFULSETS, name), `the StatefulSet of ${name} exists`);
     await markObserved(name, 'r1');
     await replacePod(name, ready());
     await reports(name, /^Serving/);
@@ -145,12 +143,12 @@ afterAll(async () => {
 describe('Tessera evictions', () => {
   it('a cordoned but undrained Kubernetes node passes the turn to one that is being deleted', async () => {
     await cordon('one');
-    await eventually(async () => (await evictable()) === 'one', 'the first pod may be evicted');
+    await until(async () => (await evictable()) === 'one', 'the first pod may be evicted');
     // Karpenter's finalizer keeps a deleted Node until its pods are evicted.
     await client.patch(NODES, { name: `two-${unique}` }, { metadata: { finalizers: ['karpenter.sh/termination'] } });
     await client.delete(NODES, { name: `two-${unique}` });
     aheadSeconds += 21;
-    await eventually(async () => (await evictable()) === 'two', 'the second pod may be evicted');
+    await until(async () => (await evictable()) === 'two', 'the second pod may be evicted');
     await reports('one', /^Serving: .*cordoned/);
   });
 
@@ -162,11 +160,11 @@ describe('Tessera evictions', () => {
     await reports('one', new RegExp(`until the pod of TesseraNode ${namespace}/two is scheduled`));
     expect(await evictable()).toBeUndefined();
     aheadSeconds += 301;
-    await eventually(async () => (await evictable()) === 'one', 'the next pod may be evicted');
+    await until(async () => (await evictable()) === 'one', 'the next pod may be evicted');
     await cordon('one', false);
     await client.patch(NODES, { name: `two-${unique}` }, { metadata: { finalizers: null } });
     await replacePod('two', ready());
-    await eventually(async () => (await evictable()) === undefined, 'no pod may be evicted');
+    await until(async () => (await evictable()) === undefined, 'no pod may be evicted');
   });
 
   it('a pod that is not Ready is evicted without a turn', async () => {

@@ -1,4 +1,5 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { StoreCheckResult, StoreFindings } from '@quorum-operator/common/contracts/backup-store-check.ts';
 import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
@@ -67,11 +68,7 @@ function outcomeOf(job: Job, pod: Pod | undefined): DestinationCheck['outcome'] 
 }
 
 function parse(message: string | undefined): StoreCheckResult | undefined {
-  try {
-    return JSON.parse(message ?? '') as StoreCheckResult;
-  } catch {
-    return undefined;
-  }
+  return parseJson(message ?? '') as StoreCheckResult | undefined;
 }
 
 /** A timestamped observation, or the error that prevented it. An absent reading means that nothing was checked yet. */

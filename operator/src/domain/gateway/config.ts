@@ -4,8 +4,9 @@ import type { GatewayConfig, GatewayConfigInput } from '@quorum-operator/common/
 import type { ReplacementRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { POLICIES_FILE } from '@quorum-operator/common/policies/document.ts';
+import { secretData } from '../pki/secrets.ts';
 import { shortHash, stableJson } from '../workload/children/hash.ts';
-import { base64Values, manifest } from '../workload/children/manifest.ts';
+import { manifest } from '../workload/children/manifest.ts';
 import { type NodeParent, nodeLabels } from '../workload/children/node-parent.ts';
 import { type ExternalListener, listenerConfig } from './external-listener.ts';
 import { daemonProcesses, type ModuleSettings, moduleFile } from './module.ts';
@@ -251,6 +252,6 @@ export function gatewayConfigSecret(parent: NodeParent, plan: GatewayPlan): Secr
       labels: { ...nodeLabels(parent), [GATEWAY_CONFIG_LABEL]: GATEWAY },
       owner: parent.owner,
     },
-    { type: 'Opaque', immutable: true, data: base64Values({ [`${GATEWAY}.json`]: stableJson(config) }) },
+    { type: 'Opaque', immutable: true, data: secretData({ [`${GATEWAY}.json`]: stableJson(config) }) },
   );
 }

@@ -1,3 +1,4 @@
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { IssuersFileEntry } from '@quorum-operator/common/contracts/issuers-file.ts';
 
 const ASYMMETRIC = new Set(['EC', 'RSA', 'OKP']);
@@ -6,13 +7,9 @@ const PRIVATE_MEMBERS = ['d', 'p', 'q', 'dp', 'dq', 'qi', 'oth', 'k'];
 
 /** Parses a JWK Set (RFC 7517). A problem names the entry and never quotes a value, which could be a private key. */
 export function readJwks(text: string, source: string): JwksReading {
-  let value: unknown;
-  try {
-    // trim() also removes a byte order mark.
-    value = JSON.parse(text.trim());
-  } catch {
-    return { kind: 'invalid', source, problem: 'it is not JSON' };
-  }
+  // trim() also removes a byte order mark.
+  const value = parseJson(text.trim());
+  if (value === undefined) return { kind: 'invalid', source, problem: 'it is not JSON' };
   const keys = (value as { keys?: unknown } | null)?.keys;
   if (!Array.isArray(keys)) return { kind: 'invalid', source, problem: 'it has no "keys" array' };
   if (keys.length === 0) return { kind: 'invalid', source, problem: 'its "keys" array is empty' };

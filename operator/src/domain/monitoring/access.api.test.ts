@@ -3,7 +3,7 @@ import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, NETWORKPOLICIES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { identifyCertificate } from '@quorum-operator/signer-sidecar/base/certificates.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
@@ -42,7 +42,7 @@ afterAll(async () => {
 it('each organization allows only the monitoring namespace to reach the ops port', async () => {
   for (const organization of ['alpha', 'bravo']) {
     const key = { namespace: `${name}-${organization}`, name: 'allow-monitoring' };
-    await eventually(async () => (await client.get(NETWORKPOLICIES, key)) !== undefined, 'the NetworkPolicy exists');
+    await until(async () => (await client.get(NETWORKPOLICIES, key)) !== undefined, 'the NetworkPolicy exists');
     const policy = await client.get(NETWORKPOLICIES, key);
     expect(policy!.spec.ingress).toEqual([
       {
@@ -56,7 +56,7 @@ it('each organization allows only the monitoring namespace to reach the ops port
 
 it('Prometheus gets a monitoring certificate that every organization accepts, and all of their CAs', async () => {
   const where = { namespace: operatorNamespace };
-  await eventually(async () => {
+  await until(async () => {
     const bundle = await client.get(CONFIGMAPS, { ...where, name: MONITORING_CA });
     return certificatesOf(String(bundle?.data?.['ca.crt'] ?? '')).length >= 2;
   }, 'both CAs are in the bundle');
@@ -66,7 +66,7 @@ it('Prometheus gets a monitoring certificate that every organization accepts, an
     const namespace = `${name}-${organization}`;
     const text = async (configMap: string) => {
       const found = async () => (await client.get(CONFIGMAPS, { namespace, name: configMap }))?.data?.['ca.crt'];
-      await eventually(async () => (await found()) !== undefined, `${configMap} exists`);
+      await until(async () => (await found()) !== undefined, `${configMap} exists`);
       return String(await found());
     };
     const trusted = { operatorCa: await text('operator-ca'), organizationCa: await text('organization-ca') };

@@ -1,6 +1,7 @@
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 import { type Ca, checkCa } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import { backdated, needsBackdating } from './backdate.ts';
 import { certificatesOf, inspect } from './inspect.ts';
 import { secretData, secretText, tlsPair } from './secrets.ts';
@@ -124,7 +125,7 @@ export function caPatch(secret: Secret, change: CaChange): object {
     case 'backdate':
       return patch({ [TRUSTED_ANNOTATION]: null }, secretData(backdatedCertificates(secret, change.at)));
     case 'markTrusted':
-      return patch({ [TRUSTED_ANNOTATION]: change.at ? seconds(change.at) : null });
+      return patch({ [TRUSTED_ANNOTATION]: change.at ? timestamp(change.at) : null });
     case 'switch':
       // The old key is dropped in the same write. Verifying what it signed needs only its certificate.
       return patch(
@@ -138,7 +139,7 @@ export function caPatch(secret: Secret, change: CaChange): object {
         },
       );
     case 'markUnused':
-      return patch({ [UNUSED_ANNOTATION]: change.at ? seconds(change.at) : null });
+      return patch({ [UNUSED_ANNOTATION]: change.at ? timestamp(change.at) : null });
     case 'finish':
       return patch({ [UNUSED_ANNOTATION]: null }, { [PREVIOUS_CERTIFICATE]: null });
   }
@@ -156,10 +157,6 @@ function backdatedCertificates(secret: Secret, now: Date): Record<string, string
       return [[certificate, backdated({ certificatePem, keyPem }, now)]];
     }),
   );
-}
-
-function seconds(at: Date): string {
-  return `${at.toISOString().slice(0, 19)}Z`;
 }
 
 function time(text: string | undefined): Date | undefined {

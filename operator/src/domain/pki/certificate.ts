@@ -1,3 +1,4 @@
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
@@ -157,7 +158,7 @@ async function issue(request: CertificateRequest, ca: IssuingCa, now: Date): Pro
     return leaf;
   } catch (error) {
     const { namespace, secretName } = request;
-    const cause = error instanceof Error ? error.message : String(error);
+    const cause = messageOf(error);
     throw new CaUnusableError(
       `Secret ${namespace}/${secretName} needs a new certificate, but issuing it failed: ${cause}`,
     );

@@ -1,6 +1,7 @@
 import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { timestamp } from '../../base/timestamp.ts';
 import { type CertificateView, certificatesValid } from './condition.ts';
 import { LIFETIME_ANNOTATION } from './lifetime.ts';
 import type { EnsuredCertificate } from './request.ts';
@@ -11,7 +12,7 @@ import { type UserCertificate, userCertificate } from './user-certificate.ts';
 const now = new Date('2026-03-01T00:00:00Z');
 const day = 86_400_000;
 const days = (count: number) => new Date(now.getTime() + count * day);
-const text = (time: Date) => `${time.toISOString().slice(0, 19)}Z`;
+const text = (time: Date) => timestamp(time);
 
 const issued = (secretName: string, end: number, renew = end * 0.6): EnsuredCertificate => ({
   secretName,

@@ -9,6 +9,8 @@ const requested = (text?: string) =>
 it.each([
   ['5m', 300 / 86_400],
   ['24h', 1],
+  ['1h30m', 1 / 16],
+  ['1w', 7],
   ['30d', 30],
   ['365d', 365],
 ])('accepts the lifetime %s', (text, days) => {
@@ -20,7 +22,7 @@ it('uses the default lifetime when the annotation is missing or empty', () => {
   expect(requested('')).toEqual({ kind: 'default' });
 });
 
-it.each(['4m', '366d', '1', 'h', '-1h', '1.5h', '1w', '99999999h'])(
+it.each(['4m', '366d', '1', 'h', '-1h', '299s', '53w', '99999999h'])(
   'refuses %s and states the allowed range',
   (text) => {
     expect(requested(text)).toMatchObject({ kind: 'invalid', message: expect.stringContaining('from 5m to 365d') });

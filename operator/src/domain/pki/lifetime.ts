@@ -1,3 +1,4 @@
+import { parseDuration } from '@quorum-operator/common/base/duration.ts';
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 
@@ -10,7 +11,6 @@ export const LIFETIME_ANNOTATION = `${GROUP}/certificate-life`;
 const DEFAULT_DAYS = 90;
 
 const DAY_SECONDS = 86_400;
-const UNITS: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: DAY_SECONDS };
 /** A shorter certificate would expire before the kubelet has synced its successor into each pod. */
 const SHORTEST_SECONDS = 300;
 const LONGEST_SECONDS = 365 * DAY_SECONDS;
@@ -23,8 +23,7 @@ export type RequestedLifetime =
 export function requestedLifetime(owner: Pick<KubeObject, 'metadata'> | undefined): RequestedLifetime {
   const text = owner?.metadata.annotations?.[LIFETIME_ANNOTATION];
   if (text === undefined || text === '') return { kind: 'default' };
-  const match = /^([0-9]{1,6})([mhd])$/.exec(text);
-  const seconds = match ? Number(match[1]) * UNITS[match[2]!]! : Number.NaN;
+  const seconds = parseDuration(text) ?? 0;
   if (seconds >= SHORTEST_SECONDS && seconds <= LONGEST_SECONDS) return { kind: 'days', days: seconds / DAY_SECONDS };
   const message = `annotation ${LIFETIME_ANNOTATION} is ${JSON.stringify(text.slice(0, 32))}. Set a lifetime from 5m to 365d, such as 24h or 30d. Until then, certificates are valid for ${DEFAULT_DAYS} days`;
   return { kind: 'invalid', message };

@@ -4,6 +4,7 @@ import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import type { Applier } from '../../runtime/apply.ts';
 import type { InformerView } from '../../runtime/informer.ts';
 import { manifest } from '../workload/children/manifest.ts';
@@ -69,7 +70,7 @@ export async function ensureOperatorCa(deps: OperatorCaDeps): Promise<OperatorCa
   const due = [client.renewAt.getTime(), stepped ? deps.now().getTime() : nextCheckAt(decision, deps.now())];
   return {
     caPem: ca.bundle ?? ca.certificatePem,
-    caNotAfter: `${inspect(ca.certificatePem).notAfter.toISOString().slice(0, 19)}Z`,
+    caNotAfter: timestamp(inspect(ca.certificatePem).notAfter),
     client,
     renewAt: new Date(Math.min(...due)),
   };

@@ -2,6 +2,7 @@ import { GROUP } from '@quorum-operator/common/base/names.ts';
 import type { CertificateSubject } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import type { Applier } from '../../runtime/apply.ts';
 import type { InformerView } from '../../runtime/informer.ts';
 import type { IssuingCa } from './ca.ts';
@@ -76,7 +77,7 @@ export function ensured(
 ): EnsuredCertificate {
   return {
     secretName,
-    notAfter: `${facts.notAfter.toISOString().slice(0, 19)}Z`,
+    notAfter: timestamp(facts.notAfter),
     renewAt,
     fingerprint: facts.fingerprint,
     trusts: trustedIn(trust),

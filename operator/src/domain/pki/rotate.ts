@@ -4,6 +4,7 @@ import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
+import { timestamp } from '../../base/timestamp.ts';
 import { type CaChange, caPatch } from './ca.ts';
 import type { RotationDecision } from './rotation.ts';
 
@@ -53,5 +54,5 @@ async function changeOf(decision: RotationDecision, commonName: string, now: Dat
 
 /** Gives each new CA a distinct subject, because some verifiers look up an issuer by name first. */
 function unitOf(now: Date): string {
-  return `since ${now.toISOString().slice(0, 19)}Z`;
+  return `since ${timestamp(now)}`;
 }

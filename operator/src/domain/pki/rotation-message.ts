@@ -1,3 +1,4 @@
+import { timestamp } from '../../base/timestamp.ts';
 import type { RotationDecision } from './rotation.ts';
 
 const MAX_NAMES = 3;
@@ -19,8 +20,8 @@ export function rotationSentence(subject: string, decision: RotationDecision): s
       return `${subject}: waiting for confirmation from ${named(reason.who)}`;
     case 'time':
       return phase === 'spreading'
-        ? `${subject}: the new CA is trusted throughout this cluster and starts issuing at ${seconds(at!)}`
-        : `${subject}: the old CA is no longer in use and stays trusted until ${seconds(at!)}`;
+        ? `${subject}: the new CA is trusted throughout this cluster and starts issuing at ${timestamp(at!)}`
+        : `${subject}: the old CA is no longer in use and stays trusted until ${timestamp(at!)}`;
   }
 }
 
@@ -38,8 +39,4 @@ const steps: Record<Exclude<RotationDecision['kind'], 'rest' | 'wait'>, string> 
 export function named(names: readonly string[]): string {
   const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
   return `${names.slice(0, MAX_NAMES).join(', ')}${more}`;
-}
-
-function seconds(at: Date): string {
-  return `${at.toISOString().slice(0, 19)}Z`;
 }

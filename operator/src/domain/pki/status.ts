@@ -1,3 +1,4 @@
+import { timestamp } from '../../base/timestamp.ts';
 import type { EnsuredCertificate } from './request.ts';
 import type { UserCertificate } from './user-certificate.ts';
 
@@ -27,19 +28,15 @@ export function certificateEntries(
   known?: readonly CertificateStatus[],
 ): CertificateStatus[] | undefined {
   const provided = userCertificates.flatMap((one): CertificateStatus[] =>
-    one.kind === 'usable' ? [{ name: one.secretName, notAfter: seconds(one.notAfter) }] : [],
+    one.kind === 'usable' ? [{ name: one.secretName, notAfter: timestamp(one.notAfter) }] : [],
   );
   const names = new Set(userCertificates.map(({ secretName }) => secretName));
   const issued =
     certificates?.map(({ secretName, notAfter, renewAt }) => ({
       name: secretName,
       notAfter,
-      renewAt: seconds(renewAt),
+      renewAt: timestamp(renewAt),
     })) ?? known?.filter(({ name }) => !names.has(name));
   if (!issued && userCertificates.length === 0) return undefined;
   return [...(issued ?? []), ...provided].sort((a, b) => (a.name < b.name ? -1 : 1));
-}
-
-function seconds(time: Date): string {
-  return `${time.toISOString().slice(0, 19)}Z`;
 }

@@ -3,6 +3,7 @@
  * therefore carry the same record, and a recreated resource is compared with it.
  */
 
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { GROUP, labels } from '@quorum-operator/common/base/names.ts';
 import { z } from 'zod';
 import { type Finding, stalled, waiting } from '../../runtime/finding.ts';
@@ -21,11 +22,7 @@ const recordsSchema = z.record(z.string(), z.record(z.string(), z.string()));
 
 /** Undefined if the annotation is missing or damaged. */
 function recordsOn({ metadata }: ObjectHead): Record<string, UsedKeys> | undefined {
-  try {
-    return recordsSchema.parse(JSON.parse(metadata.annotations?.[USED_KEYS_ANNOTATION] ?? ''));
-  } catch {
-    return undefined;
-  }
+  return recordsSchema.safeParse(parseJson(metadata.annotations?.[USED_KEYS_ANNOTATION] ?? '')).data;
 }
 
 const idOf = ({ kind, metadata }: ObjectHead): string => `${kind}/${metadata.name}`;

@@ -1,8 +1,10 @@
 /** Detects changes that a contract made to the validator set. GoQuorum's snapshots of past blocks do not show them. */
+
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { CHECKPOINT_BLOCKS, lastCheckpoint } from '@quorum-operator/common/ethereum/quorum.ts';
 import type { GatewayClient, GatewayTarget } from '../gateway-client/client.ts';
-import { hex, proposalsIn, type Seals, sealWindow } from './seals.ts';
+import { proposalsIn, type Seals, sealWindow } from './seals.ts';
 
 type Gateways = Pick<GatewayClient, 'consensus'>;
 

@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { extraData } from '@quorum-operator/common/ethereum/genesis.ts';
 import { describe, expect, it } from 'vitest';
 import type { GatewayTarget } from '../gateway-client/client.ts';
@@ -14,9 +15,9 @@ function chain(validators: string[], proposers: string[], extra?: string) {
         const number = params[0] === 'latest' ? proposers.length : Number(params[0]);
         const miner = proposers[number - 1];
         return {
-          number: `0x${number.toString(16)}`,
+          number: hex(number),
           hash: '0x',
-          timestamp: `0x${(1000 + 2 * number).toString(16)}`,
+          timestamp: hex(1000 + 2 * number),
           miner,
           extraData: extra,
         };

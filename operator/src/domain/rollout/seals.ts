@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import {
   isProposerOrderSettled,
   isProposerOrderStable,
@@ -130,5 +131,3 @@ export class BlockNotFoundError extends Error {
     super(`the node has no block ${number}`);
   }
 }
-
-export const hex = (value: number): string => `0x${value.toString(16)}`;

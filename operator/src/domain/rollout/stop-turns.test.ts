@@ -1,6 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
@@ -64,7 +65,7 @@ function gatewaysAt(blocks: readonly Block[], time: number) {
       const found = blocks[from - 1]!;
       if (method === 'istanbul_getValidators') return found.validators;
       if (method === 'eth_getBlockByNumber') {
-        return { number: `0x${from.toString(16)}`, hash: '0x', timestamp: found.time, miner: found.proposer };
+        return { number: hex(from), hash: '0x', timestamp: found.time, miner: found.proposer };
       }
       const sealerActivity: Record<string, number> = {};
       for (const { proposer } of blocks.slice(from - 1, to - 1)) sealerActivity[proposer] = 1;
@@ -73,7 +74,7 @@ function gatewaysAt(blocks: readonly Block[], time: number) {
   };
 }
 
-const named = (count: number) => Array.from({ length: count }, (_, index) => `0x${index.toString(16)}`);
+const named = (count: number) => Array.from({ length: count }, (_, index) => hex(index));
 
 /** Builds blocks up to time `until`, proposed in rotation. */
 function sealed(validators: readonly string[], until: number, period = PERIOD, count = 500): Block[] {

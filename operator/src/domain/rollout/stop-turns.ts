@@ -1,10 +1,11 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { timingInForce } from '../consensus/timing-in-force.ts';
 import type { GatewayClient, GatewayTarget } from '../gateway-client/client.ts';
 import { contractSelects, proposersChanged } from './contract-changes.ts';
 import { nextHaltedTurn, nextTurn, turnSeconds } from './pace.ts';
 import type { Turn } from './rules.ts';
-import { block, hex, type Seals } from './seals.ts';
+import { block, type Seals } from './seals.ts';
 
 type Gateways = Pick<GatewayClient, 'consensus'>;
 

@@ -1,6 +1,8 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { parseKeyPair } from '@quorum-operator/common/formats/key-file.ts';
 import { sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
@@ -129,7 +131,7 @@ function plainPublicKey(secret: Secret): Found {
     pair.privateKey.fill(0);
     return { publicKey: pair.publicKey };
   } catch (error) {
-    return { problem: (error as Error).message };
+    return { problem: messageOf(error) };
   }
 }
 
@@ -138,12 +140,8 @@ function sealedPublicKey(secret: Secret, { metadata, spec }: TesseraNode, name: 
   const item = `${name}.json`;
   const text = secretText(secret, item);
   if (text === undefined) return { problem: `it is missing ${item}` };
-  let input: unknown;
-  try {
-    input = JSON.parse(text);
-  } catch {
-    return { problem: `${item} is not JSON` };
-  }
+  const input = parseJson(text);
+  if (input === undefined) return { problem: `${item} is not JSON` };
   const parsed = sealedKeySchema.safeParse(input);
   if (!parsed.success) {
     const fields = [...new Set(parsed.error.issues.map((issue) => issue.path.join('.') || issue.code))];

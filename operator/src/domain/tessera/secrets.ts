@@ -3,7 +3,8 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { type SealedKey, sealKey } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Ca } from '@quorum-operator/common/formats/x509.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
-import { base64Values, manifest } from '../workload/children/manifest.ts';
+import { secretData } from '../pki/secrets.ts';
+import { manifest } from '../workload/children/manifest.ts';
 import { baseSecretName, KEY_LABEL, ROTATED_FOR_ANNOTATION } from './key-names.ts';
 import type { TesseraKey } from './keys.ts';
 import { type TesseraIdentity, type TesseraParent, tesseraLabels } from './parent.ts';
@@ -28,7 +29,7 @@ function keySecretOf(parent: TesseraIdentity, options: KeySecretOptions, texts: 
       labels: { ...tesseraLabels(parent), [KEY_LABEL]: lineage },
       annotations: { ...NO_PRUNE_MARKS, ...(request === undefined ? {} : { [ROTATED_FOR_ANNOTATION]: request }) },
     },
-    { type: 'Opaque', immutable: true, data: base64Values(texts) },
+    { type: 'Opaque', immutable: true, data: secretData(texts) },
   );
 }
 
@@ -76,7 +77,7 @@ export function databasePasswordSecret(parent: TesseraParent, password: string):
       labels: tesseraLabels(parent),
       annotations: NO_PRUNE_MARKS,
     },
-    { type: 'Opaque', data: base64Values({ password }) },
+    { type: 'Opaque', data: secretData({ password }) },
   );
 }
 
@@ -100,6 +101,6 @@ export function nodesCaSecret(parent: TesseraParent, ca: Ca): Secret {
       labels: tesseraLabels(parent),
       owner,
     },
-    { type: 'Opaque', data: base64Values({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem }) },
+    { type: 'Opaque', data: secretData({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem }) },
   );
 }

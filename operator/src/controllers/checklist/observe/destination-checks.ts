@@ -1,4 +1,5 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 import type { StoreFindings } from '@quorum-operator/common/contracts/backup-store-check.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
@@ -56,7 +57,7 @@ export async function observeDestination(
   try {
     if (isDue(newest, trigger, now)) await startCheck(deps, backup, trigger);
   } catch (error) {
-    return result?.reading ?? { at: now, error: (error as Error).message };
+    return result?.reading ?? { at: now, error: messageOf(error) };
   }
   return result?.reading;
 }

@@ -3,6 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { IngressProbeFindings } from '@quorum-operator/common/contracts/evidence.ts';
 import type { NetworkPolicy, Pod } from '@quorum-operator/common/kube/manifests.ts';
@@ -350,10 +351,6 @@ function podState(pod: Pod | undefined): string {
 }
 
 function parseFindings(text: string): IngressProbeFindings | undefined {
-  try {
-    const { open, closed } = JSON.parse(text) as IngressProbeFindings;
-    return Array.isArray(open) && Array.isArray(closed) ? { open, closed } : undefined;
-  } catch {
-    return undefined;
-  }
+  const { open, closed } = (parseJson(text) ?? {}) as Partial<IngressProbeFindings>;
+  return Array.isArray(open) && Array.isArray(closed) ? { open, closed } : undefined;
 }

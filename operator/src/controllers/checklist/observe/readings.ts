@@ -1,3 +1,4 @@
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import { MAX_AGE } from '../control.ts';
 
@@ -20,7 +21,7 @@ export class Readings {
     try {
       reading = { at: this.#now(), value: await load() };
     } catch (error) {
-      const failed: Reading<T> = { at: this.#now(), error: messageOf(error) };
+      const failed: Reading<T> = { at: this.#now(), error: messageOf(error).slice(0, 300) };
       const before = this.#cache.get(name)?.reading as Reading<T> | undefined;
       const good = before !== undefined && 'value' in before && this.#age(before.at) <= keepSeconds;
       reading = good ? before : failed;
@@ -46,8 +47,4 @@ export class Readings {
   #age(at: Date): number {
     return (this.#now().getTime() - at.getTime()) / 1000;
   }
-}
-
-function messageOf(error: unknown): string {
-  return (error instanceof Error ? error.message : String(error)).slice(0, 300);
 }

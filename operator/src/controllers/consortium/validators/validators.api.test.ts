@@ -4,7 +4,7 @@ import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, EVENTS, PODS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
   podOf,
@@ -69,17 +69,14 @@ beforeAll(async () => {
   consortium.spec.validators = [hostedValidator, remoteValidator];
   consortium.spec.organizations = [{ name: 'alpha' }, { name: 'echo', hosted: false, remote: {} }];
   await client.create(CONSORTIUMS, consortium);
-  await eventually(() => client.get(CONFIGMAPS, { namespace, name: `${name}-members` }), 'the directory exists');
+  await until(() => client.get(CONFIGMAPS, { namespace, name: `${name}-members` }), 'the directory exists');
   await client.create(QUORUMNODES, testMember(name, 'QuorumNode', NODE, { role: 'Validator' }));
-  const node = await eventually(async () => {
+  const node = await until(async () => {
     const found = await client.get(QUORUMNODES, { namespace, name: NODE });
     return found?.status?.address ? found : undefined;
   }, 'the QuorumNode has an address');
   chain.set = [node.status!.address!, remote.address].sort();
-  const statefulSet = await eventually(
-    () => client.get(STATEFULSETS, { namespace, name: NODE }),
-    'the StatefulSet exists',
-  );
+  const statefulSet = await until(() => client.get(STATEFULSETS, { namespace, name: NODE }), 'the StatefulSet exists');
   // No controller creates the default ServiceAccount here, and pods are rejected without it.
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await client.create(SERVICEACCOUNTS, account);
@@ -95,7 +92,7 @@ afterAll(async () => {
 
 it('a remote validator removed from the spec stays a peer until it is confirmed and voted out', async () => {
   await client.patch(CONSORTIUMS, { name }, { spec: { validators: [hostedValidator] } });
-  const needed = await eventually(condition, 'the Consortium reports the vote', 40_000);
+  const needed = await until(condition, 'the Consortium reports the vote', 40_000);
   expect(needed).toMatchObject({ status: 'False', reason: 'RemovalNeedsConfirmation' });
   expect(needed.message).toMatch(/\becho\b.* 1 of 2 /);
   expect(await entry()).toMatchObject({ validator: false, leaving: true });
@@ -103,13 +100,13 @@ it('a remote validator removed from the spec stays a peer until it is confirmed 
 
   const annotations = { 'quorum-operator.io/confirm-removal': remote.address };
   await client.patch(CONSORTIUMS, { name }, { metadata: { annotations } });
-  await eventually(async () => chain.proposals[remote.address] === false, 'the hosted validator votes');
+  await until(async () => chain.proposals[remote.address] === false, 'the hosted validator votes');
   expect(await entry()).toMatchObject({ leaving: true });
 
   chain.set = chain.set.filter((address) => address !== remote.address);
-  await eventually(async () => (await entry()) === undefined, 'the directory entry is removed', 20_000);
-  await eventually(async () => (await condition()) === undefined, 'the condition is removed', 20_000);
-  await eventually(async () => Object.keys(chain.proposals).length === 0, 'the proposal is discarded', 20_000);
+  await until(async () => (await entry()) === undefined, 'the directory entry is removed', 20_000);
+  await until(async () => (await condition()) === undefined, 'the condition is removed', 20_000);
+  await until(async () => Object.keys(chain.proposals).length === 0, 'the proposal is discarded', 20_000);
   await operator.deps.events.flush();
   const { items } = await client.list(EVENTS, { namespace: 'default' });
   const emitted = items.filter(({ regarding }) => regarding?.name === name).map(({ reason }) => reason);

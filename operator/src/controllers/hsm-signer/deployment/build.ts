@@ -40,9 +40,10 @@ import {
   signerVolumes,
 } from '../../../domain/gateway/volumes.ts';
 import { type SignerAccessInputs, signerPolicySpec } from '../../../domain/network/signer-policy.ts';
+import { secretData } from '../../../domain/pki/secrets.ts';
 import { tesseraStatesFile } from '../../../domain/tessera/network-states.ts';
 import { stableJson } from '../../../domain/workload/children/hash.ts';
-import { base64Values, manifest } from '../../../domain/workload/children/manifest.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
 import { sidecarContainer } from '../../../domain/workload/pod-template/sidecar.ts';
@@ -105,7 +106,7 @@ export function signerGatewaySecret(parent: SignerParent, plan: GatewayPlan): Se
   const metadata = head(parent, 'v1', 'Secret', gatewayConfigName(parent.name, signerConfig));
   return manifest(
     { ...metadata, labels: { ...metadata.labels, [GATEWAY_CONFIG_LABEL]: GATEWAY } },
-    { type: 'Opaque', immutable: true, data: base64Values({ [`${GATEWAY}.json`]: stableJson(signerConfig) }) },
+    { type: 'Opaque', immutable: true, data: secretData({ [`${GATEWAY}.json`]: stableJson(signerConfig) }) },
   );
 }
 

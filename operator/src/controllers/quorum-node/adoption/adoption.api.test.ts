@@ -10,7 +10,7 @@ import {
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { reportAdoption } from '../../../../test/adoption/testing.ts';
 import {
@@ -39,7 +39,7 @@ const statefulSet = (name: string) => client.get(STATEFULSETS, { namespace, name
 const jobs = async (name: string) =>
   (await client.list(JOBS, { namespace })).items.filter(({ metadata }) => metadata.name.startsWith(`${name}-adopt-`));
 const reason = (name: string, expected: string) =>
-  eventually(
+  until(
     async () => {
       const ready = await condition(name, 'Ready');
       return ready?.reason === expected ? ready : undefined;
@@ -54,7 +54,7 @@ beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController]);
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  await eventually(
+  await until(
     () => client.get(CONFIGMAPS, { namespace, name: `${consortium}-genesis` }),
     'the Consortium has prepared the namespace',
   );
@@ -109,14 +109,14 @@ describe('a node that adopts chain data', () => {
     const { config } = JSON.parse(genesis!.data!['genesis.json']!) as { config: object };
     const lines = [`declared=${hash}`, `found=${hash}`, 'head=0000000000000010', 'state=read'];
     await report('taken', [...lines, `config=${JSON.stringify(config)}`]);
-    const created = await eventually(() => statefulSet('taken'), 'the StatefulSet is created', 60_000);
+    const created = await until(() => statefulSet('taken'), 'the StatefulSet is created', 60_000);
     expect(created.spec.volumeClaimTemplates ?? []).toEqual([]);
     const { volumes, containers } = created.spec.template.spec;
     expect(volumes).toContainEqual({ name: 'data', persistentVolumeClaim: { claimName: 'old-data' } });
     const geth = containers?.find(({ name }) => name === 'geth');
     expect(geth?.volumeMounts).toContainEqual({ name: 'data', mountPath: '/data', subPath: 'quorum/data' });
     // The status is written after the StatefulSet is created.
-    await eventually(async () => (await node('taken'))?.status?.adoption, 'the status records the adoption');
+    await until(async () => (await node('taken'))?.status?.adoption, 'the status records the adoption');
     expect((await node('taken'))?.status).toMatchObject({
       address: key.address,
       adoption: { genesisHash: `0x${hash}`, block: 16 },
@@ -133,7 +133,7 @@ describe('a transition', () => {
       maxRequestTimeoutSeconds: 60,
     };
     await client.patch(CONSORTIUMS, { name: consortium }, { spec: { transitions: [transition] } });
-    const name = await eventually(
+    const name = await until(
       async () => {
         const { template } = (await statefulSet('taken'))!.spec;
         const volume = template.spec.volumes?.find((one) => one.name === 'genesis');

@@ -8,8 +8,8 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, JOBS, SECRETS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { reportAdoption } from '../../../../test/adoption/testing.ts';
 import {
@@ -45,8 +45,8 @@ let operator: TestOperator;
 
 const consortium = async () => (await client.get(CONSORTIUMS, { name }))!;
 const child = <T extends KubeObject>(type: ResourceType<T>, of: string) => client.get(type, { namespace, name: of });
-const until = (read: () => Promise<ResourceWithStatus | undefined>, type: string, reason: string) =>
-  eventually(
+const becomes = (read: () => Promise<ResourceWithStatus | undefined>, type: string, reason: string) =>
+  until(
     async () => {
       const condition = getCondition((await read())?.status?.conditions, type);
       return condition?.reason === reason ? condition.message : undefined;
@@ -88,7 +88,7 @@ beforeAll(async () => {
     validators: [{ organization: 'before', address: remote.address, enode }],
   };
   await client.create<UntypedObject>(CONSORTIUMS, { ...testConsortium(name), spec });
-  await until(consortium, 'GenesisReady', 'GenesisSourceNotFound');
+  await becomes(consortium, 'GenesisReady', 'GenesisSourceNotFound');
   await client.create(CONFIGMAPS, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name: 'source' } });
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
@@ -101,9 +101,9 @@ afterAll(async () => {
 it("accepts corrections of an import's chain ID and algorithm, and reads a UTF-16 source", async () => {
   const text = genesis({ alloc: undefined });
   await setSource(Buffer.from(`\uFEFF${text}`, 'utf16le'));
-  await until(consortium, 'GenesisReady', 'ChainIdMismatch');
+  await becomes(consortium, 'GenesisReady', 'ChainIdMismatch');
   await client.patch(CONSORTIUMS, { name }, { spec: { chainId: 1337 } });
-  await until(consortium, 'GenesisReady', 'ConsensusMismatch');
+  await becomes(consortium, 'GenesisReady', 'ConsensusMismatch');
   await client.patch(CONSORTIUMS, { name }, { spec: { consensus: { algorithm: 'IBFT' } } });
   await recorded(text);
   expect((await consortium()).status?.genesis?.consensus).toMatchObject([{ blockPeriodSeconds: 1 }]);
@@ -121,11 +121,11 @@ it('reports why a node key is invalid, and starts no node on a Fatal verdict', a
     QUORUMNODES,
     testMember(name, 'QuorumNode', 'taken', { role: 'Member', adopt: { claimName: 'old' } }),
   );
-  expect(await until(node, 'Ready', 'KeyInvalid')).toContain('prefix');
+  expect(await becomes(node, 'Ready', 'KeyInvalid')).toContain('prefix');
   await client.patch(SECRETS, secret, { stringData: { nodekey: `\uFEFF${key.nodekey} \r\n` } });
-  expect(await until(node, 'Ready', 'GenesisInvalid')).toContain('alloc');
+  expect(await becomes(node, 'Ready', 'GenesisInvalid')).toContain('alloc');
   await reportData();
-  await until(node, 'DataAdopted', 'DataAdopted');
+  await becomes(node, 'DataAdopted', 'DataAdopted');
   expect(await child(STATEFULSETS, 'taken')).toBeUndefined();
   expect((await consortium()).status?.genesis?.inUse).toBeUndefined();
 }, 120_000);
@@ -134,17 +134,17 @@ it('replaces the stored genesis on a correction and validates the data again', a
   const text = genesis({ config: { ...config, txnSizeLimit: 128 } });
   await setSource(Buffer.from(text));
   await recorded(text);
-  await until(node, 'Ready', 'DataUnderProof');
+  await becomes(node, 'Ready', 'DataUnderProof');
   expect((await node())?.status?.adoption).toBeUndefined();
   await reportData();
-  expect(await until(node, 'Ready', 'DataRefused')).toContain('txnSizeLimit');
+  expect(await becomes(node, 'Ready', 'DataRefused')).toContain('txnSizeLimit');
 });
 
 it('starts the refused node once a correct, compressed genesis is supplied', async () => {
   await setSource(gzipSync(large));
   await recorded(large);
   await reportData();
-  const { spec } = (await eventually(() => child(STATEFULSETS, 'taken'), 'the node starts', 45_000)).spec.template;
+  const { spec } = (await until(() => child(STATEFULSETS, 'taken'), 'the node starts', 45_000)).spec.template;
   expect((await consortium()).status?.genesis?.inUse).toBe(true);
   expect(spec.containers[0]?.args?.join(' ')).toMatch(/nodekey-clean.* --networkid 10 .* --istanbul.blockperiod 1/);
   expect(JSON.stringify(spec.initContainers)).toContain('gunzip');
@@ -157,7 +157,7 @@ it('starts the refused node once a correct, compressed genesis is supplied', asy
 
 it('reports but ignores a source change after the first start, and rejects changes to the spec', async () => {
   await setSource(Buffer.from(genesis()));
-  expect(await until(consortium, 'GenesisSourceMatches', 'GenesisSourceChanged')).toContain(sha256Hex(genesis()));
+  expect(await becomes(consortium, 'GenesisSourceMatches', 'GenesisSourceChanged')).toContain(sha256Hex(genesis()));
   await recorded(large);
   const changes = {
     chainId: 7,

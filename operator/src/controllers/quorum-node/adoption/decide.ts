@@ -1,5 +1,6 @@
 import type { ConsortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import { permissionsInForce } from '@quorum-operator/common/api/permissioning.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import {
   type SettingDifference,
   settingDifferences,
@@ -138,10 +139,6 @@ function describeDifference({ setting, declared, found }: SettingDifference): st
 }
 
 function parseObject(text: string): JsonObject | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(text);
+  return isObject(value) ? value : undefined;
 }

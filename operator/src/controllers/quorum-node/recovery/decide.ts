@@ -1,3 +1,4 @@
+import { backoff } from '@quorum-operator/common/base/backoff.ts';
 import { faultTolerance, quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 import { endOfRound } from '../../../domain/consensus/rounds.ts';
 import { haltedTurnsSeconds, nextHaltedTurn } from '../../../domain/rollout/pace.ts';
@@ -153,7 +154,7 @@ function nextStep(input: HaltInput, responding: readonly WatchedValidator[], new
     waits.push(EFFECT_SECONDS - since(lastStart));
   }
   if (lastStart !== undefined && survivors.length === 0) {
-    const effect = Math.max(60, 2 * maxRequestTimeoutSeconds) * 2 ** restartsOfAll;
+    const effect = backoff(restartsOfAll, Math.max(60, 2 * maxRequestTimeoutSeconds));
     waits.push(Math.max(effect, takesTurns ? haltedTurnsSeconds(validators.length) : 0) - since(lastStart));
   }
   const seconds = Math.ceil(Math.max(...waits));

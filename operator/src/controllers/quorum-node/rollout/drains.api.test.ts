@@ -1,6 +1,6 @@
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { PODDISRUPTIONBUDGETS } from '@quorum-operator/common/kube/resources.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import { DrainedNetwork, MEMBER, TESSERA, VALIDATORS, WORKLOADS } from '../../../../test/rollout/drained-network.ts';
@@ -22,7 +22,7 @@ const waitsFor = (name: string, cause: string) =>
 
 /** Retries the evictions, as a drain does, and returns those of the first round that had a success. */
 const drain = (names: readonly string[]): Promise<string[]> =>
-  eventually(
+  until(
     async () => {
       const evicted = await network.evict(names);
       return evicted.length > 0 ? evicted : undefined;

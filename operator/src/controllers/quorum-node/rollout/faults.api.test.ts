@@ -12,8 +12,8 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { FaultProxy, type RecordedRequest } from '@quorum-operator/common/test/fault-proxy.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import { SealingGateways } from '../../../../test/rollout/sealing-gateways-fixture.ts';
@@ -120,7 +120,7 @@ async function setImages(image: string): Promise<void> {
 
 /** Waits until both nodes serve with the image, then checks that each restarted once and never both at once. */
 async function complete(image: string, before: ReadonlyMap<string, number>): Promise<void> {
-  await eventually(() => isComplete(image), `both nodes run ${image}`, 90_000);
+  await until(() => isComplete(image), `both nodes run ${image}`, 90_000);
   expect(maxNodesDown, 'nodes without a pod at once').toBeLessThanOrEqual(1);
   for (const name of names) expect(createdPods.get(name)!.length - before.get(name)!, `restarts of ${name}`).toBe(1);
 }
@@ -145,10 +145,7 @@ beforeAll(async () => {
   proxy = await FaultProxy.start(apiServer().kubeconfig);
   const operator = await startProxiedOperator();
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  await eventually(
-    () => client.get(SECRETS, { namespace, name: 'alpha-validator-nodekey' }),
-    'the namespace is prepared',
-  );
+  await until(() => client.get(SECRETS, { namespace, name: 'alpha-validator-nodekey' }), 'the namespace is prepared');
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
   for (const [name, role] of Object.entries(NODES)) {
@@ -158,12 +155,12 @@ beforeAll(async () => {
     );
   }
   kubelet = simulateKubelet();
-  const address = await eventually(
+  const address = await until(
     async () => (await client.get(QUORUMNODES, { namespace, name: 'alpha-validator' }))?.status?.address as string,
     'the validator has an address',
   );
   gateways.own = address.toLowerCase();
-  await eventually(() => isComplete('test.local/quorum:1'), 'both nodes serve', 60_000);
+  await until(() => isComplete('test.local/quorum:1'), 'both nodes serve', 60_000);
   await operator.stop();
 });
 
@@ -217,7 +214,7 @@ describe('a rollout', () => {
       const before = restarts();
       const operator = await startProxiedOperator();
       await setImages('test.local/quorum:away');
-      await eventually(
+      await until(
         async () => names.some((name) => createdPods.get(name)!.length > before.get(name)!),
         'the first node is being restarted',
         60_000,

@@ -1,4 +1,5 @@
 import type { QuorumNodeStatus } from '@quorum-operator/common/api/quorum-node.ts';
+import { timestamp } from '../../../base/timestamp.ts';
 import type { Rollout } from '../../../domain/rollout/rules.ts';
 import type { NodeObservation } from '../observation.ts';
 import { imagesOf, isRolledBack, templateKey } from './roll-back.ts';
@@ -35,7 +36,7 @@ export function rolloutRecord(
   const failed = !ready && decision.kind === 'none' ? before?.failed : failure(observation, decision, before);
   return {
     phase,
-    since: same ? before.since : now.toISOString().replace(/\.\d{3}Z$/, 'Z'),
+    since: same ? before.since : timestamp(now),
     message: message.slice(0, 2048),
     ...(goodRevision ? { goodRevision } : {}),
     ...(failed ? { failed } : {}),

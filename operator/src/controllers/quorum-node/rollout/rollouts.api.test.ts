@@ -14,11 +14,12 @@ import {
   SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilCached } from '../../../../test/kube/cached.ts';
+import { objectsIn } from '../../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import { testClaim } from '../../../../test/quorum-node/claim.ts';
 import { SealingGateways } from '../../../../test/rollout/sealing-gateways-fixture.ts';
@@ -47,15 +48,12 @@ const gateways = new SealingGateways();
 let client: KubeClient;
 let operator: TestOperator;
 
-const get = <T extends KubeObject>(type: ResourceType<T>, name: string, where = namespace) =>
-  client.get(type, { namespace: where, name });
+const { get, setStatus } = objectsIn(() => client, namespace);
 const patch = (type: ResourceType, name: string, body: object) => client.patch(type, { namespace, name }, body);
-const setStatus = (type: ResourceType, name: string, status: object) =>
-  client.patch(type, { namespace, name }, { status }, { subresource: 'status' });
 const holder = async () => (await get(LEASES, leaseName(consortium), operatorNamespace))?.spec?.holderIdentity ?? '';
 const ready = async (name: string) => getCondition((await get(QUORUMNODES, name))?.status?.conditions, 'Ready');
 const waitForReason = (name: string, reason: string) =>
-  eventually(
+  until(
     async () => {
       const condition = await ready(name);
       return condition?.reason === reason ? condition : undefined;
@@ -113,11 +111,7 @@ const requestImage = (name: string, image: string) => patch(QUORUMNODES, name, {
 
 /** Waits until the node's turn puts the new image in its StatefulSet, then records the revision. */
 async function getsImage(name: string, image: string, revisionName: string): Promise<void> {
-  await eventually(
-    async () => (await imageOf(name)) === image,
-    `the StatefulSet of ${name} has image ${image}`,
-    30_000,
-  );
+  await until(async () => (await imageOf(name)) === image, `the StatefulSet of ${name} has image ${image}`, 30_000);
   await revision(name, revisionName);
 }
 
@@ -130,7 +124,7 @@ async function setImage(name: string, image: string, revisionName: string): Prom
 async function setPaused(paused: boolean): Promise<void> {
   await client.patch(CONSORTIUMS, { name: consortium }, { spec: { rollout: { paused } } });
   const cached = () => operator.deps.informers.of(CONSORTIUMS).get({ name: consortium });
-  await eventually(async () => cached()?.spec.rollout?.paused === paused, `the operator sees paused: ${paused}`);
+  await until(async () => cached()?.spec.rollout?.paused === paused, `the operator sees paused: ${paused}`);
 }
 
 shortenRequeues();
@@ -141,17 +135,17 @@ beforeAll(async () => {
   operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], gateways);
   await client.create(CONSORTIUMS, testConsortium(consortium));
   const nodeKey = { namespace, name: `${VALIDATOR}-nodekey` };
-  await eventually(() => client.get(SECRETS, nodeKey), 'the Consortium has prepared the namespace');
+  await until(() => client.get(SECRETS, nodeKey), 'the Consortium has prepared the namespace');
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', VALIDATOR, { role: 'Validator' }));
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', MEMBER, { role: 'Member' }));
-  await eventually(async () => {
+  await until(async () => {
     const statefulSets = await Promise.all([VALIDATOR, MEMBER].map((name) => get(STATEFULSETS, name)));
     return statefulSets.every((one) => one !== undefined);
   }, 'both StatefulSets exist');
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
   await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
   const address = async () => (await get(QUORUMNODES, VALIDATOR))?.status?.address;
-  gateways.own = (await eventually(address, 'the validator has an address')).toLowerCase();
+  gateways.own = (await until(address, 'the validator has an address')).toLowerCase();
   for (const name of [VALIDATOR, MEMBER]) {
     await revision(name, `${name}-one`);
     await createPod(name, running, `${name}-one`);
@@ -216,7 +210,7 @@ describe('a rollout', () => {
     for (const name of [VALIDATOR, MEMBER]) await waitForReason(name, 'RolloutPaused');
     await setPaused(false);
     await getsImage(MEMBER, 'test.local/quorum:2', `${MEMBER}-two`);
-    await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the member is stopped');
+    await until(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the member is stopped');
     expect(await holder()).toBe(`${namespace}/${MEMBER}`);
     expect(await get(PODS, `${VALIDATOR}-0`)).toBeDefined();
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:1');
@@ -224,7 +218,7 @@ describe('a rollout', () => {
     await waitForReason(MEMBER, 'Serving');
     expect(await rolloutOf(MEMBER)).toMatchObject({ phase: 'Complete', goodRevision: `${MEMBER}-two` });
     await getsImage(VALIDATOR, 'test.local/quorum:2', `${VALIDATOR}-two`);
-    await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
+    await until(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
   });
 
   it('a restarted operator completes the rollout', async () => {
@@ -259,7 +253,7 @@ describe('a rollout', () => {
     await waitForReason(VALIDATOR, 'RolloutPaused');
     gateways.silent = '';
     await setPaused(false);
-    await eventually(
+    await until(
       async () => (await ready(VALIDATOR))?.message.includes('UTC'),
       'the validator reports waiting for its turn',
       30_000,
@@ -267,7 +261,7 @@ describe('a rollout', () => {
     expect((await rolloutOf(VALIDATOR))?.message).toMatch(/\d\d:\d\d:\d\d to \d\d:\d\d:\d\d UTC/);
     expect(await imageOf(VALIDATOR)).toBe('test.local/quorum:2');
     gateways.silent = '0xd';
-    await eventually(
+    await until(
       async () => (await ready(VALIDATOR))?.message.includes('0xd'),
       'the validator reports waiting for 0xd',
       30_000,
@@ -292,7 +286,7 @@ describe('a rollout', () => {
   it('updates a failing node without waiting for its turn', async () => {
     await podStatus(VALIDATOR, crashing);
     await getsImage(VALIDATOR, 'test.local/quorum:3', `${VALIDATOR}-three`);
-    await eventually(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
+    await until(async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined, 'the validator is stopped', 30_000);
     await createPod(VALIDATOR, running, `${VALIDATOR}-three`);
     await waitForReason(VALIDATOR, 'Serving');
     gateways.silent = '';
@@ -304,12 +298,12 @@ describe('a rollout', () => {
     for (const name of [VALIDATOR, MEMBER]) await waitForReason(name, 'RolloutPaused');
     await setPaused(false);
     await getsImage(MEMBER, 'no:such', `${MEMBER}-bad`);
-    await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the member is stopped');
+    await until(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the member is stopped');
     await createPod(MEMBER, crashing, `${MEMBER}-bad`);
     expect((await waitForReason(MEMBER, 'RolloutFailed')).message).toContain('no:such');
     const conditions = (await get(QUORUMNODES, MEMBER))?.status?.conditions;
     expect(getCondition(conditions, 'Stalled')).toMatchObject({ status: 'True', reason: 'RolloutFailed' });
-    await eventually(
+    await until(
       async () => (await ready(VALIDATOR))?.message.includes(`member ${MEMBER} failed`),
       'the validator reports the failed member',
       30_000,
@@ -321,7 +315,7 @@ describe('a rollout', () => {
   it('reverts a validator whose pod was recreated with the image that failed on another node', async () => {
     await client.delete(PODS, { namespace, name: `${VALIDATOR}-0` });
     await createPod(VALIDATOR, crashing, `${VALIDATOR}-bad`);
-    await eventually(
+    await until(
       async () => (await get(PODS, `${VALIDATOR}-0`)) === undefined,
       'the pod with the failed image is gone',
       30_000,
@@ -334,7 +328,7 @@ describe('a rollout', () => {
 
   it('rolls back with onFailure RollBack, and reports the failure until the spec changes', async () => {
     await patch(QUORUMNODES, MEMBER, { spec: { rollout: { onFailure: 'RollBack' } } });
-    await eventually(
+    await until(
       async () => {
         const { template } = (await get(STATEFULSETS, MEMBER))!.spec;
         return template.spec.containers[0]?.image === 'test.local/quorum:2';
@@ -343,16 +337,16 @@ describe('a rollout', () => {
       30_000,
     );
     await revision(MEMBER, `${MEMBER}-two`);
-    await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the pod that failed is gone', 30_000);
+    await until(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the pod that failed is gone', 30_000);
     await createPod(MEMBER, running, `${MEMBER}-two`);
-    await eventually(async () => (await holder()) === '', 'the lock is released', 40_000);
+    await until(async () => (await holder()) === '', 'the lock is released', 40_000);
     expect((await waitForReason(MEMBER, 'RolledBack')).message).toContain('no:such');
     expect(await rolloutOf(MEMBER)).toMatchObject({ phase: 'RolledBack', goodRevision: `${MEMBER}-two` });
     expect((await ready(VALIDATOR))?.reason).toBe('RolloutWaiting');
     await setImage(VALIDATOR, 'test.local/quorum:3', `${VALIDATOR}-three`);
     await waitForReason(VALIDATOR, 'Serving');
     await setImage(MEMBER, 'test.local/quorum:3', `${MEMBER}-three`);
-    await eventually(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the next change is tried', 30_000);
+    await until(async () => (await get(PODS, `${MEMBER}-0`)) === undefined, 'the next change is tried', 30_000);
     await createPod(MEMBER, running, `${MEMBER}-three`);
     await waitForReason(MEMBER, 'Serving');
   });
@@ -362,10 +356,10 @@ describe('a restart request', () => {
   const uidOf = async (name: string) => (await get(PODS, `${name}-0`))?.metadata.uid;
   const request = (name: string, uid: string | null | undefined) =>
     patch(QUORUMNODES, name, { metadata: { annotations: { [RESTART_ANNOTATION]: uid } } });
-  const stopped = (name: string) => eventually(async () => !(await uidOf(name)), `${name} is stopped`, 30_000);
+  const stopped = (name: string) => until(async () => !(await uidOf(name)), `${name} is stopped`, 30_000);
 
   it('waits while another validator is not proposing, and can be withdrawn', async () => {
-    await eventually(async () => (await holder()) === '', 'the lock is released', 40_000);
+    await until(async () => (await holder()) === '', 'the lock is released', 40_000);
     gateways.silent = '0xd';
     const uid = await uidOf(VALIDATOR);
     await request(VALIDATOR, uid);
@@ -412,7 +406,7 @@ describe('a member with a higher memory limit', () => {
     await client.delete(PERSISTENTVOLUMECLAIMS, { namespace, name: claim });
     const rollout = { onFailure: 'RollBack', progressDeadlineSeconds: 60 };
     await patch(QUORUMNODES, MEMBER, { spec: { rollout, resources: { limits: { memory: '64Gi' } } } });
-    await eventually(async () => (await memory()) === '64Gi', 'the template has the new limit');
+    await until(async () => (await memory()) === '64Gi', 'the template has the new limit');
     await revision(MEMBER, `${MEMBER}-large`);
     expect((await waitForReason(MEMBER, 'RolloutWaiting')).message).toContain(claim);
     const { conditions } = (await get(QUORUMNODES, MEMBER))!.status!;
@@ -422,23 +416,23 @@ describe('a member with a higher memory limit', () => {
   });
 
   it('is rolled back if no pod appears by the deadline, and lets other nodes restart', async () => {
-    await eventually(async () => !(await get(PODS, `${MEMBER}-0`)), 'the pod is stopped', 30_000);
+    await until(async () => !(await get(PODS, `${MEMBER}-0`)), 'the pod is stopped', 30_000);
     await operator.stop();
     const lease = { namespace: operatorNamespace, name: leaseName(consortium) };
     await client.patch(LEASES, lease, { spec: { acquireTime: '2026-01-01T00:00:00.000000Z' } });
     operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController], gateways);
-    await eventually(async () => (await memory()) !== '64Gi', 'the template is restored', 60_000);
+    await until(async () => (await memory()) !== '64Gi', 'the template is restored', 60_000);
     await revision(MEMBER, `${MEMBER}-three`);
-    await eventually(async () => (await holder()) === '', 'the lock is released');
+    await until(async () => (await holder()) === '', 'the lock is released');
     await createPod(MEMBER, running, `${MEMBER}-three`);
     await waitForReason(MEMBER, 'RolledBack');
 
     const { uid } = (await get(PODS, `${VALIDATOR}-0`))!.metadata;
     await patch(QUORUMNODES, VALIDATOR, { metadata: { annotations: { [RESTART_ANNOTATION]: uid } } });
-    await eventually(async () => !(await get(PODS, `${VALIDATOR}-0`)), 'the validator restarts', 30_000);
+    await until(async () => !(await get(PODS, `${VALIDATOR}-0`)), 'the validator restarts', 30_000);
     await createPod(VALIDATOR, running, `${VALIDATOR}-three`);
     await patch(QUORUMNODES, MEMBER, { spec: { resources: null } });
-    await eventually(async () => {
+    await until(async () => {
       await revision(MEMBER, `${MEMBER}-three`);
       return (await ready(MEMBER))?.reason === 'Serving';
     }, 'the member serves');
@@ -451,7 +445,7 @@ describe('a cordoned Kubernetes node', () => {
 
   it('opens one disruption budget at a time', async () => {
     await client.patch(NODES, { name: KUBE_NODE }, { spec: { unschedulable: true } });
-    const opened = await eventually(
+    const opened = await until(
       async () =>
         (await Promise.all([VALIDATOR, MEMBER].map(async (name) => ((await allowed(name)) === 1 ? name : '')))).find(
           Boolean,
@@ -465,13 +459,13 @@ describe('a cordoned Kubernetes node', () => {
     expect((await ready(opened))?.status).toBe('True');
     // Stands in for the eviction of a drain.
     await client.delete(PODS, { namespace, name: `${opened}-0` });
-    await eventually(async () => (await allowed(opened)) === 0, 'the budget is closed');
+    await until(async () => (await allowed(opened)) === 0, 'the budget is closed');
     expect(await allowed(other)).toBe(0);
     await client.patch(NODES, { name: KUBE_NODE }, { spec: { unschedulable: false } });
     await untilCached(operator, NODES, { name: KUBE_NODE });
     await createPod(opened, running, `${opened}-three`);
     await waitForReason(opened, 'Serving');
-    await eventually(async () => (await holder()) === '', 'the lock is released', 40_000);
+    await until(async () => (await holder()) === '', 'the lock is released', 40_000);
     expect(await allowed(other)).toBe(0);
   });
 
@@ -481,9 +475,9 @@ describe('a cordoned Kubernetes node', () => {
       { name: KUBE_NODE },
       { spec: { taints: [{ key: 'karpenter.sh/disrupted', effect: 'NoSchedule' }] } },
     );
-    await eventually(async () => (await allowed(VALIDATOR)) === 1, "the validator's budget is open", 60_000);
+    await until(async () => (await allowed(VALIDATOR)) === 1, "the validator's budget is open", 60_000);
     gateways.silent = '0xd';
-    await eventually(async () => (await holder()) !== `${namespace}/${VALIDATOR}`, 'the lock is released', 30_000);
+    await until(async () => (await holder()) !== `${namespace}/${VALIDATOR}`, 'the lock is released', 30_000);
     expect(await allowed(VALIDATOR)).toBe(0);
     gateways.silent = '';
     await client.patch(NODES, { name: KUBE_NODE }, { spec: { taints: null } });
@@ -499,7 +493,7 @@ describe('a cordoned Kubernetes node', () => {
       );
       // After a plain cordon, the second opening would take three minutes.
       for (const expected of [1, 0, 1]) {
-        await eventually(async () => (await allowed(VALIDATOR)) === expected, `the budget allows ${expected}`, 90_000);
+        await until(async () => (await allowed(VALIDATOR)) === expected, `the budget allows ${expected}`, 90_000);
       }
       await client.patch(NODES, { name: KUBE_NODE }, { spec: { taints: null } });
     },

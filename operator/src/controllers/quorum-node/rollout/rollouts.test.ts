@@ -1,5 +1,6 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
 import { PODDISRUPTIONBUDGETS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
@@ -29,7 +30,7 @@ function gatewaysOf(proposers: readonly string[]) {
   const responses: Record<string, unknown> = {
     istanbul_getValidators: validators,
     istanbul_status: { sealerActivity: Object.fromEntries(proposers.map((one) => [one, 1])) },
-    eth_getBlockByNumber: { number: `0x${HEAD.toString(16)}`, hash: '0x', timestamp: '0x0', miner: validators[1] },
+    eth_getBlockByNumber: { number: hex(HEAD), hash: '0x', timestamp: '0x0', miner: validators[1] },
   };
   return { consensus: async (_: GatewayTarget, method: string) => responses[method] };
 }

@@ -1,13 +1,15 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { ContainerStatus, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { timestamp } from '../../../base/timestamp.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
 import { nodesOf } from '../../../domain/rollout/other-nodes.ts';
-import { BlockNotFoundError, block, hex } from '../../../domain/rollout/seals.ts';
+import { BlockNotFoundError, block } from '../../../domain/rollout/seals.ts';
 import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
 import { podIsReady, podName } from '../../../domain/workload/pod-status/pod.ts';
 import type { LastStop, NodeObservation } from '../observation.ts';
@@ -41,7 +43,7 @@ export function stopOfDeletedPod(pod: Pod, now: Date): Stop | undefined {
   if (!geth(pod)?.state?.running) return observed;
   const message =
     "The pod disappeared before geth's exit was observed. It was force-deleted, or its Kubernetes node was lost.";
-  return { time: now.toISOString().replace(/\.\d{3}Z$/, 'Z'), graceful: false, message };
+  return { time: timestamp(now), graceful: false, message };
 }
 
 /** Detects a missed exit: geth's start time differs from the status, and no exit was recorded since. */

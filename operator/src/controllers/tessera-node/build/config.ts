@@ -2,10 +2,11 @@ import { ports, TESSERA_SIDECAR, uids } from '@quorum-operator/common/base/names
 import type { TesseraKeysConfigInput } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import type { TesseraSidecarConfigInput } from '@quorum-operator/common/contracts/tessera-sidecar-config.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
+import { secretData } from '../../../domain/pki/secrets.ts';
 import { trustStore } from '../../../domain/pki/trust-store.ts';
 import { type TesseraParent, tesseraLabels } from '../../../domain/tessera/parent.ts';
 import { shortHash, stableJson } from '../../../domain/workload/children/hash.ts';
-import { base64Values, manifest } from '../../../domain/workload/children/manifest.ts';
+import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { logFiles } from './logging.ts';
 import { keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths, tesseraSidecarPaths } from './paths.ts';
 import {
@@ -134,7 +135,7 @@ export function configSecret(parent: TesseraParent, plan: TesseraPlan): Secret {
       labels: { ...tesseraLabels(parent), [CONFIG_LABEL]: 'tessera' },
       owner: parent.owner,
     },
-    { type: 'Opaque', immutable: true, data: { ...base64Values(texts), ...binary } },
+    { type: 'Opaque', immutable: true, data: { ...secretData(texts), ...binary } },
   );
 }
 

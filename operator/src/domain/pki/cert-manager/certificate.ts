@@ -1,5 +1,6 @@
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
+import { timestamp } from '../../../base/timestamp.ts';
 import { nameConflict } from '../../../runtime/ownership.ts';
 import { type CertificateFields, inspect, matchesSubject } from '../inspect.ts';
 import { lifetimeDays } from '../lifetime.ts';
@@ -92,7 +93,7 @@ async function requestRenewal(
     status: 'True',
     reason: 'ManuallyTriggered',
     message: 'Certificate re-issuance manually triggered',
-    lastTransitionTime: `${deps.now().toISOString().slice(0, 19)}Z`,
+    lastTransitionTime: timestamp(deps.now()),
     observedGeneration: certificate.metadata.generation,
   };
   await deps.client.patch(

@@ -29,9 +29,3 @@ export function manifest<Kind extends BuiltIn['kind']>(
     ...body,
   } as OfKind<Kind>;
 }
-
-export function base64Values(texts: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(texts).map(([key, text]) => [key, Buffer.from(text, 'utf8').toString('base64')]),
-  );
-}

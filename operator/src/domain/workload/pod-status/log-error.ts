@@ -1,3 +1,5 @@
+import { parseJson } from '@quorum-operator/common/base/json.ts';
+
 /** For containers that do not write a termination message: the kubelet then uses the end of the log (80 lines, 2048 bytes). */
 export const REPORT_ERRORS = { terminationMessagePolicy: 'FallbackToLogsOnError' } as const;
 
@@ -28,7 +30,7 @@ export function errorIn(log: string): string | undefined {
 }
 
 function parse(line: string): Line {
-  if (line.startsWith('{')) return parseJson(line);
+  if (line.startsWith('{')) return parseRecord(line);
   const prefix = PREFIX.exec(line);
   const text = line.slice(prefix?.[0].length ?? 0);
   const level = prefix?.groups?.geth;
@@ -39,15 +41,11 @@ function parse(line: string): Line {
 }
 
 /** Keeps only the message and the error of a JSON record from geth or the sidecar. */
-function parseJson(line: string): Line {
-  try {
-    const { lvl, level = lvl, msg, err } = JSON.parse(line);
-    const text = [msg, err?.message ?? err].filter((part) => typeof part === 'string').join(': ');
-    if (['crit', 'fatal', 60].includes(level)) return { text, level: 'fatal' };
-    return { text, level: ['eror', 'error', 50].includes(level) ? 'error' : 'other' };
-  } catch {
-    return { text: '', level: 'other' };
-  }
+function parseRecord(line: string): Line {
+  const { lvl, level = lvl, msg, err } = Object(parseJson(line));
+  const text = [msg, err?.message ?? err].filter((part) => typeof part === 'string').join(': ');
+  if (['crit', 'fatal', 60].includes(level)) return { text, level: 'fatal' };
+  return { text, level: ['eror', 'error', 50].includes(level) ? 'error' : 'other' };
 }
 
 const REDACTED = '[redacted]';

@@ -1,4 +1,5 @@
 /** The real kube-scheduler places validators on Node objects. No kubelet runs, so the pods have a placeholder container. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { labels } from '@quorum-operator/common/base/names.ts';
@@ -12,8 +13,8 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { observe } from '../../../../test/quorum-node/testing.ts';
 import { nodeStatefulSet } from '../../../controllers/quorum-node/build/stateful-set.ts';
@@ -72,7 +73,7 @@ async function scheduleValidator(
     { ...metadata, name: 'validator-0', namespace },
     { spec: { ...spec, initContainers: [], containers, volumes } },
   );
-  const name: string = await eventually(
+  const name: string = await until(
     async () => (await client.get(PODS, keyOf(pod)))?.spec.nodeName,
     `the validator in ${namespace} is scheduled`,
     60_000,
