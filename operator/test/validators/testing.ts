@@ -56,9 +56,9 @@ export class VotingCluster {
   }
 
   /** Runs the validators controller once, then rewrites the directory as the Consortium controller would. */
-  async reconcile(): Promise<void> {
+  async reconcile(change = (consortium: Consortium): Consortium => consortium): Promise<void> {
     const log = { debug: () => undefined } as never;
-    await this.votes.reconcile(this.#consortium() as Consortium, log);
+    await this.votes.reconcile(change(this.#consortium()), log);
     this.#write();
   }
 

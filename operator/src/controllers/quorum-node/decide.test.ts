@@ -196,6 +196,23 @@ const cases: Case[] = [
     ['demo-bravo', 'no separate'],
   ],
   [
+    'a Tessera that declares another organization',
+    {
+      node: member({ tesseraRef: { name: 'box' } }),
+      tessera: { ...tesseraNode(true), spec: { ...tesseraNode(true).spec, organization: 'bravo' } },
+    },
+    'stalled',
+    'TesseraMismatch',
+    ['organization bravo'],
+  ],
+  [
+    'adopted data that another node still uses',
+    { node: quorumNode({ adopt: { claimName: 'data' } }), adoption: { kind: 'used', message: 'pod geth-0' } },
+    'waiting',
+    'DataInUse',
+    ['pod geth-0'],
+  ],
+  [
     'a Tessera missing from the separate Tessera namespace',
     {
       node: member({ tesseraRef: { name: 'box', namespace: 'demo-alpha-tessera' } }),

@@ -171,6 +171,15 @@ async function network(): Promise<Network> {
 }
 
 describe("the nodes' CA of a Tessera", () => {
+  it('takes no rotation step that was decided on an earlier version of its Secret', async () => {
+    const all = await network();
+    all.time = new Date('2033-01-01T00:00:00Z');
+    const outdated = all.observe();
+    const changed = all.store(all.secret('alpha-tessera-nodes-ca')!);
+    await rotateNodesCa(all.deps, outdated);
+    expect(all.secret('alpha-tessera-nodes-ca')).toBe(changed);
+  });
+
   it('appears in the status with its expiry, and is not rotated while new', async () => {
     const all = await network();
     expect(await all.reconcileTessera()).toMatch(/^CertificatesValid: /);

@@ -6,7 +6,7 @@ import { decide } from '../../controllers/tessera-node/decide.ts';
 import { FORGET_KEY_ANNOTATION } from '../../controllers/tessera-node/decide-keys.ts';
 import { status, verdict } from '../../controllers/tessera-node/status.ts';
 import { secretData } from '../pki/secrets.ts';
-import { readKeys } from './gather-keys.ts';
+import { readKeySecrets, readKeys, readSigners } from './gather-keys.ts';
 import { generateTesseraKey } from './keys.ts';
 
 /** Reads the keys at `time`, updates the status, and returns each key's creation time. */
@@ -79,4 +79,35 @@ it.each(Object.entries(savedAs))("Tessera's key files saved as %s are accepted i
   expect((await statusWith(PUBLIC_KEY))?.conditions).toContainEqual(
     expect.objectContaining({ reason: 'KeyInvalid', message: expect.stringContaining(publicKey) }),
   );
+});
+
+const sealing = tesseraNode({ keys: [{ name: 'default', hsmSealed: { signerRef: { name: 'alpha-signer' } } }] });
+const zeros = (length: number) => Buffer.alloc(length).toString('base64');
+const sealed = (change: object) => ({
+  'default.json': JSON.stringify({
+    ...{ v: 1, organization: 'alpha', tesseraNode: 'alpha-tessera', name: 'default', publicKey: PUBLIC_KEY },
+    ...{ wrappedKey: zeros(256), nonce: zeros(12), ciphertext: zeros(32), tag: zeros(16), ...change },
+  }),
+});
+
+it.each<[string, Record<string, string>, RegExp | undefined]>([
+  ['intact', sealed({}), undefined],
+  ['under another name', { 'other.json': '{}' }, /missing default\.json/],
+  ['not JSON', { 'default.json': '{' }, /not JSON/],
+  ['truncated', sealed({ tag: zeros(8) }), /check tag/],
+  ['of another organization', sealed({ organization: 'bravo' }), /bravo\/alpha-tessera\/default/],
+  ['of another TesseraNode', sealed({ tesseraNode: 'other' }), /alpha\/other\/default/],
+  ['of another generation', sealed({ name: 'default-g2' }), /alpha\/alpha-tessera\/default-g2/],
+])('a sealed key is usable only if it is intact and its own: %s', async (_, data, problem) => {
+  const informers = { of: () => ({ get: () => secret('2026-01-01T00:00:00Z', data), list: () => [] }) };
+  expect(await readKeySecrets({ informers } as never, sealing)).toMatchObject([
+    problem ? { kind: 'invalid', problem: expect.stringMatching(problem) } : { kind: 'ok', publicKey: PUBLIC_KEY },
+  ]);
+});
+
+it("does not offer the sealing key of another organization's signer", () => {
+  const signer = { spec: { organization: 'bravo' }, status: { service: { sealingKey: 'PEM' } } };
+  expect(readSigners({ informers: { of: () => ({ get: () => signer }) } } as never, sealing, 'demo-alpha')).toEqual({
+    'alpha-signer': { kind: 'foreign', organization: 'bravo' },
+  });
 });

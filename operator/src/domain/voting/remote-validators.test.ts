@@ -1,3 +1,4 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { consortium, fixedIdentity } from '../../../test/consortium/testing.ts';
 import { type Party, VotingCluster } from '../../../test/validators/testing.ts';
@@ -65,6 +66,18 @@ beforeEach(() => {
 });
 
 describe('a validator that joins in another cluster', () => {
+  it.each<[string, (one: Consortium) => Consortium]>([
+    ['is suspended', (one) => ({ ...one, spec: { ...one.spec, suspend: true } })],
+    ['is being deleted', (one) => ({ ...one, metadata: { ...one.metadata, deletionTimestamp: 'now' } })],
+    ['has no recorded genesis', (one) => ({ ...one, status: {} })],
+  ])('is not proposed while the Consortium %s', async (_, change) => {
+    const here = cluster([alpha], six);
+    await here.reconcile(change);
+    expect(calls).toEqual([]);
+    await here.reconcile();
+    expect(proposalsAbout(foxtrot)).toEqual(['alpha in']);
+  });
+
   it('hosted validators that do not withhold votes propose the remote validator once it is connected', async () => {
     const here = cluster([alpha, bravo, charlie], six);
     here.nodes.bravo = { annotations: { 'quorum-operator.io/withhold-votes': 'true' } };
