@@ -128,9 +128,8 @@ export async function startControllers(
   };
 }
 
-/** A Development consortium of alpha and bravo, with one validator each. Namespaces are `<name>-<organization>`. */
-export function testConsortium(name: string): UntypedObject {
-  const organizations = ['alpha', 'bravo'];
+/** A Development consortium with one validator per organization. Namespaces are `<name>-<organization>`. */
+export function testConsortium(name: string, organizations = ['alpha', 'bravo']): UntypedObject {
   return {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'Consortium',

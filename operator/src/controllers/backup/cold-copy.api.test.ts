@@ -1,8 +1,6 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
-import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import {
@@ -20,7 +18,8 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
-import { nodeStatus, servingPodStatus } from '../../../test/quorum-node/testing.ts';
+import { servingPodStatus } from '../../../test/quorum-node/testing.ts';
+import { SealingGateways } from '../../../test/rollout/sealing-gateways-fixture.ts';
 import {
   podOf,
   prepareCluster,
@@ -29,7 +28,6 @@ import {
   testConsortium,
   testMember,
 } from '../../../test/workload/operator-testing.ts';
-import { GatewayClient, type GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { leaseName } from '../../domain/rollout/consortium-lock.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { quorumNodeController } from '../quorum-node/controller.ts';
@@ -42,37 +40,7 @@ const operatorNamespace = `cc-operator-${unique}`;
 const [VALIDATOR, MEMBER] = ['alpha-validator', 'alpha-member'];
 const RECIPIENT = 'age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p';
 
-/** Fake gateways whose chain advances by one block on every status request. */
-class TestGateways extends GatewayClient {
-  head = 1000;
-  override async status({ servername }: GatewayTarget): Promise<NodeStatus> {
-    this.head += 1;
-    const time = new Date();
-    return nodeStatus({
-      time: time.toISOString(),
-      blockNumber: this.head,
-      blockTime: Math.floor(time.getTime() / 1000),
-      peerIds: [],
-      isValidator: servername.startsWith(VALIDATOR),
-      sealers: {},
-      sealersWindow: 0,
-    });
-  }
-  override async consensus(
-    _: GatewayTarget,
-    method: ConsensusMethod,
-    [number]: readonly unknown[] = [],
-  ): Promise<unknown> {
-    if (method !== 'eth_getBlockByNumber') return null;
-    const block = number === 'latest' ? this.head : Number(number);
-    const timestamp = Math.floor(Date.now() / 1000) - 2 * (this.head - block);
-    return { number: hex(block), hash: '0x1', timestamp: hex(timestamp), miner: '0xb' };
-  }
-  override async metrics(): Promise<string> {
-    return 'chain_reorg_executes 0\n';
-  }
-}
-const gateways = new TestGateways({ credentials: () => undefined });
+const gateways = new SealingGateways();
 
 let client: KubeClient;
 let operator: TestOperator;

@@ -16,6 +16,7 @@ import { backupSelector } from '../../domain/backup/parent.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { isAccepted, standing } from '../../domain/directory/accepted.ts';
+import { readObject } from '../../domain/read-object.ts';
 import { terminatingClaims } from '../../domain/retention/risks.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
@@ -114,12 +115,10 @@ async function readObjects(
   const sources: SourceObject[] = [];
   const missing: { what: 'source'; message: string }[] = [];
   for (const { content, kind, name, optional } of requested) {
-    const found = await find<Secret | ConfigMap>(
-      deps,
-      kind === 'Secret' ? SECRETS : CONFIGMAPS,
-      backup.metadata.namespace,
+    const found = await readObject<Secret | ConfigMap>(deps, kind === 'Secret' ? SECRETS : CONFIGMAPS, {
+      namespace: backup.metadata.namespace,
       name,
-    );
+    });
     if (found) sources.push({ content, kind, name, manifest: withoutData(found, kind) });
     else if (!optional)
       missing.push({
@@ -182,7 +181,7 @@ async function missingReferences(
   ];
   const missing: BackupObservation['missing'][number][] = [];
   for (const { what, type, name, keys = [] } of checks) {
-    const found = await find(deps, type, namespace, name);
+    const found = await readObject(deps, type, { namespace, name });
     const data = found && 'data' in found ? found.data : undefined;
     const missingKeys = keys.filter((key) => data?.[key] === undefined);
     const fieldPath = what === 'destination' ? 'spec.destination' : 'spec.logs';
@@ -197,16 +196,6 @@ async function missingReferences(
       missing.push({ what, message: `${type.kind} ${name} is missing ${missingKeys.join(' and ')}.` });
   }
   return missing;
-}
-
-/** Reads an object from the cache, falling back to the API server because user-owned objects are not cached. */
-async function find<T extends KubeObject>(
-  deps: GatherDeps,
-  type: ResourceType<T>,
-  namespace: string,
-  name: string,
-): Promise<T | undefined> {
-  return deps.informers.of(type).get({ namespace, name }) ?? (await deps.client.get(type, { namespace, name }));
 }
 
 async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobObservation[]> {

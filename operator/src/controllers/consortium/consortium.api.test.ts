@@ -22,7 +22,12 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { settledWrites } from '../../../test/kube/writes.ts';
-import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
+import {
+  prepareCluster,
+  startControllers,
+  type TestOperator,
+  testConsortium,
+} from '../../../test/workload/operator-testing.ts';
 import { allNodes, parseDirectory } from '../../domain/directory/directory.ts';
 import { nodeKeySecret } from '../../domain/directory/node-key-secret.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
@@ -43,19 +48,8 @@ async function startOperator(): Promise<TestOperator> {
 }
 
 function consortium(name: string, change: object = {}): UntypedObject {
-  return {
-    apiVersion: `${GROUP}/v1alpha1`,
-    kind: 'Consortium',
-    metadata: { name },
-    spec: {
-      environment: 'Development',
-      chainId: 83210,
-      genesis: { create: {} },
-      validators: organizations.map((organization) => ({ organization, node: `${organization}-validator` })),
-      organizations: organizations.map((organization) => ({ name: organization })),
-      ...change,
-    },
-  };
+  const plain = testConsortium(name, organizations);
+  return { ...plain, spec: { ...plain.spec, ...change } };
 }
 
 async function create(object: KubeObject): Promise<KubeObject> {

@@ -25,6 +25,7 @@ import { type Claim, decideClaims, namespacesOf } from '../../domain/directory/c
 import { storedDirectory } from '../../domain/directory/directory.ts';
 import type { OperatorCa } from '../../domain/pki/operator-ca.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
+import { readObject } from '../../domain/read-object.ts';
 import { gatherCertManagerCa } from './cert-manager.ts';
 import { gatherRotation } from './gather-rotation.ts';
 import { GENESIS_VALIDATORS_KEY, parseGenesisValidators } from './genesis-validators.ts';
@@ -32,22 +33,10 @@ import type { ImportSource, Observation, ObservedNode, ObservedOrganization, Sec
 
 export type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 
-/**
- * Reads an object from the cache, falling back to the API server. A lagging cache must not make a key look lost or
- * cause a second one to be created.
- */
-export async function read<T extends KubeObject>(
-  deps: Pick<GatherDeps, 'client' | 'informers'>,
-  type: ResourceType<T>,
-  key: Key,
-): Promise<T | undefined> {
-  return deps.informers.of(type).get(key) ?? (await deps.client.get(type, key));
-}
-
 export async function gatherClaims(deps: GatherDeps, consortium: Consortium): Promise<Claim[]> {
   const namespaces = new Map<string, Namespace>();
   for (const { namespace: name } of namespacesOf(consortium)) {
-    const found = await read(deps, NAMESPACES, { name });
+    const found = await readObject(deps, NAMESPACES, { name });
     if (found) namespaces.set(name, found);
   }
   return decideClaims(consortium, deps.informers.of(CONSORTIUMS).list(), namespaces);
@@ -104,7 +93,7 @@ async function gatherOrganization(
   const [ca, genesis] = await Promise.all([
     gatherCa(deps, consortium, namespaces, all),
     // The cache may still hold a copy that was just replaced.
-    isProvisional(consortium) ? deps.client.get(CONFIGMAPS, genesisKey) : read(deps, CONFIGMAPS, genesisKey),
+    isProvisional(consortium) ? deps.client.get(CONFIGMAPS, genesisKey) : readObject(deps, CONFIGMAPS, genesisKey),
   ]);
   return {
     name: organization.name,
@@ -146,7 +135,7 @@ async function gatherCa(
       managed.bundle === undefined ? { kind: 'absent' } : { kind: 'present', value: managed.bundle };
     return { ca, managed };
   }
-  const secret = await read(deps, SECRETS, { namespace, name: objectNames.organizationCa });
+  const secret = await readObject(deps, SECRETS, { namespace, name: objectNames.organizationCa });
   if (!secret) return { ca: { kind: 'absent' } };
   const rotation = tryParse(() => gatherRotation(deps, secret, namespaces, all));
   if (rotation.kind !== 'present') return { ca: rotation };
@@ -200,7 +189,7 @@ async function gatherNode(
   // The QuorumNode controller creates a new member's key, and the watch reports it. Skip the API request for those.
   const existed = rest.declared || rest.quorumNode?.status?.address !== undefined;
   const find = async <T extends KubeObject>(type: ResourceType<T>, key: Key) =>
-    existed ? read(deps, type, key) : deps.informers.of(type).get(key);
+    existed ? readObject(deps, type, key) : deps.informers.of(type).get(key);
   const [secret, service] = await Promise.all([
     find(SECRETS, { namespace, name: objectNames.nodeKey(name) }),
     find(SERVICES, { namespace, name: objectNames.peerService(name) }),

@@ -3,8 +3,8 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { takeRotationStep } from '../../domain/pki/rotate.ts';
+import { readObject } from '../../domain/read-object.ts';
 import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
-import { read } from './gather.ts';
 import type { Observation } from './observation.ts';
 import { decideRotations, type OrganizationRotation } from './rotations.ts';
 
@@ -36,7 +36,7 @@ async function applyStep(
 ): Promise<void> {
   if (decision.kind === 'rest' || decision.kind === 'wait') return;
   const state = observation.organizations.find(({ name }) => name === organization)?.rotation?.state;
-  const secret = await read(deps, SECRETS, { namespace, name: objectNames.organizationCa });
+  const secret = await readObject(deps, SECRETS, { namespace, name: objectNames.organizationCa });
   // The decision is valid only for the observed version of the Secret.
   if (!secret || secret.metadata.resourceVersion !== state?.version) return;
   const taken = await takeRotationStep(deps, secret, decision, `${consortium.metadata.name}/${organization}`);

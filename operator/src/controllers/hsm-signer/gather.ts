@@ -13,6 +13,7 @@ import { isSoftHsm } from '../../domain/gateway/module.ts';
 import { pinSecretName } from '../../domain/gateway/token-names.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { type UserCertificate, userCertificate } from '../../domain/pki/user-certificate.ts';
+import { readObject } from '../../domain/read-object.ts';
 import { isStuckWithOldSettings, jobProblem, lastTerminationMessage } from '../../domain/workload/jobs/stuck-job.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { mergePodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
@@ -86,7 +87,7 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
 /** Falls back to the API server, so that a lagging cache does not make a key appear lost or get generated twice. */
 async function secret(deps: GatherDeps, namespace: string, name: string): Promise<Secret | undefined> {
   const key = { namespace, name };
-  return deps.informers.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key));
+  return readObject(deps, SECRETS, key);
 }
 
 async function readUserCertificate(

@@ -39,7 +39,13 @@ import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createdToken } from '../../../test/hsm-signer/fixtures.ts';
 import { mirrored, mutatePods } from '../../../test/kube/mutating-webhook.ts';
-import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
+import {
+  prepareCluster,
+  startControllers,
+  type TestOperator,
+  testConsortium,
+  testMember,
+} from '../../../test/workload/operator-testing.ts';
 import { timestamp } from '../../base/timestamp.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
@@ -100,34 +106,13 @@ async function prepare(name: string): Promise<string> {
     metadata: { name: 'organization-ca', namespace, labels: own },
     data: { 'ca.crt': ca.certificatePem },
   });
-  await client.create<UntypedObject>(CONSORTIUMS, {
-    apiVersion: `${GROUP}/v1alpha1`,
-    kind: 'Consortium',
-    metadata: { name },
-    spec: {
-      environment: 'Development',
-      chainId: 83210,
-      genesis: { create: {} },
-      validators: [{ organization: 'alpha', node: 'alpha-validator' }],
-      organizations: [{ name: 'alpha' }],
-    },
-  });
+  await client.create(CONSORTIUMS, testConsortium(name, ['alpha']));
   return namespace;
 }
 
 function createSigner(consortium: string, spec: object = {}): Promise<KubeObject> {
-  return client.create<UntypedObject>(HSMSIGNERS, {
-    apiVersion: `${GROUP}/v1alpha1`,
-    kind: 'HsmSigner',
-    metadata: { name: 'alpha-signer', namespace: `${consortium}-alpha` },
-    spec: {
-      consortiumRef: { name: consortium },
-      organization: 'alpha',
-      environment: 'Development',
-      database: { provision: { storage: { size: '1Gi' } } },
-      ...spec,
-    },
-  });
+  const database = { provision: { storage: { size: '1Gi' } } };
+  return client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', 'alpha-signer', { database, ...spec }));
 }
 
 async function signer(namespace: string): Promise<HsmSigner> {

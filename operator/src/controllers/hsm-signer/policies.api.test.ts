@@ -10,7 +10,12 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
-import { prepareCluster, startControllers, type TestOperator } from '../../../test/workload/operator-testing.ts';
+import {
+  prepareCluster,
+  startControllers,
+  type TestOperator,
+  testConsortium,
+} from '../../../test/workload/operator-testing.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { GatewayError } from '../../domain/gateway-client/errors.ts';
@@ -56,18 +61,7 @@ beforeAll(async () => {
     metadata: { name: 'organization-ca', namespace, labels: own },
     data: { 'ca.crt': 'for doors that are played' },
   });
-  await client.create<UntypedObject>(CONSORTIUMS, {
-    apiVersion: `${GROUP}/v1alpha1`,
-    kind: 'Consortium',
-    metadata: { name: consortium },
-    spec: {
-      environment: 'Development',
-      chainId: 83210,
-      genesis: { create: {} },
-      validators: [{ organization: 'alpha', node: 'alpha-validator' }],
-      organizations: [{ name: 'alpha' }],
-    },
-  });
+  await client.create(CONSORTIUMS, testConsortium(consortium, ['alpha']));
   await client.create<UntypedObject>(HSMSIGNERS, {
     apiVersion: `${GROUP}/v1alpha1`,
     kind: 'HsmSigner',

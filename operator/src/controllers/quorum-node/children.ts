@@ -21,6 +21,7 @@ import { peersConfigMap } from '../../domain/gateway/peers.ts';
 import { nodeNetworkPolicy } from '../../domain/network/node-policy.ts';
 import { type IssuingCa, issuingCa } from '../../domain/pki/ca.ts';
 import { CaMissingError, type EnsuredCertificate, ensureCertificate } from '../../domain/pki/certificate.ts';
+import { readObject } from '../../domain/read-object.ts';
 import { tesseraStatesFile } from '../../domain/tessera/network-states.ts';
 import { isSameTessera, type TesseraRef, tesseraOf } from '../../domain/tessera/node-link.ts';
 import { nodesCaName } from '../../domain/tessera/secrets.ts';
@@ -148,7 +149,7 @@ async function tesseraClientCa(
   tessera: TesseraRef,
 ): Promise<IssuingCa | undefined> {
   const key = { namespace: tessera.namespace, name: nodesCaName(tessera.name) };
-  const ca = issuingCa(deps.informers.of(SECRETS).get(key) ?? (await deps.client.get(SECRETS, key)));
+  const ca = issuingCa(await readObject(deps, SECRETS, key));
   if (ca) return { ...ca, bundle: cas.organization };
   if (!isSameTessera(tessera, tesseraOf(node))) return undefined;
   throw new CaMissingError(

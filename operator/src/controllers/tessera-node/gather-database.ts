@@ -6,6 +6,7 @@ import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { secretText, tlsPair } from '../../domain/pki/secrets.ts';
 import { userCertificate } from '../../domain/pki/user-certificate.ts';
+import { readObject } from '../../domain/read-object.ts';
 import { readSecret } from '../../domain/tessera/gather-keys.ts';
 import { databasePasswordName } from '../../domain/tessera/secrets.ts';
 import type { DatabaseReading, PostgresReading } from './observation.ts';
@@ -33,7 +34,7 @@ async function readPostgres(
   const secret = await readSecret(deps, of.namespace, secretName);
   const ca = postgres.caConfigMapRef ?? { name: objectNames.organizationCa, key: 'ca.crt' };
   const key = { namespace: of.namespace, name: ca.name };
-  const configMap = deps.informers.of(CONFIGMAPS).get(key) ?? (await deps.client.get(CONFIGMAPS, key));
+  const configMap = await readObject(deps, CONFIGMAPS, key);
   return {
     kind: 'postgres',
     cloudNativePg: false,

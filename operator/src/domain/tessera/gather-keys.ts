@@ -10,6 +10,7 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { secretText } from '../pki/secrets.ts';
+import { readObject } from '../read-object.ts';
 import { baseSecretName, generationName, generationOf, KEY_LABEL, ROTATED_FOR_ANNOTATION } from './key-names.ts';
 import { vaultSecrets } from './vaults.ts';
 
@@ -19,7 +20,7 @@ type SpecKey = TesseraNode['spec']['keys'][number];
 
 /** Falls back to the API server, so that an uncached Secret is not reported as missing. */
 export async function readSecret(deps: GatherDeps, namespace: string, name: string): Promise<Secret | undefined> {
-  return deps.informers.of(SECRETS).get({ namespace, name }) ?? (await deps.client.get(SECRETS, { namespace, name }));
+  return readObject(deps, SECRETS, { namespace, name });
 }
 
 /**

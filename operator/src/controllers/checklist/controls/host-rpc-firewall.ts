@@ -1,12 +1,12 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
-import { type Control, fail, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import { type Control, fail, MAX_AGE, pass, type Verdict } from '../control.ts';
 import type { GatewayObservation, NodeObservation, Observations, SignerObservation } from '../observations.ts';
 import { allOf } from './all-of.ts';
 import { isLoopback, refusedIngress, verifyListedClientsConnect } from './connectivity.ts';
 import { declaredListeners, runningPorts, verifyProxy, verifySourceRanges } from './gateway-exposure.ts';
 import { BEYOND_POLICIES, policiesWithinSpec } from './network-policies.ts';
 import { signerOf } from './node-signer.ts';
-import { CHECK_POD_REMEDY, everyPod } from './processes.ts';
+import { everyPod, readOpenPorts } from './processes.ts';
 
 const LOOPBACK_ONLY: readonly number[] = [ports.gethHttp, ports.gethWebSocket, ports.gethMetrics];
 const MAY_LISTEN: readonly number[] = [ports.gateway, ports.ops, ports.probes, ports.peer];
@@ -49,15 +49,9 @@ function withExposure(
 }
 
 function verify(gateway: GatewayObservation, observed: Observations, passReason: string): Verdict {
-  const evidence = read(gateway.evidence, 'the open ports of the pod', CHECK_POD_REMEDY);
-  if (!evidence.known) return evidence.verdict;
-  const { listening } = evidence.value;
-  if (listening === undefined)
-    return fail('the open ports of the pod cannot be read', 'Update the sidecar.', '', evidence.at);
-  const sockets = listed(
-    listening.map(({ address, port }) => `${address}:${port}`),
-    16,
-  );
+  const evidence = readOpenPorts(gateway);
+  if ('verdict' in evidence) return evidence;
+  const { listening, sockets } = evidence;
   const expected = [...MAY_LISTEN, ...runningPorts(gateway)];
   const open = listening.filter(({ address, port }) => !isLoopback(address) && !expected.includes(port));
   const remedy = 'An unexpected process listens in the pod. Delete the pod, and find out what started the process.';

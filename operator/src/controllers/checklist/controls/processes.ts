@@ -1,4 +1,4 @@
-import type { Evidence, ProcessEvidence } from '@quorum-operator/common/contracts/evidence.ts';
+import type { Evidence, ListeningSocket, ProcessEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import { fail, listed, pass, read, unknown, type Verdict } from '../control.ts';
 import type { NodeObservation, ReplicaObservation } from '../observations.ts';
 import { podsOf, type WithPods } from '../transient.ts';
@@ -116,4 +116,16 @@ export function flagValue(command: readonly string[], flag: string): string | un
 
 export function flagsLike(command: readonly string[], pattern: RegExp): string[] {
   return command.filter((part) => pattern.test(part)).map((part) => part.split('=')[0]!);
+}
+
+/** Returns a pod's listening sockets, also as text for the evidence, or the verdict if they are unknown. */
+export function readOpenPorts(
+  pod: Pick<ReplicaObservation, 'evidence'>,
+): Verdict | { listening: readonly ListeningSocket[]; sockets: string; at: Date } {
+  const evidence = read(pod.evidence, 'the open ports of the pod', CHECK_POD_REMEDY);
+  if (!evidence.known) return evidence.verdict;
+  const { listening } = evidence.value;
+  if (!listening) return fail('the open ports of the pod cannot be read', 'Update the sidecar.', '', evidence.at);
+  const sockets = listening.map(({ address, port }) => `${address}:${port}`);
+  return { listening, sockets: listed(sockets, 16), at: evidence.at };
 }

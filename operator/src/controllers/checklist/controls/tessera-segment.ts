@@ -1,11 +1,11 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
 import type { ListeningSocket } from '@quorum-operator/common/contracts/evidence.ts';
-import { type Control, fail, listed, MAX_AGE, pass, read, type Verdict } from '../control.ts';
+import { type Control, fail, MAX_AGE, pass, type Verdict } from '../control.ts';
 import type { Observations, TesseraPodObservation } from '../observations.ts';
 import { allOf } from './all-of.ts';
 import { isLoopback, refusedIngress } from './connectivity.ts';
 import { BEYOND_POLICIES, policiesWithinSpec, unrestrictedRanges } from './network-policies.ts';
-import { CHECK_POD_REMEDY, verdictOfAll } from './processes.ts';
+import { readOpenPorts, verdictOfAll } from './processes.ts';
 
 const TESSERA_PORTS: readonly number[] = [ports.tesseraPeer, ports.tesseraQ2T];
 const MAY_LISTEN: readonly number[] = [...TESSERA_PORTS, ports.ops, ports.probes];
@@ -33,15 +33,9 @@ export function undeclaredSockets(listening: readonly ListeningSocket[]): Listen
 }
 
 function verify(pod: TesseraPodObservation, observed: Observations): Verdict {
-  const evidence = read(pod.evidence, 'the open ports of the pod', CHECK_POD_REMEDY);
-  if (!evidence.known) return evidence.verdict;
-  const { listening } = evidence.value;
-  if (listening === undefined)
-    return fail('the open ports of the pod cannot be read', 'Update the sidecar.', '', evidence.at);
-  const sockets = listed(
-    listening.map(({ address, port }) => `${address}:${port}`),
-    16,
-  );
+  const evidence = readOpenPorts(pod);
+  if ('verdict' in evidence) return evidence;
+  const { listening, sockets } = evidence;
   if (undeclaredSockets(listening).length > 0) {
     return fail(
       'an undeclared port is open in the pod',
