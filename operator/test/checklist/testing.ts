@@ -14,6 +14,7 @@ import type {
 } from '../../src/controllers/checklist/observations.ts';
 import type { Reading } from '../../src/domain/backup/destination-checks.ts';
 import { JVM_OPTIONS } from '../../src/domain/tessera/jvm-options.ts';
+import { attributes } from '../hsm-signer/fixtures.ts';
 import { demoConsortium, hsmSigner, identities, organizations, quorumNode } from '../quorum-node/testing.ts';
 import { tesseraNode } from '../tessera-node/testing.ts';
 
@@ -185,18 +186,6 @@ const metrics = () =>
     ['quorum_signer_database_up', 1],
     ['quorum_signer_nonce_gap{account="0x1"}', 0],
   ]);
-
-export const attributes = {
-  sensitive: true,
-  extractable: false,
-  alwaysSensitive: true,
-  neverExtractable: true,
-  local: true,
-  sign: true,
-  derive: false,
-  modifiable: false,
-  signOnly: true,
-};
 
 const access = (namespace: string, name: string, component: PodAccessObservation['component']) =>
   at<PodAccessObservation[]>([{ namespace, pod: `${name}-0`, component, allowed: [], undeclared: [] }]);

@@ -37,7 +37,7 @@ export function signer(spec: Record<string, unknown> = {}, status?: HsmSignerSta
 
 export const SERIAL = '00112233aabbccdd';
 
-const attributes = {
+export const attributes = {
   sensitive: true,
   extractable: false,
   alwaysSensitive: true,

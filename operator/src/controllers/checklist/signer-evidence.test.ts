@@ -1,6 +1,7 @@
 import type { SeparationObservation, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import { describe, expect, it } from 'vitest';
-import { attributes as ATTRIBUTES, NOW, passingObservations } from '../../../test/checklist/testing.ts';
+import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
+import { attributes as ATTRIBUTES } from '../../../test/hsm-signer/fixtures.ts';
 import { pending } from './control.ts';
 import { evaluate } from './evaluate.ts';
 import type { Observations } from './observations.ts';

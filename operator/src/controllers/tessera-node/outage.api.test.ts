@@ -1,17 +1,9 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import {
-  CONFIGMAPS,
-  NAMESPACES,
-  PODS,
-  SECRETS,
-  SERVICEACCOUNTS,
-  STATEFULSETS,
-} from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Condition, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
@@ -20,6 +12,7 @@ import { untilCached } from '../../../test/kube/cached.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import {
+  createAlphaNamespace,
   podOf,
   prepareCluster,
   startOperator,
@@ -123,10 +116,7 @@ shortenRequeues();
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await start();
-  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
-  await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+  await createAlphaNamespace(client, consortium);
   await client.create(
     TESSERANODES,
     testMember(consortium, 'TesseraNode', 'box', { keys: [keyEntry('first')], database: { embedded: {} } }),

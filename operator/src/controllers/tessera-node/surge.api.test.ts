@@ -3,14 +3,7 @@ import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
-import {
-  EVENTS,
-  NAMESPACES,
-  PODS,
-  SECRETS,
-  SERVICEACCOUNTS,
-  STATEFULSETS,
-} from '@quorum-operator/common/kube/resources.ts';
+import { EVENTS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
@@ -18,6 +11,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import {
+  createAlphaNamespace,
   podOf,
   prepareCluster,
   startOperator,
@@ -92,10 +86,7 @@ shortenRequeues();
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await start();
-  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
-  await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+  await createAlphaNamespace(client, consortium);
   const postgres = { host: 'db.data.svc', name: 'tessera', user: 'tessera', certificate: {} };
   for (const [name, database] of Object.entries({ box: { postgres }, other: { embedded: {} } })) {
     const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];

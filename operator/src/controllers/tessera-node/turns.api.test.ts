@@ -1,14 +1,6 @@
 import { CONSORTIUMS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import {
-  NAMESPACES,
-  NODES,
-  PODDISRUPTIONBUDGETS,
-  PODS,
-  SERVICEACCOUNTS,
-  STATEFULSETS,
-} from '@quorum-operator/common/kube/resources.ts';
+import { NODES, PODDISRUPTIONBUDGETS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
@@ -16,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import {
+  createAlphaNamespace,
   podOf,
   prepareCluster,
   startOperator,
@@ -113,10 +106,7 @@ shortenRequeues();
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await start();
-  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
-  await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+  await createAlphaNamespace(client, consortium);
   for (const name of NAMES) {
     const keys = [{ name: 'default', secretRef: { name: `${name}-key`, generate: true } }];
     await client.create(NODES, { apiVersion: 'v1', kind: 'Node', metadata: { name: `${name}-${unique}` } });
