@@ -25,13 +25,13 @@ import { testConsortium, testMember } from '@quorum-operator/operator/test/workl
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { gatewayLog, LOG_PUBLIC_KEY } from '../test/gateway-log.ts';
+import { type Output, runPlugin } from '../test/plugin.ts';
 import { startStandInKubelet } from '../test/stand-in-kubelet.ts';
 
 const unique = `sb${Date.now().toString(36)}`;
 const namespace = `${unique}-alpha`;
 const operatorNamespace = `${unique}-operator`;
 const folder = mkdtempSync(join(tmpdir(), 'support-bundle-'));
-const program = join(import.meta.dirname, '../bin/kubectl-quorum.mjs');
 const admin = apiServer().kubeconfig;
 const client = connect({ kubeconfig: admin });
 const api = new ApiClient(admin);
@@ -46,13 +46,8 @@ const LOGS = {
   [`${operatorNamespace}/operator/operator`]: ['{"msg":"leading","password":"CanaryField"}'],
 };
 
-async function run(kubeconfig: string, ...args: string[]): Promise<{ code: number; stdout: string; stderr: string }> {
-  const options = { cwd: folder, env: { ...process.env, KUBECONFIG: kubeconfig } };
-  return promisify(execFile)(process.execPath, [program, ...args], options).then(
-    (output) => ({ code: 0, ...output }),
-    (error) => error,
-  );
-}
+const run = (kubeconfig: string, ...args: string[]): Promise<Output> =>
+  runPlugin(args, { cwd: folder, env: { ...process.env, KUBECONFIG: kubeconfig } });
 
 async function create(apiVersion: string, kind: string, metadata: object, rest: object = {}): Promise<void> {
   const reply = await api.create({ apiVersion, kind, metadata, ...rest } as never);

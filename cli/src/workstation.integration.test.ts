@@ -1,16 +1,16 @@
 /** The plugin with only a URL and a login. A stand-in plays the gateway and the proxy in front of it. */
+
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
 import tls from 'node:tls';
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
-import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { rpc, TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { afterAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { PAYEE, quorum } from '../test/payments/treasury.ts';
+import { runPlugin } from '../test/plugin.ts';
 import { sendRequest, unsignedToken } from '../test/proxy/clients.ts';
 import { reply, startStandInGateway } from '../test/proxy/stand-in-gateway.ts';
 import { startProxy } from './proxy/start.ts';
@@ -48,7 +48,7 @@ describe('trust', () => {
     // Only on Linux does a variable select the system's CAs.
     const variable = process.platform === 'linux' ? 'SSL_CERT_FILE' : 'NODE_EXTRA_CA_CERTS';
     const env = { PATH: '', HOME: pki.file('no-home'), [variable]: CA_FILE };
-    const { stdout } = await run(process.execPath, [join(import.meta.dirname, 'main.ts'), ...PAY], { env });
+    const { stdout } = await runPlugin(PAY, { env });
     expect(JSON.parse(stdout)).toMatchObject({ state: 'mined' });
   });
 
@@ -117,6 +117,13 @@ const OUTAGES: Page[] = [
 function answerWith([status, type, body]: Page): void {
   gateway.next.push((response) => response.writeHead(status, { 'content-type': type }).end(body));
 }
+
+test('--fail-on-warning pays nothing if the gateway is too old to report warnings', async () => {
+  gateway.next.push((response) => reply(response, 200, { verdict: 'allowed' }));
+  const { code, stderr } = await quorum(...PAY, ...CA, '--fail-on-warning');
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/^--fail-on-warning /)]);
+  expect(gateway.requests.map(({ body }) => JSON.parse(body).dryRun)).toEqual([true]);
+});
 
 describe("a response that is not the gateway's", () => {
   test.each<Page>([...REFUSALS, [200, 'application/json', '{}'], [204, 'text/plain', '']])(

@@ -1,11 +1,10 @@
-import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { anchorData } from '@quorum-operator/common/formats/audit/anchor-data.ts';
 import { KEY, TestLog } from '@quorum-operator/signer-sidecar/test/audit/audit-fixture.ts';
 import { afterAll, expect, test } from 'vitest';
+import { runPlugin } from '../../test/plugin.ts';
 import { readSignerKeys } from '../cluster/signer-keys.ts';
 import { renderAudit, verifyAuditFile } from './verify.ts';
 
@@ -69,13 +68,10 @@ test('rejects a missing or malformed key, a log without a checkpoint and a missi
 });
 
 test('exits with 0 for an intact export and 1 for a modified export', async () => {
-  const main = fileURLToPath(new URL('../main.ts', import.meta.url));
-  const run = (args: string[]) =>
-    new Promise<{ code: number; out: string }>((resolve) => {
-      execFile(process.execPath, [main, 'audit', 'verify', ...args], (error, stdout, stderr) =>
-        resolve({ code: Number(error?.code ?? 0), out: stdout + stderr }),
-      );
-    });
+  const run = async (args: string[]) => {
+    const { code, stdout, stderr } = await runPlugin(['audit', 'verify', ...args]);
+    return { code, out: stdout + stderr };
+  };
   const key = ['--public-key', KEY.publicKey];
   expect(await run([whole, ...key])).toMatchObject({ code: 0, out: expect.stringContaining('No problems found.') });
   const bad = file('bad.ndjson', lines.toSpliced(1, 1).join('\n'));

@@ -1,37 +1,23 @@
-import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { clusterCommands } from '@quorum-operator/common/test/programs/cluster-commands.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { report } from '../../test/checklist/testing.ts';
+import { type Output, runPlugin } from '../../test/plugin.ts';
 
 const unique = `cli-${Date.now().toString(36)}`;
 const folder = mkdtempSync(join(tmpdir(), 'kubectl-quorum-'));
 const kubeconfig = join(folder, 'kubeconfig');
-const program = join(import.meta.dirname, '../../bin/kubectl-quorum.mjs');
 const user = `system:serviceaccount:default:${unique}`;
 const { kubectl } = clusterCommands(apiServer(), console.error);
 let api: ApiClient;
 
 /** Runs the CLI as a ServiceAccount that starts with no permissions. */
-async function run(...args: string[]) {
-  try {
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, [
-      program,
-      ...args,
-      '--kubeconfig',
-      kubeconfig,
-    ]);
-    return { code: 0, stdout, stderr };
-  } catch (error) {
-    return error as { code: number; stdout: string; stderr: string };
-  }
-}
+const run = (...args: string[]): Promise<Output> => runPlugin([...args, '--kubeconfig', kubeconfig]);
 
 /** Runs the `kubectl create` commands from an error message, as an administrator would. */
 async function grant(message: string) {

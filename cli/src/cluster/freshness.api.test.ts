@@ -1,8 +1,6 @@
-import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { LEASE_NAME } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
@@ -19,20 +17,19 @@ import {
   testMember,
 } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Output, runPlugin } from '../../test/plugin.ts';
 
 const consortium = `fresh${Date.now().toString(36)}`;
 const operatorNamespace = `${consortium}-ops`;
 const folder = mkdtempSync(join(tmpdir(), 'kubectl-quorum-'));
 const member = join(folder, 'kubeconfig');
-const program = join(import.meta.dirname, '../../bin/kubectl-quorum.mjs');
 const { kubectl } = clusterCommands(apiServer(), console.error);
 let client: KubeClient;
 let elector: LeaderElector;
 let namespace: string;
 
-function run(command: string, kubeconfig = apiServer().kubeconfig): Promise<{ code?: number; stdout: string }> {
-  const args = [program, ...command.split(' '), '--kubeconfig', kubeconfig];
-  return promisify(execFile)(process.execPath, args).catch((error: { code: number; stdout: string }) => error);
+function run(command: string, kubeconfig = apiServer().kubeconfig): Promise<Output> {
+  return runPlugin([...command.split(' '), '--kubeconfig', kubeconfig]);
 }
 
 async function grant(where: string, name: string, rule: string): Promise<void> {
@@ -82,7 +79,7 @@ afterAll(async () => {
 test('shows the status as current while the operator holds its Lease', async () => {
   const { code, stdout } = await run(`status ${consortium} --exit-code`);
   expect(stdout).not.toContain('stale');
-  expect(code).toBeUndefined();
+  expect(code).toBe(0);
 });
 
 test('-n and -A select namespaces as in kubectl', async () => {
@@ -102,7 +99,7 @@ test('-n and -A select namespaces as in kubectl', async () => {
 test('prints the status with a warning for a user who cannot read the Lease', async () => {
   const { code, stdout } = await run(`status -n ${namespace}`, member);
   expect(stdout).toMatch(/^Status may be stale: .*get Lease .*statusReaders\.groups.*\/one +Member +yes/s);
-  expect(code).toBeUndefined();
+  expect(code).toBe(0);
 });
 
 test("reports stale status in every command after the operator stops, also to an organization's user", async () => {

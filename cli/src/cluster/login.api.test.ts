@@ -5,17 +5,16 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { clusterAccess } from '@quorum-operator/common/kube/credentials.ts';
 import { SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
+import { PLUGIN } from '../../test/plugin.ts';
 import { accessOf, cluster } from '../base/options.ts';
 import { portForward } from '../route/port-forward.ts';
 import { LogStreams } from './log-streams.ts';
 
-const program = fileURLToPath(new URL('../../bin/kubectl-quorum.mjs', import.meta.url));
 const admin = parse(readFileSync(apiServer().kubeconfig, 'utf8'));
 const decoded = (key: string): string => Buffer.from(admin.users[0].user[key], 'base64').toString();
 const certificate = {
@@ -94,7 +93,7 @@ test('a plugin runs once for all clients, and again after a 401 or when its cred
 
 test('a plugin prompts on stderr and reads the terminal', () => {
   const file = withPlugin([certificate], 'echo "Code: " >&2; read code; [ "$code" = 123456 ] || exit 3');
-  const command = `'${process.execPath}' '${program}' status --kubeconfig '${file}'`;
+  const command = `'${process.execPath}' '${PLUGIN}' status --kubeconfig '${file}'`;
   const { stdout } = spawnSync('script', ['-qc', command, '/dev/null'], { input: '123456\n', encoding: 'utf8' });
   expect(stdout).toContain('Code: ');
   expect(runs()).toEqual([{ interactive: true }]);

@@ -1,5 +1,5 @@
 import type * as k8s from '@quorum-operator/common/kube/manifests.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, Namespaced } from '@quorum-operator/common/kube/types.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { readConfig } from '@quorum-operator/operator/base/config.ts';
 import { describe, expect, test } from 'vitest';
@@ -201,7 +201,7 @@ describe('network', () => {
 
 describe('DNS', () => {
   function dns(labels: Labels, containerPort = 53, namespace = 'kube-system', status = 'True'): Facts {
-    const service = partial<k8s.Service>({
+    const service = partial<Namespaced<k8s.Service>>({
       metadata: { namespace },
       spec: { selector: labels, ports: [{ port: 53, targetPort: 'dns' }] },
     });

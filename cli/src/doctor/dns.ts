@@ -74,7 +74,7 @@ function checkHostResolvers(addresses: readonly string[], cluster: Observation):
 }
 
 function checkPods({ service: { metadata, spec }, pods }: DnsService, cluster: Observation): Result {
-  const namespace = metadata.namespace!;
+  const namespace = metadata.namespace;
   const subject = `DNS Service ${namespace}/${metadata.name}`;
   const ready = pods.filter(({ status }) =>
     status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'),

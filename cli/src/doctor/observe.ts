@@ -2,7 +2,7 @@ import { GROUP, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts
 import { KubeApiError, type KubeClient, type ListOptions } from '@quorum-operator/common/kube/client.ts';
 import type * as k8s from '@quorum-operator/common/kube/manifests.ts';
 import * as types from '@quorum-operator/common/kube/resources.ts';
-import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { KubeObject, Namespaced, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { type OperatorConfig, readConfig } from '@quorum-operator/operator/base/config.ts';
 import { formatSelector, selectorOf } from '@quorum-operator/operator/domain/network/selector.ts';
 import { missingPermission } from '../base/errors.ts';
@@ -21,7 +21,7 @@ export interface Installation {
 }
 
 export interface DnsService {
-  readonly service: k8s.Service;
+  readonly service: Namespaced<k8s.Service>;
   readonly pods: readonly k8s.Pod[];
 }
 

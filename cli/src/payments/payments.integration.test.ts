@@ -2,20 +2,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { post } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import {
-  faultyLink,
-  type Name,
-  type Output,
-  PAYEE,
-  quorum,
-  startTreasury,
-  type Treasury,
-} from '../../test/payments/treasury.ts';
+import { faultyLink, type Name, PAYEE, quorum, startTreasury, type Treasury } from '../../test/payments/treasury.ts';
+import { type Output, PLUGIN } from '../../test/plugin.ts';
 
-const program = fileURLToPath(new URL('../main.ts', import.meta.url));
 const stack = new AsyncDisposableStack();
 let treasury: Treasury;
 
@@ -327,7 +318,7 @@ describe('audit export', () => {
       return released.promise;
     });
     const child = spawn(process.execPath, [
-      program,
+      PLUGIN,
       'audit',
       'export',
       path('stopped.jsonl'),

@@ -1,8 +1,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { accessDenied, badToken, rateLimited } from '@quorum-operator/signer-sidecar/base/errors.ts';
-import { rpc, TestPki, until } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { rpc, TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { ProxyProcess, sendRequest, TestSocket, unsignedToken } from '../../test/proxy/clients.ts';
 import { refuse, reply, startStandInGateway } from '../../test/proxy/stand-in-gateway.ts';

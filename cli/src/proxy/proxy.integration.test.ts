@@ -1,7 +1,9 @@
 /** The proxy in front of a real gateway, with SoftHSM and anvil. */
+
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import {
@@ -13,7 +15,6 @@ import {
   TestPki,
   testConfig,
   tokenSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';

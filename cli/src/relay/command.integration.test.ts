@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { AddressInfo, Server } from 'node:net';
 import { createServer } from 'node:tls';
-import { fileURLToPath } from 'node:url';
 import { TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { PLUGIN } from '../../test/plugin.ts';
 import { GatewayClient } from '../gateway/client.ts';
 import { startRelay } from './command.ts';
 
@@ -57,8 +57,7 @@ test('explains how to allow access when the gateway is unreachable', async () =>
 });
 
 test('the relay command prints its target and exits with 0 on SIGTERM', async () => {
-  const main = fileURLToPath(new URL('../main.ts', import.meta.url));
-  const child = execFile(process.execPath, [main, 'relay', '--to', 'door.example:8443', '--listen', '0']);
+  const child = execFile(process.execPath, [PLUGIN, 'relay', '--to', 'door.example:8443', '--listen', '0']);
   const [line] = await once(child.stdout!, 'data');
   expect(line).toMatch(/^Forwarding from 127\.0\.0\.1:\d+ to door\.example:8443\n$/);
   child.kill('SIGTERM');

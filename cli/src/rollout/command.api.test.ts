@@ -1,14 +1,11 @@
-import { execFile } from 'node:child_process';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { testConsortium, testMember } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { runPlugin } from '../../test/plugin.ts';
 
 const consortium = `rollout-${Date.now().toString(36)}`;
-const program = join(import.meta.dirname, '../../bin/kubectl-quorum.mjs');
 const node = testMember(consortium, 'QuorumNode', `${consortium}-node`, { role: 'Member' });
 const { namespace, name } = node.metadata as { namespace: string; name: string };
 const kinds = '/apis/quorum-operator.io/v1alpha1';
@@ -19,8 +16,9 @@ const paths = {
 let api: ApiClient;
 
 async function rollout(...args: string[]): Promise<string> {
-  const all = [program, 'rollout', ...args, '--kubeconfig', apiServer().kubeconfig];
-  return (await promisify(execFile)(process.execPath, all)).stdout;
+  const { code, stdout, stderr } = await runPlugin(['rollout', ...args, '--kubeconfig', apiServer().kubeconfig]);
+  if (code !== 0) throw Object.assign(new Error(stderr), { code, stdout, stderr });
+  return stdout;
 }
 const paused = async (path: string) => JSON.parse((await api.request('GET', path)).text).spec.rollout?.paused === true;
 

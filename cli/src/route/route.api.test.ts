@@ -25,6 +25,7 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { prepareCluster, testMember } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
+import { PLUGIN } from '../../test/plugin.ts';
 import { gatewayPod } from '../../test/route/organization.ts';
 import { StandInNode } from '../../test/route/stand-in-node.ts';
 import { MAX_REQUESTS } from './agent.ts';
@@ -38,7 +39,6 @@ vi.setConfig({ testTimeout: 180_000 });
 const { kubeconfig } = apiServer();
 const { kubectl } = clusterCommands(apiServer(), console.error);
 const folder = mkdtempSync(join(tmpdir(), 'quorum-route-'));
-const program = join(import.meta.dirname, '../../bin/kubectl-quorum.mjs');
 const held: ServerResponse[] = [];
 const gateway = createServer((incoming, response) => {
   if (incoming.url === '/v1/users') held.push(response);
@@ -256,7 +256,7 @@ test.each([
 ] as const)('%s %s deletes the Job and terminates the command', async (signal, _, state) => {
   node.state = state;
   const options = ['-n', namespace, '--token-file', join(folder, 'token'), '--kubeconfig', kubeconfig];
-  const child = execFile(process.execPath, [program, 'signer', 'users', ...options]);
+  const child = execFile(process.execPath, [PLUGIN, 'signer', 'users', ...options]);
   onTestFinished(() => void child.kill('SIGKILL'));
   await until(async () => ('running' in state ? held : await jobs()).length === 1, 'the command to wait', 110_000);
   child.kill(signal);

@@ -1,6 +1,5 @@
 /** Tests the command and its controller on an API server. Without a kubelet, the test simulates the Job's pod. */
 
-import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,6 +21,7 @@ import {
 } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { runPlugin } from '../../test/plugin.ts';
 
 const consortium = `check-${Date.now().toString(36)}`;
 const namespace = `${consortium}-alpha`;
@@ -85,11 +85,7 @@ afterAll(async () => {
 
 function command(...flags: string[]): Promise<{ code: number; stdout: string }> {
   const args = ['signer', 'check', '--signer', 'alpha-signer', '-n', namespace, '--kubeconfig', kubeconfig, ...flags];
-  return new Promise((resolve) => {
-    execFile(process.execPath, [join(import.meta.dirname, '../main.ts'), ...args], (error, stdout, stderr) =>
-      resolve({ code: Number(error?.code ?? 0), stdout: stdout || stderr }),
-    );
-  });
+  return runPlugin(args).then(({ code, stdout, stderr }) => ({ code, stdout: stdout || stderr }));
 }
 
 const jobUids = new Set<string>();

@@ -1,11 +1,9 @@
 /** Runs the CLI against a real gateway and HSM token. */
 
-import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
@@ -21,10 +19,10 @@ import { NetworkHsm } from '@quorum-operator/signer-sidecar/test/network-hsm/net
 import { makeNetworkKeys } from '@quorum-operator/signer-sidecar/test/token/network-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { type Output, runPlugin } from '../../test/plugin.ts';
 import { readNewSecret, readSecret } from '../base/secrets.ts';
 import { signer } from './command.ts';
 
-const program = fileURLToPath(new URL('../main.ts', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'quorum-signer-cli-'));
 let pki: TestPki;
 let token: TestToken;
@@ -37,20 +35,7 @@ function file(name: string, text: string | Buffer): string {
   return join(folder, name);
 }
 
-interface Output {
-  code: number;
-  stdout: string;
-  stderr: string;
-}
-
-function quorum(args: string[], input = ''): Promise<Output> {
-  return new Promise((resolve) => {
-    const child = execFile(process.execPath, [program, ...args], (error, stdout, stderr) => {
-      resolve({ code: typeof error?.code === 'number' ? error.code : 0, stdout, stderr });
-    });
-    child.stdin!.end(input);
-  });
-}
+const quorum = (args: string[], input = ''): Promise<Output> => runPlugin(args, {}, input);
 
 /** Runs `kubectl quorum signer …` as the given user. Runs in-process, because starting a process takes seconds. */
 async function as(user: string, ...args: string[]): Promise<Output> {

@@ -6,6 +6,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
 import { startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
@@ -16,7 +17,6 @@ import {
   TestPki,
   testConfig,
   tokenSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { noonZone } from '@quorum-operator/signer-sidecar/test/gateway/noon-zone.ts';
 import { TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fixture.ts';
@@ -24,6 +24,7 @@ import { makeTestToken } from '@quorum-operator/signer-sidecar/test/token/sofths
 import { getCreateAddress, toBeHex, Wallet } from 'ethers';
 import { onTestFinished, vi } from 'vitest';
 import { rootCommand } from '../../src/commands.ts';
+import type { Output } from '../plugin.ts';
 
 export const PAYEE = `0x${'44'.repeat(20)}`;
 const ROLES = { paula: ['payer'], peter: ['payer', 'approver'], anna: ['approver'], adele: [] };
@@ -90,12 +91,6 @@ export async function deployToken(chain: TestChain, holder: string): Promise<str
   const hash = await chain.rpc('eth_sendRawTransaction', [raw]);
   await until(async () => (await chain.rpc('eth_getTransactionReceipt', [hash])) !== null);
   return getCreateAddress({ from: wallet.address, nonce: 0 }).toLowerCase();
-}
-
-export interface Output {
-  code: number;
-  stdout: string;
-  stderr: string;
 }
 
 /** Runs `kubectl quorum` in this process, because starting a process takes seconds. */

@@ -2,8 +2,8 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
 import { WebSocket } from 'ws';
+import { PLUGIN } from '../plugin.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: tests inspect responses of every shape
 type Json = any;
@@ -74,8 +74,7 @@ export class ProxyProcess {
   readonly #exited: Promise<number | null>;
 
   constructor(args: string[]) {
-    const program = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
-    this.#child = spawn(process.execPath, [program, 'proxy', ...args]);
+    this.#child = spawn(process.execPath, [PLUGIN, 'proxy', ...args]);
     this.#child.stderr.on('data', (chunk) => {
       this.stderr += chunk;
     });

@@ -14,6 +14,7 @@ import {
 } from '@quorum-operator/common/policies/document.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { prepareCluster } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
@@ -28,7 +29,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { deployToken, PAYEE, quorum } from '../../../test/payments/treasury.ts';
