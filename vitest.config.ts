@@ -9,6 +9,7 @@ const expect = { poll: { timeout: 20_000 } };
 const env = { NODE_COMPILE_CACHE: `${import.meta.dirname}/node_modules/.cache/compile` };
 
 const REGEXP_GUARD = 'tools/src/test-run/regexp-guard.ts';
+const CAPTURE_STDOUT = 'tools/src/test-run/capture-stdout.ts';
 const PROPERTY_SEED = 'tools/src/test-run/property-seed.ts';
 
 /** Files in one worker share imports, which take most of a small file's time. Timeouts allow for a busy host. */
@@ -33,7 +34,7 @@ export default defineConfig({
           name: 'unit',
           ...PROJECTS.unit,
           ...shared,
-          setupFiles: [REGEXP_GUARD, PROPERTY_SEED, 'tools/src/test-run/unit-guard.ts'],
+          setupFiles: [REGEXP_GUARD, CAPTURE_STDOUT, PROPERTY_SEED, 'tools/src/test-run/unit-guard.ts'],
         },
       },
       {
@@ -41,7 +42,12 @@ export default defineConfig({
           name: 'integration',
           ...PROJECTS.integration,
           ...shared,
-          setupFiles: [REGEXP_GUARD, PROPERTY_SEED, 'signer-sidecar/test/store/memory-template-fixture.ts'],
+          setupFiles: [
+            REGEXP_GUARD,
+            CAPTURE_STDOUT,
+            PROPERTY_SEED,
+            'signer-sidecar/test/store/memory-template-fixture.ts',
+          ],
         },
       },
       {
