@@ -6,7 +6,7 @@ import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { IN_SECONDS, timeoutSeconds } from '../base/durations.ts';
-import { cluster, clusterOptions, outputOption } from '../base/options.ts';
+import { clusterOptions, outputOption, withCluster } from '../base/options.ts';
 import { printableJson, printableLines } from '../base/printable.ts';
 import { oneLine, table } from '../base/table.ts';
 import { readFreshness, renderFreshness, warnIfStale } from '../cluster/freshness.ts';
@@ -104,8 +104,7 @@ Permissions: list on quorumbackups. Starting a backup needs patch, and --wait al
     const seconds = timeoutSeconds('timeout', values.timeout);
     const [name, ...more] = first === 'create' || first === 'list' ? rest : positionals;
     if (first === 'list' && name !== undefined) throw new Error('usage: kubectl quorum backup list [-n NAMESPACE]');
-    const client = cluster(values);
-    try {
+    return withCluster(values, async (client) => {
       if (first === 'list') {
         const { items: backups } = await client.list(QUORUMBACKUPS, namespace === undefined ? {} : { namespace });
         const freshness = await readFreshness(client, backups);
@@ -128,8 +127,6 @@ Permissions: list on quorumbackups. Starting a backup needs patch, and --wait al
       if (output === 'json') console.log(printableJson(done.status).trimEnd());
       else console.log(printableLines(ready(done)?.message ?? ''));
       return isVerified(done) ? 0 : 1;
-    } finally {
-      await client.close();
-    }
+    });
   },
 });

@@ -20,9 +20,16 @@ export function accessOf(kubeconfig: string | undefined, context: string | undef
   };
 }
 
+type ClusterValues = { kubeconfig?: string; context?: string };
+
 export function cluster(
-  { kubeconfig, context }: { kubeconfig?: string; context?: string },
+  { kubeconfig, context }: ClusterValues,
   access: AccessSource = accessOf(kubeconfig, context),
 ): KubeClient {
   return new KubeClient(access, { userAgent: 'kubectl-quorum' });
+}
+
+export function withCluster<T>(values: ClusterValues, use: (client: KubeClient) => Promise<T>): Promise<T> {
+  const client = cluster(values);
+  return use(client).finally(() => client.close());
 }

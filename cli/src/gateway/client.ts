@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Agent } from 'node:https';
 import { parseJson } from '@quorum-operator/common/base/json.ts';
-import { ConnectionLostError, readResponse, sendRequest } from '../base/http.ts';
+import { ConnectionLostError, type HttpRequest, readResponse, sendRequest } from '../base/http.ts';
 import { printable } from '../base/printable.ts';
 import type { TokenSource } from '../login/token.ts';
 import { type Address, directAgent } from '../route/agent.ts';
@@ -87,13 +87,8 @@ export class GatewayClient {
     waitSeconds = 0,
   ): Promise<T> {
     return this.#withToken(async (authorization) => {
-      const response = await this.#send(
-        method,
-        path,
-        body,
-        { authorization, ...headers },
-        TIMEOUT_SECONDS + waitSeconds,
-      );
+      const request = { method, headers: { authorization, ...headers }, body: body && JSON.stringify(body) };
+      const response = await this.#send(path, request, waitSeconds);
       return (await this.#read(response)) as T;
     });
   }
@@ -101,7 +96,7 @@ export class GatewayClient {
   /** Returns the body of a GET request as a stream, which fails if the body is cut off. Throws like `call`. */
   async download(path: string): Promise<IncomingMessage> {
     return this.#withToken(async (authorization) => {
-      const response = await this.#send('GET', path, undefined, { authorization }, TIMEOUT_SECONDS);
+      const response = await this.#send(path, { headers: { authorization } });
       if (response.statusCode === 200 && isFromGateway({ status: 200, headers: response.headers })) return response;
       await this.#read(response);
       throw new GatewayError(response.statusCode!, { title: 'expected status 200' });
@@ -133,15 +128,9 @@ export class GatewayClient {
     return value;
   }
 
-  #send(
-    method: string,
-    path: string,
-    body: object | undefined,
-    headers: Record<string, string>,
-    seconds: number,
-  ): Promise<IncomingMessage> {
-    const request = { method, headers, body: body && JSON.stringify(body), idleTimeoutMs: seconds * 1000 };
-    return sendRequest(new URL(path, this.#options.url), { ...request, agent: this.#agent }).catch(this.#explain);
+  #send(path: string, request: HttpRequest, waitSeconds = 0): Promise<IncomingMessage> {
+    const options = { ...request, agent: this.#agent, idleTimeoutMs: (TIMEOUT_SECONDS + waitSeconds) * 1000 };
+    return sendRequest(new URL(path, this.#options.url), options).catch(this.#explain);
   }
 
   readonly #explain = (error: Error): never => {

@@ -7,7 +7,7 @@ import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { IN_SECONDS, timeoutSeconds } from '../base/durations.ts';
-import { cluster, clusterOptions } from '../base/options.ts';
+import { clusterOptions, withCluster } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { warnIfStale } from '../cluster/freshness.ts';
 import { type RestartState, restartObstacle, restartProgress } from './state.ts';
@@ -41,8 +41,7 @@ Permissions: get and patch on quorumnodes, and get on pods.`,
     const seconds = values.wait === undefined ? undefined : timeoutSeconds('wait', values.wait);
     if (values.cancel && seconds !== undefined) throw new Error('--cancel cannot be combined with --wait');
     const title = `QuorumNode ${key.namespace}/${key.name}`;
-    const client = cluster(values);
-    try {
+    return withCluster(values, async (client) => {
       const { node, pod } = await read(client, key);
       if (values.cancel) {
         await annotate(client, key, null);
@@ -58,9 +57,7 @@ Permissions: get and patch on quorumnodes, and get on pods.`,
       if (seconds === undefined) say(`Follow it with kubectl quorum rollout status -n ${key.namespace}`);
       else await waitForRestart(client, key, { node: requested, pod }, seconds);
       return 0;
-    } finally {
-      await client.close();
-    }
+    });
   },
 });
 

@@ -7,7 +7,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { explainMissingPermission } from '../base/errors.ts';
-import { cluster, clusterOptions, outputOption } from '../base/options.ts';
+import { clusterOptions, outputOption, withCluster } from '../base/options.ts';
 import { printableJson, printableLines } from '../base/printable.ts';
 import { oneLine, table } from '../base/table.ts';
 import { type Freshness, isOutdated, readFreshness, renderFreshness } from '../cluster/freshness.ts';
@@ -171,8 +171,7 @@ Permissions: status needs list on consortiums and quorumnodes. pause and resume 
     if (action !== 'status' && target === undefined)
       throw new Error(`rollout ${action} needs a target: CONSORTIUM or NAMESPACE/NODE`);
     const namespaces = namespacesOf(values);
-    const client = cluster(values);
-    try {
+    return withCluster(values, async (client) => {
       if (target !== undefined && action !== 'status') {
         process.stdout.write(await setPaused(client, inNamespace(target, namespaces), action === 'pause'));
         return 0;
@@ -182,8 +181,6 @@ Permissions: status needs list on consortiums and quorumnodes. pause and resume 
         values.output === 'json' ? printableJson(state) : printableLines(renderRollout(state, namespaces)),
       );
       return isBroken(state) ? 1 : 0;
-    } finally {
-      await client.close();
-    }
+    });
   },
 });

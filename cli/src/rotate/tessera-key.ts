@@ -9,7 +9,7 @@ import {
 } from '@quorum-operator/operator/domain/tessera/key-names.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { IN_SECONDS, timeoutSeconds } from '../base/durations.ts';
-import { cluster, clusterOptions, outputOption } from '../base/options.ts';
+import { clusterOptions, outputOption, withCluster } from '../base/options.ts';
 import { printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
 import { warnIfStale } from '../cluster/freshness.ts';
@@ -103,11 +103,10 @@ Permissions: get and patch on tesseranodes.`,
     if (values.namespace === undefined) throw new Error('-n NAMESPACE is required');
     const { output } = values;
     const seconds = values.wait === undefined ? undefined : timeoutSeconds('wait', values.wait);
-    const client = cluster(values);
     const key = { namespace: values.namespace, name };
     const print = (keys: Keys) =>
       process.stdout.write(output === 'json' ? printableJson(keys) : renderKeys(keys, new Date()));
-    try {
+    return withCluster(values, async (client) => {
       const tessera = await read(client, key);
       await warnIfStale(client, [tessera]);
       const before = tessera.status?.keys ?? [];
@@ -133,8 +132,6 @@ Permissions: get and patch on tesseranodes.`,
           : `Requested a new key for TesseraNode ${name}${requested ? ` (${requested})` : ''}. Follow the rotation with kubectl quorum rotate tessera-key ${name} -n ${key.namespace} --list\n`,
       );
       return 0;
-    } finally {
-      await client.close();
-    }
+    });
   },
 });

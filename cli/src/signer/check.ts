@@ -8,7 +8,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import { timeoutSeconds } from '../base/durations.ts';
-import { cluster } from '../base/options.ts';
+import { withCluster } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import type { Values } from './options.ts';
 
@@ -21,8 +21,7 @@ export async function check(values: Values, rest: readonly string[]): Promise<nu
     throw new Error('usage: kubectl quorum signer check --signer NAME -n NAMESPACE');
   }
   const seconds = timeoutSeconds('timeout', values.timeout);
-  const client = cluster(values);
-  try {
+  return withCluster(values, async (client) => {
     const signer = await client.get(HSMSIGNERS, { namespace, name });
     if (signer === undefined) throw new Error(`HsmSigner ${namespace}/${name} does not exist`);
     await client.apply(CONFIGMAPS, checkRequest(signer), { fieldManager: 'kubectl-quorum' });
@@ -30,9 +29,7 @@ export async function check(values: Values, rest: readonly string[]): Promise<nu
     const report = await waitForReport(client, namespace, name, seconds);
     process.stdout.write(values.output === 'json' ? printableJson(report) : renderCheck(report));
     return report.passed ? 0 : 1;
-  } finally {
-    await client.close();
-  }
+  });
 }
 
 /**

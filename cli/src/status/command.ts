@@ -1,5 +1,5 @@
 import { command, type Runnable } from '../base/command-line.ts';
-import { cluster, clusterOptions, outputOption } from '../base/options.ts';
+import { clusterOptions, outputOption, withCluster } from '../base/options.ts';
 import { printableJson, printableLines } from '../base/printable.ts';
 import { readFreshness } from '../cluster/freshness.ts';
 import { namespaceOptions, namespacesOf } from '../cluster/namespaces.ts';
@@ -25,8 +25,7 @@ Permissions: list on consortiums, quorumnodes, tesseranodes and hsmsigners. With
   },
   async run(values, [name]) {
     const namespaces = namespacesOf(values);
-    const client = cluster(values);
-    try {
+    return withCluster(values, async (client) => {
       const [read, checklists] = await Promise.all([readNetwork(client, namespaces), readChecklistTimes(client)]);
       const state = withConsortium(read, name);
       const shown = selectNetwork(state, name, namespaces);
@@ -42,8 +41,6 @@ Permissions: list on consortiums, quorumnodes, tesseranodes and hsmsigners. With
       );
       const isEmpty = namespaces.length > 0 && resources.length === 0;
       return values['exit-code'] && (freshness.stale || isEmpty || !isHealthy(shown, now, checklists)) ? 1 : 0;
-    } finally {
-      await client.close();
-    }
+    });
   },
 });

@@ -3,7 +3,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { acceptedBy } from '@quorum-operator/common/api/standing.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { explainMissingPermission } from '../base/errors.ts';
-import { cluster, clusterOptions, outputOption } from '../base/options.ts';
+import { clusterOptions, outputOption, withCluster } from '../base/options.ts';
 import { printableJson } from '../base/printable.ts';
 import { count, oneLine, table } from '../base/table.ts';
 import { readFreshness, renderFreshness } from '../cluster/freshness.ts';
@@ -142,8 +142,7 @@ Permissions: list on consortiums and quorumnodes.`,
   options: { ...namespaceOptions, ...outputOption, ...clusterOptions },
   async run(values, [name]) {
     const namespaces = namespacesOf(values);
-    const client = cluster(values);
-    try {
+    return withCluster(values, async (client) => {
       const state = selectNetwork(await readNetwork(client, namespaces), name, namespaces);
       const { consortiums, quorumNodes: nodes } = state;
       const missing = state.missing.filter(({ resource }) => ['consortiums', 'quorumnodes'].includes(resource));
@@ -159,8 +158,6 @@ Permissions: list on consortiums and quorumnodes.`,
         for (const permission of missing) console.error(`Incomplete output: ${explainMissingPermission(permission)}`);
       } else process.stdout.write(renderFreshness(freshness) + renderValidators({ ...state, missing }, namespaces));
       return 0;
-    } finally {
-      await client.close();
-    }
+    });
   },
 });
