@@ -18,6 +18,7 @@ import type { Account } from '../accounts/accounts.ts';
 import { signatureHex, signDigest } from '../accounts/sign.ts';
 import { auditEntry, ownOrigin } from './entry.ts';
 import type { AuditLog } from './log.ts';
+import { Repeater } from '../../base/repeater.ts';
 
 /** Advisory lock ID. Arbitrary, but shared by all gateways, so that only one creates a checkpoint at a time. */
 const LOCK = 7_202_612;
@@ -88,9 +89,7 @@ interface State {
 
 export class Checkpointer {
   readonly #parts: CheckpointerParts;
-  #timer: NodeJS.Timeout | undefined;
-  #running: Promise<void> = Promise.resolve();
-  #stopped = false;
+  readonly #repeater = new Repeater();
   #lastFailure: string | undefined;
 
   constructor(parts: CheckpointerParts) {
@@ -98,18 +97,11 @@ export class Checkpointer {
   }
 
   start(): void {
-    const tick = () => {
-      this.#running = this.#pollAndLogFailure().finally(() => {
-        if (!this.#stopped) this.#timer = setTimeout(tick, this.#parts.options.pollMs).unref();
-      });
-    };
-    tick();
+this.#repeater.start(() => this.#pollAndLogFailure(), this.#parts.options.pollMs);
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
-    clearTimeout(this.#timer);
-    await this.#running;
+    await this.#repeater.stop();
   }
 
   async #pollAndLogFailure(): Promise<void> {

@@ -6,6 +6,7 @@ import type { Logger } from 'pino';
 import type { Queries } from '../../adapters/store/store.ts';
 import { type LineContext, lineHead } from './events.ts';
 import type { LedgerStore } from './store.ts';
+import { Repeater } from '../../base/repeater.ts';
 
 export interface NetworkTesserasParts {
   /** See TESSERA_STATES_FILE. */
@@ -25,29 +26,19 @@ export class NetworkTesseras {
   #recorded: Map<string, TesseraState> | undefined;
   /** URLs that this process has recorded. A start records each state again, because retention deletes old events. */
   readonly #written = new Set<string>();
-  #timer: NodeJS.Timeout | undefined;
-  #stopped = false;
-  #running: Promise<void> = Promise.resolve();
+  readonly #repeater = new Repeater();
 
   constructor(parts: NetworkTesserasParts) {
     this.#parts = parts;
   }
 
   start(everyMs = 5_000): void {
-    const tick = (): void => {
-      this.#running = this.poll()
-        .catch((error: unknown) => this.#parts.log.debug({ err: error }, "cannot record the network's Tesseras"))
-        .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(tick, everyMs).unref();
-        });
-    };
-    tick();
+const failed = (err: unknown): void => this.#parts.log.debug({ err }, "cannot record the network's Tesseras");
+this.#repeater.start(() => this.poll().catch(failed), everyMs);
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
-    clearTimeout(this.#timer);
-    await this.#running;
+    await this.#repeater.stop();
   }
 
   async poll(): Promise<void> {

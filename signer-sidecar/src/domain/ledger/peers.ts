@@ -6,6 +6,7 @@ import { type LineContext, lineHead } from './events.ts';
 import type { Members } from './members.ts';
 import type { LedgerStore } from './store.ts';
 import type { ObservedEvent } from './store-types.ts';
+import { Repeater } from '../../base/repeater.ts';
 
 /** Maximum number of events buffered for the database. Standard output always gets all of them. */
 const MAX_WAITING = 10_000;
@@ -48,9 +49,7 @@ export class PeerWatcher {
   #presentAt = 0;
   #own: string | undefined;
   #dropped = 0;
-  #timer: NodeJS.Timeout | undefined;
-  #running: Promise<void> = Promise.resolve();
-  #stopped = false;
+  readonly #repeater = new Repeater();
 
   constructor(parts: PeerWatcherParts) {
     this.#parts = parts;
@@ -60,20 +59,12 @@ export class PeerWatcher {
   }
 
   start(everyMs = 5_000): void {
-    const tick = () => {
-      this.#running = this.poll()
-        .catch((error: unknown) => this.#parts.log.debug({ err: error }, "failed to check the node's peers"))
-        .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(tick, everyMs).unref();
-        });
-    };
-    tick();
+const failed = (err: unknown): void => this.#parts.log.debug({ err }, "failed to check the node's peers");
+this.#repeater.start(() => this.poll().catch(failed), everyMs);
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
-    clearTimeout(this.#timer);
-    await this.#running;
+    await this.#repeater.stop();
   }
 
   /** If the node does not respond, no peer is reported as lost. */

@@ -7,6 +7,7 @@ import { Gauge, type Registry } from 'prom-client';
 import { type LineContext, lineHead } from './events.ts';
 import type { LedgerStore } from './store.ts';
 import type { ObservedEvent } from './store-types.ts';
+import { Repeater } from '../../base/repeater.ts';
 
 const TIMEOUT_MS = 3_000;
 /** Consecutive failed polls until Tessera counts as down, so that a quick restart is not reported. */
@@ -26,9 +27,7 @@ export class TesseraWatcher {
   #up: boolean | undefined;
   #failures = 0;
   #waiting: ObservedEvent[] = [];
-  #timer: NodeJS.Timeout | undefined;
-  #stopped = false;
-  #running: Promise<void> = Promise.resolve();
+  readonly #repeater = new Repeater();
 
   constructor(parts: TesseraWatcherParts) {
     this.#parts = parts;
@@ -41,20 +40,11 @@ export class TesseraWatcher {
   }
 
   start(everyMs = 5_000): void {
-    const tick = () => {
-      this.#running = this.poll()
-        .catch(() => undefined)
-        .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(tick, everyMs).unref();
-        });
-    };
-    tick();
+this.#repeater.start(() => this.poll().catch(() => undefined), everyMs);
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
-    clearTimeout(this.#timer);
-    await this.#running;
+    await this.#repeater.stop();
   }
 
   async poll(): Promise<void> {

@@ -11,6 +11,7 @@ import { signatureHex } from '../accounts/sign.ts';
 import type { CheckpointKey } from '../audit/checkpoints.ts';
 import { auditEntry, ownOrigin } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
+import { Repeater } from '../../base/repeater.ts';
 
 export interface SealerOptions {
   everyLines: number;
@@ -35,9 +36,7 @@ export class LogSealer {
   readonly #options: SealerOptions;
   #sealed = 0;
   #sealedAt = performance.now();
-  #timer: NodeJS.Timeout | undefined;
-  #running: Promise<unknown> = Promise.resolve();
-  #stopped = false;
+  readonly #repeater = new Repeater();
 
   constructor(parts: SealerParts) {
     this.#parts = parts;
@@ -45,21 +44,13 @@ export class LogSealer {
   }
 
   start(): void {
-    const turn = () => {
-      this.#running = this.sealIfDue()
-        .catch((error: unknown) => this.#parts.log.debug({ err: error }, 'failed to create a log checkpoint; retrying'))
-        .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.pollMs).unref();
-        });
-    };
-    turn();
+const failed = (err: unknown): void => this.#parts.log.debug({ err }, 'failed to create a log checkpoint; retrying');
+this.#repeater.start(() => this.sealIfDue().catch(failed), this.#options.pollMs);
   }
 
   /** Stops the timer and seals the last lines, if the HSM still responds. */
   async stop(): Promise<void> {
-    this.#stopped = true;
-    clearTimeout(this.#timer);
-    await this.#running;
+    await this.#repeater.stop();
     await this.seal().catch(() => undefined);
   }
 

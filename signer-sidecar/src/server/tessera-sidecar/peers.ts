@@ -8,6 +8,7 @@ import type { TlsFiles } from '../../base/tls-files.ts';
 import { setDeadline } from './http-client.ts';
 import type { MetricLabels } from './metrics.ts';
 import { labelText } from './metrics.ts';
+import { Repeater } from '../../base/repeater.ts';
 
 const TIMEOUT_MS = 3_000;
 /** Maximum number of peers to poll, which also bounds the metric series. */
@@ -34,26 +35,19 @@ interface Peer {
 export class TesseraPeers {
   readonly #parts: TesseraPeersParts;
   readonly #peers = new Map<string, Peer>();
-  #timer: NodeJS.Timeout | undefined;
-  #stopped = false;
+  readonly #repeater = new Repeater();
 
   constructor(parts: TesseraPeersParts) {
     this.#parts = parts;
   }
 
   start(everyMs = 10_000): void {
-    const tick = () =>
-      this.poll()
-        .catch((error: unknown) => this.#parts.log.debug({ err: error }, "cannot check Tessera's peers"))
-        .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(tick, everyMs).unref();
-        });
-    void tick();
+const failed = (err: unknown): void => this.#parts.log.debug({ err }, "cannot check Tessera's peers");
+this.#repeater.start(() => this.poll().catch(failed), everyMs);
   }
 
   stop(): void {
-    this.#stopped = true;
-    clearTimeout(this.#timer);
+    void this.#repeater.stop();
   }
 
   async poll(): Promise<void> {

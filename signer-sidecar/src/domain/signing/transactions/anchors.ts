@@ -13,6 +13,7 @@ import type { StoredTransaction } from '../nonces/nonces.ts';
 import type { SignerContext } from './context.ts';
 import type { TransactionRequest } from './fields.ts';
 import { prepareFor } from './request.ts';
+import { Repeater } from '../../../base/repeater.ts';
 
 /** Gas of a zero-value transfer plus 72 bytes of data at up to 40 each (EIP-7623; less where that is not in force). */
 const GAS = 21_000n + 40n * 72n;
@@ -28,9 +29,7 @@ export interface AnchorOptions {
 export class Anchorer {
   readonly #context: SignerContext;
   readonly #options: AnchorOptions;
-  #timer: NodeJS.Timeout | undefined;
-  #running: Promise<void> = Promise.resolve();
-  #stopped = false;
+  readonly #repeater = new Repeater();
 
   constructor(context: SignerContext, options: AnchorOptions) {
     this.#context = context;
@@ -38,23 +37,12 @@ export class Anchorer {
   }
 
   start(): void {
-    const turn = () => {
-      this.#running = this.anchorIfDue()
-        .then(
-          () => undefined,
-          (error) => this.#context.log.warn({ err: error }, 'failed to anchor an audit checkpoint; retrying'),
-        )
-        .finally(() => {
-          if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.pollMs).unref();
-        });
-    };
-    turn();
+const failed = (err: unknown): void => this.#context.log.warn({ err }, 'failed to anchor an audit checkpoint; retrying');
+this.#repeater.start(() => this.anchorIfDue().catch(failed), this.#options.pollMs);
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
-    clearTimeout(this.#timer);
-    await this.#running;
+    await this.#repeater.stop();
   }
 
   async anchorIfDue(): Promise<(Anchor & { transaction: string }) | undefined> {

@@ -20,6 +20,7 @@ import { chainNonce } from '../nonces/nonces.ts';
 import { reopenLost } from './chain-rollback.ts';
 import { type FillerTools, fillGaps, releaseNonce } from './nonce-gaps.ts';
 import { sendPrivate, sendRaw } from './sender.ts';
+import { Repeater } from '../../../base/repeater.ts';
 
 const PASS_SIZE = 1_000;
 const SEND_AT_ONCE = 64;
@@ -87,9 +88,7 @@ export class Repair {
   readonly #failures = new Map<string, number>();
   #foreign = 0;
   #forgotKeysAt = Number.NEGATIVE_INFINITY;
-  #timer: NodeJS.Timeout | undefined;
-  #running: Promise<void> = Promise.resolve();
-  #stopped = false;
+  readonly #repeater = new Repeater();
 
   constructor(
     tools: FillerTools,
@@ -110,18 +109,11 @@ export class Repair {
   }
 
   start(): void {
-    const turn = () => {
-      this.#running = this.#all().finally(() => {
-        if (!this.#stopped) this.#timer = setTimeout(turn, this.#options.intervalMs).unref();
-      });
-    };
-    turn();
+this.#repeater.start(() => this.#all(), this.#options.intervalMs);
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
-    clearTimeout(this.#timer);
-    await this.#running;
+    await this.#repeater.stop();
   }
 
   async #forgetKeys(): Promise<void> {
@@ -135,14 +127,14 @@ export class Repair {
   async #all(): Promise<void> {
     await this.#forgetKeys();
     for (const account of this.#accounts.all()) {
-      if (this.#stopped) return;
+      if (this.#repeater.stopped) return;
       await this.#attempt(account, 'checking pending transactions', async () => {
         let report: RepairReport;
         // One pass per interval would settle at most 500 transactions a second, fewer than a chain mines.
         do {
           report = await this.repairAccount(account);
           this.#onReport(account, report);
-        } while (report.mined === PASS_SIZE && !this.#stopped);
+        } while (report.mined === PASS_SIZE && !this.#repeater.stopped);
       });
       for (const [step, sweep] of Object.entries(this.#sweeps)) {
         await this.#attempt(account, step, () => sweep(account.address));
