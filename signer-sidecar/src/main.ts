@@ -3,6 +3,7 @@
 import { parseArgs } from 'node:util';
 import { GATEWAY, INGRESS_PROBE, TESSERA_SIDECAR } from '@quorum-operator/common/base/names.ts';
 import type { BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const usage = `usage: signer-sidecar <subcommand>
 
@@ -80,7 +81,7 @@ run(process.argv.slice(2)).then(
     if (!['hsm-worker', 'hsm-kdf'].includes(process.argv[2] ?? '')) process.exit(0);
   },
   (error: unknown) => {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+    process.stderr.write(`${messageOf(error)}\n`);
     process.exit(1);
   },
 );

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { batchTooLarge, invalidRequest, parseError, type RpcError } from './errors.ts';
 import { checkJson } from './json-text.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 export type RpcId = string | number | null;
 
@@ -55,12 +56,8 @@ export function parseBody(text: string, maxBatch: number): ParsedBody {
 }
 
 function parseCalls(text: string, maxBatch: number): ParsedBody {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    throw parseError('the body is not JSON');
-  }
+  const value = parseJson(text);
+  if (value === undefined) throw parseError('the body is not JSON');
   if (!Array.isArray(value)) {
     const call = parseCall(value);
     if ('error' in call && call.id === null) throw call.error;

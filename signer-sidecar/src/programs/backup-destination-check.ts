@@ -9,6 +9,7 @@ import type {
 import { type Destination, list, listable, readManifest } from '@quorum-operator/common/formats/backup/destination.ts';
 import { newestFirst } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { openDestination } from '@quorum-operator/common/formats/backup/open-destination.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 /** Keeps the termination message within its limit of 4096 bytes. */
@@ -32,7 +33,7 @@ export async function runDestinationCheck(
       ),
     );
   } catch (error) {
-    report({ error: (error as Error).message.slice(0, 1000) });
+    report({ error: messageOf(error).slice(0, 1000) });
     throw error;
   }
 }

@@ -10,6 +10,7 @@ import { openDestination } from '@quorum-operator/common/formats/backup/open-des
 import { dnsProblem } from '../adapters/dns.ts';
 import { createLogger } from '../base/log.ts';
 import { steps } from '../domain/backup/steps.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 
@@ -32,7 +33,7 @@ export async function runBackup(step: BackupStep, configFile: string, terminatio
     if (outcome) writeTerminationMessage(terminationLog, outcome);
   } catch (error) {
     const reason = error instanceof BackupError ? error.reason : 'BackupFailed';
-    const cause = error instanceof Error ? error.message : String(error);
+    const cause = messageOf(error);
     const dns = step === 'copy' ? undefined : await dnsProblem();
     const message = dns ? `${dns}. ${cause}` : cause;
     writeTerminationMessage(terminationLog, { ok: false, reason, message: message.slice(0, 2000) });

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { readTesseraKeysConfig } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import { createLogger } from '../base/log.ts';
 import { provideKeys } from '../domain/unsealing/provide-keys.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 
@@ -14,7 +15,7 @@ export async function runTesseraKeys(configFile: string): Promise<void> {
   try {
     await provideKeys(readTesseraKeysConfig(configFile), log);
   } catch (error) {
-    writeTerminationMessage((error as Error).message);
+    writeTerminationMessage(messageOf(error));
     throw error;
   }
 }

@@ -8,6 +8,7 @@ import { ImportedKeyError } from '../domain/token/imported-key.ts';
 import { initToken } from '../domain/token/init.ts';
 import { ReplacementError } from '../domain/token/replacement.ts';
 import { NotSeparatedError } from '../domain/token/separation.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 
@@ -26,7 +27,7 @@ export async function runTokenInit(
   } catch (error) {
     const forStatus = [ImportedKeyError, NotSeparatedError, ReplacementError].some((kind) => error instanceof kind);
     // A vendor's module reports an HSM name that does not resolve as a general error.
-    const message = forStatus ? (error as Error).message : await dnsProblem(dns);
+    const message = forStatus ? messageOf(error) : await dnsProblem(dns);
     // The file exists only in a pod, and r+ does not create it.
     if (message) await writeFile(terminationLog, message, { flag: 'r+' }).catch(() => undefined);
     if (error instanceof NotSeparatedError) {

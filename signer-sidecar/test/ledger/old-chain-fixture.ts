@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import type { ChainClient, UpstreamResponse } from '../../src/adapters/geth/upstream.ts';
-import { hexOf } from '../../src/domain/ledger/reader.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 const hashOf = (number: number) => `0x${hash('sha256', String(number), 'hex')}`;
 const zeros = (bytes: number) => `0x${'00'.repeat(bytes)}`;
@@ -19,7 +19,7 @@ export class OldChain implements ChainClient {
   }
 
   async call(method: string, params: unknown[]): Promise<unknown> {
-    return method === 'eth_blockNumber' ? hexOf(this.head) : this.#block(Number(params[0]));
+    return method === 'eth_blockNumber' ? hex(this.head) : this.#block(Number(params[0]));
   }
 
   batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
@@ -30,7 +30,7 @@ export class OldChain implements ChainClient {
     this.reads += 1;
     if (number > this.head) return null;
     return {
-      number: hexOf(number),
+      number: hex(number),
       hash: hashOf(number),
       parentHash: hashOf(number - 1),
       sha3Uncles: zeros(32),
@@ -42,7 +42,7 @@ export class OldChain implements ChainClient {
       difficulty: '0x1',
       gasLimit: '0x3938700',
       gasUsed: '0x0',
-      timestamp: hexOf(this.#timeOf(number)),
+      timestamp: hex(this.#timeOf(number)),
       extraData: '0x',
       mixHash: zeros(32),
       nonce: zeros(8),

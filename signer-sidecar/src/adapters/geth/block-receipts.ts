@@ -4,6 +4,7 @@
  * block.
  */
 import { z } from 'zod';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** The fields of a JSON-RPC receipt that the gateway stores. Quantities are 0x and hex. */
 export interface BlockReceipt {
@@ -24,7 +25,7 @@ const QUERY =
 /** GraphQL's Long is a number in GoQuorum 24.4.1, and hex in other versions of geth. */
 const long = z
   .union([z.int().min(0), z.string().regex(/^0x[0-9a-f]+$/)])
-  .transform((value) => `0x${BigInt(value).toString(16)}`);
+  .transform((value) => hex(BigInt(value)));
 const transaction = z.object({
   hash: z.string(),
   status: long,

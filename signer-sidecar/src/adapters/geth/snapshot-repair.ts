@@ -9,6 +9,7 @@
 import { lastCheckpoint } from '@quorum-operator/common/ethereum/quorum.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from './upstream.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 const CHECK_EVERY_MS = 3_000;
 const BLOCKS_AT_ONCE = 50;
@@ -22,7 +23,7 @@ export async function repairSnapshot(chain: ChainClient): Promise<Repair> {
   for (let from = lastCheckpoint(head); from <= head; from += BLOCKS_AT_ONCE) {
     const calls = Array.from({ length: Math.min(BLOCKS_AT_ONCE, head - from + 1) }, (_, index) => ({
       method: 'istanbul_getValidators',
-      params: [`0x${(from + index).toString(16)}`],
+      params: [hex(from + index)],
     }));
     await chain.batch(calls.flatMap((call) => [call, call]));
   }

@@ -1,5 +1,6 @@
 import type { NodeStatus, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { ChainClient, UpstreamResponse } from './upstream.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 const MAX_AGE_MS = 2_000;
 /** Longer than geth takes to import a full block or to give up on a slow peer. */
@@ -139,10 +140,6 @@ function resultOf(response: UpstreamResponse): unknown {
 
 function quantity(value: unknown): number | undefined {
   return typeof value === 'string' && /^0x[0-9a-fA-F]+$/.test(value) ? Number(BigInt(value)) : undefined;
-}
-
-function hex(value: number): string {
-  return `0x${value.toString(16)}`;
 }
 
 function withoutAbsent(fields: { [Field in keyof Described]: Described[Field] | undefined }): Described {

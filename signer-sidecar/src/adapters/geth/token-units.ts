@@ -1,6 +1,7 @@
 import { COIN, isPlainSymbol, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { withNodeTimeout } from './node-timeout.ts';
 import { type ChainClient, UpstreamRpcError } from './upstream.ts';
+import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 
 const SELECTOR = { decimals: '0x313ce567', symbol: '0x95d89b41' } as const;
 /** 2^256 has 78 digits. */
@@ -67,7 +68,7 @@ interface Entry {
 export class TokenUnits {
   readonly #chain: ChainClient;
   readonly #now: () => number;
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new BoundedMap<string, Entry>(MAX_TOKENS);
 
   /** @param chain must also serve private state */
   constructor(chain: ChainClient, now: () => number = () => performance.now()) {
@@ -98,7 +99,6 @@ export class TokenUnits {
   }
 
   #add(token: string): Entry {
-    if (this.#entries.size >= MAX_TOKENS) this.#entries.delete(this.#entries.keys().next().value!);
     const entry = { expiresAt: Number.NEGATIVE_INFINITY };
     this.#entries.set(token, entry);
     return entry;

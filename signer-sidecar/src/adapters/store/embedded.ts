@@ -4,6 +4,7 @@ import type { Logger } from 'pino';
 import { migrate } from './migrate.ts';
 import { openPglite } from './pglite.ts';
 import { type Queries, type Store, StoreUnavailableError, type Transaction } from './store.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const WAL_CHECK_MS = 10_000;
 const MAX_WAL_BYTES = 32 * 2 ** 20;
@@ -19,7 +20,7 @@ export class EmbeddedStore implements Store {
   constructor(directory: string, log: Logger) {
     this.#opened = this.#open(directory, log);
     this.#opened.catch((error: unknown) => {
-      this.#lastError = error instanceof Error ? error.message : String(error);
+      this.#lastError = messageOf(error);
       log.error({ err: error, directory }, 'the embedded database cannot be opened');
     });
     this.#walCheck = setInterval(() => {

@@ -13,6 +13,7 @@ import {
 } from '../../base/errors.ts';
 import { MAX_RESPONSE_BYTES, ownMeter, ResponseBudget } from '../geth/response-budget.ts';
 import { readDefaultSender } from './default-sender.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 const TIMEOUT_MS = 10_000;
 const DIGEST_BYTES = 64;
@@ -233,11 +234,7 @@ async function metered(body: Dispatcher.ResponseData['body']): Promise<string> {
 }
 
 function keyOf(text: string): string {
-  try {
-    const { key } = JSON.parse(text) as { key?: unknown };
-    if (typeof key === 'string') return key;
-  } catch {
-    // Fall through to the error below.
-  }
+  const key = (parseJson(text) as { key?: unknown } | undefined)?.key;
+  if (typeof key === 'string') return key;
   throw privacyUnavailable(new Error('/storeraw returned an invalid response'));
 }

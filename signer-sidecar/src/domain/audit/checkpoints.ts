@@ -19,6 +19,7 @@ import { signatureHex, signDigest } from '../accounts/sign.ts';
 import { auditEntry, ownOrigin } from './entry.ts';
 import type { AuditLog } from './log.ts';
 import { Repeater } from '../../base/repeater.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /** Advisory lock ID. Arbitrary, but shared by all gateways, so that only one creates a checkpoint at a time. */
 const LOCK = 7_202_612;
@@ -111,7 +112,7 @@ this.#repeater.start(() => this.#pollAndLogFailure(), this.#parts.options.pollMs
       this.#lastFailure = undefined;
     } catch (error) {
       onFailure?.();
-      const reason = (error as Error).message;
+      const reason = messageOf(error);
       if (reason !== this.#lastFailure) log.warn({ err: error }, 'failed to create an audit checkpoint; retrying');
       this.#lastFailure = reason;
     }

@@ -1,4 +1,5 @@
 import type { Head } from '@quorum-operator/common/formats/audit/chain.ts';
+import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 
 /** Covers the 25 seconds between two verifications at 200 commits per second. */
 const MAX_COMMITS = 5_000;
@@ -8,17 +9,15 @@ const keyOf = ({ writer, sequence, hash }: Head): string => `${hash} ${sequence}
 /** The ranges of the audit chains that this process committed recently. */
 export class OwnEntries {
   /** By the head after a commit: the sequence after which this process wrote every entry up to that one. */
-  readonly #ownAfter = new Map<string, number>();
-  readonly #maxCommits: number;
+  readonly #ownAfter: BoundedMap<string, number>;
 
   constructor(maxCommits: number = MAX_COMMITS) {
-    this.#maxCommits = maxCommits;
+    this.#ownAfter = new BoundedMap(maxCommits);
   }
 
   /** Records a commit that moved a chain's head from `from` to `to`. */
   add(from: Head, to: Head): void {
     this.#ownAfter.set(keyOf(to), this.#ownAfter.get(keyOf(from)) ?? from.sequence);
-    if (this.#ownAfter.size > this.#maxCommits) this.#ownAfter.delete(this.#ownAfter.keys().next().value!);
   }
 
   /** Whether this process wrote all entries in (`from`, `to`]. False if it no longer remembers. */

@@ -13,6 +13,7 @@ import {
 import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
 import { MANIFEST_FILE, newestFirst, type Stored } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { expired } from './retention.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /** Deleted VolumeSnapshots per run. Limited because the termination message must name each one. */
 const MAX_SNAPSHOTS = 10;
@@ -79,5 +80,5 @@ async function removeEach(
 }
 
 function failureOf(summary: string, error: unknown): string {
-  return `${summary}: ${error instanceof Error ? error.message : String(error)}`.slice(0, MAX_FAILURE_LENGTH);
+  return `${summary}: ${messageOf(error)}`.slice(0, MAX_FAILURE_LENGTH);
 }

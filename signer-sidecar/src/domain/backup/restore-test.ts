@@ -14,6 +14,7 @@ import { exportAudit } from '../audit/export.ts';
 import { linesOf } from './lines.ts';
 import { loadDatabase } from './load.ts';
 import { checkObjects, type StoredData } from './objects.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 type Expected = Pick<BackupConfig, 'expected' | 'objects' | 'signers' | 'databases' | 'scratchDirectory'>;
 
@@ -35,7 +36,7 @@ export async function testRestore(
     return index;
   } catch (error) {
     if (error instanceof BackupError) throw error;
-    throw new BackupError('RestoreFailed', `backup ${manifest.name} cannot be restored: ${(error as Error).message}`, {
+    throw new BackupError('RestoreFailed', `backup ${manifest.name} cannot be restored: ${messageOf(error)}`, {
       cause: error,
     });
   } finally {
@@ -148,7 +149,7 @@ async function verifyDump(
     });
   } catch (error) {
     if ((error as { code?: string }).code === DISK_FULL) throw outOfMemory(source);
-    throw new Error(`${source}: ${(error as Error).message}`, { cause: error });
+    throw new Error(`${source}: ${messageOf(error)}`, { cause: error });
   } finally {
     await database.close();
     rmSync(directory, { recursive: true, force: true });

@@ -8,6 +8,7 @@ import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
 import { Agent, type Dispatcher, request } from 'undici';
 import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
 import { postgresClient } from './postgres.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /**
  * Streams of unknown length are cut into pieces of this size, because tar needs sizes up front and plaintext must not
@@ -55,7 +56,7 @@ async function* objects(config: BackupConfig): AsyncGenerator<ArchiveFile> {
       const keys = readdirSync(directory).filter((key) => !key.startsWith('..'));
       values = Object.fromEntries(keys.map((key) => [key, readFileSync(join(directory, key))]));
     } catch (error) {
-      throw new BackupError('SourceUnreadable', `${kind} ${metadata.name}: ${(error as Error).message}`);
+      throw new BackupError('SourceUnreadable', `${kind} ${metadata.name}: ${messageOf(error)}`);
     }
     const text = Buffer.from(`${JSON.stringify({ ...manifest, ...dataOf(kind, values) }, null, 2)}\n`);
     yield { path: `objects/${kind}-${metadata.name}.json`, content, size: text.length, body: [text] };
@@ -150,7 +151,7 @@ async function* streamFromGateway(signer: SignerSource, path: string): AsyncGene
     yield* body;
   } catch (error) {
     if (error instanceof BackupError) throw error;
-    throw new BackupError('SourceUnreadable', `${description}: ${(error as Error).message}`, { cause: error });
+    throw new BackupError('SourceUnreadable', `${description}: ${messageOf(error)}`, { cause: error });
   } finally {
     await agent.destroy();
   }
@@ -196,7 +197,7 @@ async function* databaseText(source: BackupConfig['databases'][number]): AsyncGe
     );
     await client.query('COMMIT');
   } catch (error) {
-    const message = `the database of ${source.name} at ${source.host}: ${(error as Error).message}`;
+    const message = `the database of ${source.name} at ${source.host}: ${messageOf(error)}`;
     throw new BackupError('SourceUnreadable', message, { cause: error });
   } finally {
     await client.end().catch(() => undefined);

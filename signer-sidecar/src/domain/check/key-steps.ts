@@ -9,7 +9,7 @@ import { findSealingKey, generateSealingKey, unwrap } from '../../adapters/hsm/s
 import { finishSignature } from '../../adapters/hsm/signature.ts';
 import { exposedKeys, SEPARATION_REMEDY } from '../token/separation.ts';
 import { evaluateAttributes, evaluateLatency } from './evaluations.ts';
-import { messageOf, type Steps } from './probe-messages.ts';
+import { firstLineOf, type Steps } from './probe-messages.ts';
 import { KeyStoredError, withTemporaryKeys } from './temporary-keys.ts';
 
 const SAMPLES = 20;
@@ -25,7 +25,7 @@ export function checkSeparation(service: Session, { account }: CheckConfig, step
     if (exposed.length === 0) steps.report('separation', 'pass', 'service-pin cannot sign with any account key.');
     else steps.report('separation', 'fail', `service-pin can sign for ${exposed.join(', ')}.`, SEPARATION_REMEDY);
   } catch (error) {
-    steps.report('separation', 'fail', `${messageOf(error)}.`, "See the module's log, and run the check again.");
+    steps.report('separation', 'fail', `${firstLineOf(error)}.`, "See the module's log, and run the check again.");
   }
 }
 
@@ -60,7 +60,7 @@ async function checkNewKeys(
   try {
     times = timeSignatures(temporary, key, steps);
   } catch (error) {
-    steps.report('mechanisms', 'fail', `Signing with a new key failed: ${messageOf(error)}.`, ENABLE_ECDSA);
+    steps.report('mechanisms', 'fail', `Signing with a new key failed: ${firstLineOf(error)}.`, ENABLE_ECDSA);
     return;
   }
   steps.report('mechanisms', 'pass', 'The token generates secp256k1 keys, and their signatures verify.');
@@ -115,7 +115,7 @@ function generate(temporary: Session, exportable: boolean, steps: Steps): HsmKey
       'The module must find the public and private key by CKA_ID, and return a named curve and an uncompressed point.';
     steps.report('attributes', 'fail', 'A new key cannot be read back.', advice);
   } catch (error) {
-    const message = messageOf(error);
+    const message = firstLineOf(error);
     if (error instanceof KeyStoredError && error.left !== undefined) {
       steps.report('mechanisms', 'fail', `${message} and kept the test key.`, `Delete key ${error.left} on the HSM.`);
     } else if (error instanceof KeyStoredError || /CKR_(ATTRIBUTE|TEMPLATE)_/.test(message)) {
@@ -162,7 +162,7 @@ async function checkSealing(temporary: Session, exportable: boolean, steps: Step
     steps.report(
       'mechanisms',
       left ? 'fail' : 'warn',
-      `Tessera keys cannot be sealed: ${messageOf(error)}.`,
+      `Tessera keys cannot be sealed: ${firstLineOf(error)}.`,
       left ? `Delete key ${left} on the HSM.` : 'Allow RSA-3072 with OAEP and SHA-1, or keep Tessera keys in a vault.',
     );
   }

@@ -3,7 +3,7 @@ import { type Session, type Slot, TokenFlag, UserType } from 'graphene-pk11';
 import { fromPkcs11 } from '../../adapters/hsm/errors.ts';
 import { openSession } from '../../adapters/hsm/module.ts';
 import { readPin } from '../../adapters/hsm/pin.ts';
-import { type Emit, messageOf, stepsOf } from './probe-messages.ts';
+import { type Emit, firstLineOf, stepsOf } from './probe-messages.ts';
 
 const RESET_COUNT =
   "Log in once with the correct PIN in the vendor's tool to reset the failed-login counter, then run the check again.";
@@ -34,7 +34,7 @@ export function loginOnce(slot: Slot, config: CheckConfig, role: TokenRole, emit
     const [, state, advice] = RISKY_FLAGS.find(([flag]) => flags & flag) ?? [];
     if (state && advice) return fail(`${role}-pin was not tried: the token reports that ${state}.`, advice);
   } catch (error) {
-    return fail(`${messageOf(error)}.`, 'Check that the token is writable and that the HSM has a free session.');
+    return fail(`${firstLineOf(error)}.`, 'Check that the token is writable and that the HSM has a free session.');
   }
   steps.begin('login', 'C_Login');
   emit({ kind: 'pin', outcome: 'unknown' });

@@ -6,6 +6,7 @@ import type {
   PinOutcome,
   TokenRole,
 } from '@quorum-operator/common/contracts/signer-check.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 export interface TokenName {
   readonly label: string;
@@ -40,6 +41,6 @@ export function stepsOf(emit: Emit, token?: TokenRole): Steps {
   };
 }
 
-export function messageOf(error: unknown): string {
-  return (error instanceof Error ? error.message : String(error)).split('\n')[0]!.replace(/\.$/, '');
+export function firstLineOf(error: unknown): string {
+  return messageOf(error).split('\n')[0]!.replace(/\.$/, '');
 }

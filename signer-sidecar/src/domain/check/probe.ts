@@ -5,7 +5,7 @@ import type { Module } from 'graphene-pk11';
 import { findSlot, listTokens, openModule } from '../../adapters/hsm/module.ts';
 import { checkKeys, checkSeparation } from './key-steps.ts';
 import { loginOnce } from './login-step.ts';
-import { type Emit, messageOf, type ProbeTask, stepsOf } from './probe-messages.ts';
+import { type Emit, firstLineOf, type ProbeTask, stepsOf } from './probe-messages.ts';
 
 const EVENTS = 3;
 
@@ -22,7 +22,7 @@ export async function runProbe(): Promise<void> {
     if (task.kind === 'load') describe(module, emit);
     else await checkToken(module, task, emit);
   } catch (error) {
-    steps.report('load', 'fail', `${messageOf(error)}.`);
+    steps.report('load', 'fail', `${firstLineOf(error)}.`);
   }
   emit({ kind: 'done' });
   try {

@@ -14,6 +14,7 @@ import type { Organization } from './organization.ts';
 import { sessionInvalid, sessionRequired, toRefusal } from './refusals.ts';
 import { holdUsers } from './rows.ts';
 import { validGrants } from './session-rows.ts';
+import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 
 /** Lifetime of the grant for a password sent with a request. */
 const PASSWORD_GRANT_MS = 60_000;
@@ -45,7 +46,7 @@ export interface Grant {
 
 export class Access implements Authorizer {
   readonly #organization: Organization;
-  readonly #grants = new Map<string, Grant>();
+  readonly #grants = new BoundedMap<string, Grant>(MAX_GRANTS);
   readonly #opening = new Map<string, Promise<Grant>>();
   readonly #passwordKey = randomBytes(32);
   #checkedAt = 0;
@@ -200,9 +201,6 @@ export class Access implements Authorizer {
   #remember(key: string, grant: Grant): void {
     if (this.#grants.size === 0) this.#checkedAt = this.#organization.now();
     this.#grants.set(key, grant);
-    if (this.#grants.size <= MAX_GRANTS) return;
-    const [oldest] = this.#grants.keys();
-    if (oldest !== undefined) this.#grants.delete(oldest);
   }
 
   /** Drops expired and revoked grants. Throws if the database is unavailable; unexpired grants are then kept. */

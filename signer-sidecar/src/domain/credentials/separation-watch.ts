@@ -5,6 +5,7 @@ import type { ServiceHsm } from '../../adapters/hsm/types.ts';
 import type { Account } from '../accounts/accounts.ts';
 import type { AuditLog } from '../audit/log.ts';
 import { beginSelfTest } from '../audit/self-test.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /** Check interval. An HSM administrator can share a key at any time. */
 const CHECK_MS = 600_000;
@@ -59,7 +60,7 @@ export class SeparationWatch {
     } catch (error) {
       if (!this.#stopped) log.warn({ err: error }, 'failed to test whether the service PIN can sign for accounts');
       // A failure must not hide a finding.
-      if (this.#latest.state !== 'shared') this.#latest = { state: 'unchecked', problem: (error as Error).message };
+      if (this.#latest.state !== 'shared') this.#latest = { state: 'unchecked', problem: messageOf(error) };
       return RETRY_MS;
     }
   }

@@ -1,7 +1,7 @@
 /** In-memory cache of recent wrong passwords, so that a client which repeats one costs no key derivation. */
 import { createHmac, randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OpenProof } from '../../adapters/sealing/types.ts';
+import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 
 /** After this time, a repeated password is checked and audited again. */
 const REMEMBER_MS = 900_000;
@@ -44,7 +44,7 @@ export class WrongPasswordCache {
   async afterFirst<T>(name: string, check: () => Promise<T>): Promise<T> {
     const first = this.#checking.get(name);
     if (first !== undefined) {
-      await Promise.race([first.catch(() => undefined), sleep(WAIT_MS, undefined, { ref: false })]);
+      await waitAtMost(first, WAIT_MS).catch(() => undefined);
       return check();
     }
     const checking = check().finally(() => this.#checking.delete(name));

@@ -3,9 +3,9 @@ import type { CallForwarder } from '../../adapters/geth/upstream.ts';
 import { answerTooLarge, tooLargeForNode, withLogRange } from '../../base/errors.ts';
 import { success } from '../../base/jsonrpc.ts';
 import { commonLogs, newBlocks, newLogs, newTransactions } from './changes.ts';
-import { quantity } from './criteria.ts';
 import { FILTER_LIMITS } from './filter.ts';
 import { MemoryFilterStore } from './memory-store.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** Stand-in for a node that accepts at most `maxBatch` calls per batch. */
 function node(methods: Record<string, (first: never) => unknown>, maxBatch = 100): CallForwarder {
@@ -20,7 +20,7 @@ function node(methods: Record<string, (first: never) => unknown>, maxBatch = 100
 const eth_getBlockByNumber = (hash: string) => ({ hash, transactions: [] });
 
 test('delivers a long block backlog in pages without gaps, even with a small batch limit', async () => {
-  const far = node({ eth_blockNumber: () => quantity(1_500), eth_getBlockByNumber }, 7);
+  const far = node({ eth_blockNumber: () => hex(1_500), eth_getBlockByNumber }, 7);
   const first = await newBlocks(far, { block: 0 });
   const second = await newBlocks(far, first.progress);
   expect(first.items).toHaveLength(FILTER_LIMITS.blocksPerPoll);
@@ -32,16 +32,16 @@ test('shortens the block range when the logs exceed the response limit', async (
     if (Number(toBlock) - Number(fromBlock) >= 30) throw answerTooLarge(1);
     return [{ blockNumber: toBlock }];
   };
-  const changes = await newLogs(node({ eth_blockNumber: () => quantity(100), eth_getLogs }), {}, { block: 0 });
-  expect(changes).toEqual({ items: [{ blockNumber: quantity(25) }], progress: { block: 25 } });
+  const changes = await newLogs(node({ eth_blockNumber: () => hex(100), eth_getLogs }), {}, { block: 0 });
+  expect(changes).toEqual({ items: [{ blockNumber: hex(25) }], progress: { block: 25 } });
 });
 
 test('continues with the range that the refusal names', async () => {
   const eth_getLogs = ({ fromBlock, toBlock }: Record<string, string>) => {
-    if (Number(toBlock) > 30) throw withLogRange(answerTooLarge(1), { fromBlock: fromBlock!, toBlock: quantity(30) });
+    if (Number(toBlock) > 30) throw withLogRange(answerTooLarge(1), { fromBlock: fromBlock!, toBlock: hex(30) });
     return [];
   };
-  const changes = await newLogs(node({ eth_blockNumber: () => quantity(100), eth_getLogs }), {}, { block: 4 });
+  const changes = await newLogs(node({ eth_blockNumber: () => hex(100), eth_getLogs }), {}, { block: 4 });
   expect(changes.progress).toEqual({ block: 30 });
 });
 
@@ -56,7 +56,7 @@ test('does not deliver a mined transaction that is still in the pool', async () 
 
 test("compares the logs of several Tesseras' nodes up to their lowest common block", () => {
   const at = (block: number, ...logs: number[]) => ({
-    items: logs.map((one) => ({ blockNumber: quantity(one) })),
+    items: logs.map((one) => ({ blockNumber: hex(one) })),
     progress: { block },
   });
   expect(commonLogs([at(5, 4), at(6, 4, 6)])).toEqual(at(5, 4));

@@ -1,8 +1,9 @@
 /** Blocks are final, so all nodes return the same changes for them. A node behind the filter returns none. */
 import { type CallForwarder, isBatchTooLarge, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { type LogRange, RpcError } from '../../base/errors.ts';
-import { type Criteria, logQuery, quantity } from './criteria.ts';
+import { type Criteria, logQuery } from './criteria.ts';
 import { FILTER_LIMITS, type Progress } from './filter.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 export interface Changes<Item = unknown> {
   items: Item[];
@@ -67,7 +68,7 @@ async function blocksAfter(node: CallForwarder, delivered: number, head: number)
   for (let hashes = 0; blocks.length < count && hashes < MAX_HASHES; ) {
     const first = delivered + 1 + blocks.length;
     const calls = Array.from({ length: Math.min(BATCH, count - blocks.length) }, (_, at) => [
-      quantity(first + at),
+      hex(first + at),
       false,
     ]);
     for (const block of await inBatches<Block | null>(node, 'eth_getBlockByNumber', calls)) {
@@ -147,7 +148,7 @@ async function unmined(node: CallForwarder, head: number, known: Set<string>): P
   const counts = await inBatches<string>(
     node,
     'eth_getTransactionCount',
-    senders.map(({ sender }) => [sender, quantity(head)]),
+    senders.map(({ sender }) => [sender, hex(head)]),
   );
   return senders.flatMap(({ fresh }, at) =>
     fresh.filter(([nonce]) => Number(nonce) >= Number(counts[at])).map(([, { hash }]) => hash),

@@ -1,6 +1,7 @@
 /** Parses the argument of eth_newFilter as GoQuorum does (eth/filters/api.go). */
 import { UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { codes, invalidParams } from '../../base/errors.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** The node validates `address`, `topics` and `blockHash`. An absent block number means the latest block. */
 export interface Criteria {
@@ -11,7 +12,6 @@ export interface Criteria {
   toBlock?: number | undefined;
 }
 
-export const quantity = (value: number): string => `0x${value.toString(16)}`;
 
 const invalid = (reason: string) =>
   invalidParams(`invalid argument 0: ${reason}`, {
@@ -51,7 +51,7 @@ function blockNumber(field: string, value: unknown): number | undefined {
 export function logQuery(criteria: Criteria, range?: { fromBlock?: number; toBlock?: number }): object {
   const { address, topics, blockHash, fromBlock, toBlock }: Criteria =
     range === undefined ? criteria : { address: criteria.address, topics: criteria.topics, ...range };
-  const tag = (block: number | undefined) => (block === undefined ? 'latest' : quantity(block));
+  const tag = (block: number | undefined) => (block === undefined ? 'latest' : hex(block));
   return {
     address,
     topics,

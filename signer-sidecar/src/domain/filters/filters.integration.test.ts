@@ -10,11 +10,11 @@ import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import { Nodes } from '../forward/nodes.ts';
 import { PrivateState } from '../forward/private-state.ts';
-import { quantity } from './criteria.ts';
 import { DatabaseFilterStore } from './database-store.ts';
 import { FILTER_LIMITS, type FilterStore } from './filter.ts';
 import { Filters } from './filters.ts';
 import { MemoryFilterStore } from './memory-store.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** Creation code that emits `Created()`. */
 const EMITS = `0x7f${id('Created()').slice(2)}60006000a100`;
@@ -136,8 +136,8 @@ describe.each<[string, () => FilterStore]>([
   test('reports changes from creation within the block range, and past logs through eth_getFilterLogs', async () => {
     const past = await emit();
     const first = await head();
-    const open = await ahead('newFilter', { FromBlock: quantity(first), toBlock: null });
-    const ranged = await ahead('newFilter', { fromBlock: quantity(first + 2), toBlock: quantity(first + 2) });
+    const open = await ahead('newFilter', { FromBlock: hex(first), toBlock: null });
+    const ranged = await ahead('newFilter', { fromBlock: hex(first + 2), toBlock: hex(first + 2) });
     const other = await ahead('newFilter', { address: [wallet.address] });
     const events = [await emit(), await emit(), await emit()];
     expect(await ahead('getFilterChanges', open)).toMatchObject(events);

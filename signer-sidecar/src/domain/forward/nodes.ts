@@ -20,6 +20,7 @@ import { InFlightMap } from '../../base/in-flight-map.ts';
 import { type RpcCall, type RpcResponse, success } from '../../base/jsonrpc.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
 import { bestHead, type Head, inOrder, isBehind, type NodeView } from './order.ts';
+import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 
 const POLL_MS = 2_000;
 const POLL_TIMEOUT_MS = 3_000;
@@ -95,21 +96,15 @@ export class KnownNode implements NodeView {
   }
 
   async pollHead(): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error('the request timed out')), POLL_TIMEOUT_MS);
-    });
     try {
       const head = this.#admitted((upstream) => upstream.call('eth_getBlockByNumber', ['latest', false]));
-      const block = await Promise.race([head, late]);
+      const block = await withTimeout(head, POLL_TIMEOUT_MS);
       const { number, timestamp } = block as { number: string; timestamp: string };
       this.head = { number: Number(number), time: Number(timestamp) };
       this.#misses = 0;
       this.up = true;
     } catch (error) {
       this.#miss(isUnavailable(error) ? MISSES : 1, error);
-    } finally {
-      clearTimeout(timer);
     }
   }
 

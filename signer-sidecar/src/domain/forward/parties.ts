@@ -4,6 +4,7 @@ import type { Upstream } from '../../adapters/geth/upstream.ts';
 import { privateStateUnavailable, RpcError } from '../../base/errors.ts';
 import { isUnavailable, type KnownNode, type Nodes } from './nodes.ts';
 import { bestHead, inOrder, isBehind } from './order.ts';
+import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 
 /** Maximum wait for a node's head. A node that hangs must not delay requests that other nodes can serve. */
 const POLL_TIMEOUT_MS = 500;
@@ -79,7 +80,7 @@ export class Parties {
     const running = this.#polls.get(node);
     if (running !== undefined) return running;
     const poll = node.pollHead().finally(() => this.#polls.delete(node));
-    const bounded = Promise.race([poll, sleep(POLL_TIMEOUT_MS, undefined, { ref: false })]);
+    const bounded = waitAtMost(poll, POLL_TIMEOUT_MS);
     this.#polls.set(node, bounded);
     return bounded;
   }

@@ -4,7 +4,7 @@ import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream
 import { type FullBlock, MalformedBlockError } from './events.ts';
 import { readSealing } from './header.ts';
 import type { Members } from './members.ts';
-import { hexOf } from './reader.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** Selector of `getValidators()`. */
 const GET_VALIDATORS = '0xb7ab4db5';
@@ -45,7 +45,7 @@ export class ContractValidators {
     if (wanted.length === 0) return new Map();
     const responses = await batchWithSplitting(
       this.#chain,
-      wanted.map(({ number, to }) => ({ method: 'eth_call', params: [{ to, data: GET_VALIDATORS }, hexOf(number)] })),
+      wanted.map(({ number, to }) => ({ method: 'eth_call', params: [{ to, data: GET_VALIDATORS }, hex(number)] })),
     );
     return new Map(wanted.map(({ number, to }, index) => [number, validatorsIn(responses[index]!, to, number)]));
   }

@@ -22,6 +22,7 @@ import { BlockReader } from './reader.ts';
 import { CursorMovedError, OtherChainError, previousOf } from './store.ts';
 import type { Scan } from './store-types.ts';
 import { Upkeep } from './upkeep.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 class RefusedError extends Error {
   override name = 'RefusedError';
@@ -101,7 +102,7 @@ export class Observer {
     }
     if (error instanceof RefusedError) metrics.refused(error.reason);
     if (error instanceof MalformedBlockError) metrics.refused('malformed');
-    const reason = (error as Error).message;
+    const reason = messageOf(error);
     if (reason === this.#lastFailure) return;
     this.#lastFailure = reason;
     const known = error instanceof RpcError || error instanceof StoreUnavailableError || error instanceof RefusedError;

@@ -2,12 +2,11 @@ import { MIN_RECEIPTS_PER_BLOCK } from '../../adapters/geth/block-receipts.ts';
 import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
 import { type ChainClient, isBatchTooLarge, type UpstreamResponse } from '../../adapters/geth/upstream.ts';
 import { type FullBlock, MalformedBlockError, type RpcBlock, type RpcReceipt } from './events.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 const RECEIPTS_AT_ONCE = 500;
 
-export function hexOf(number: number): string {
-  return `0x${number.toString(16)}`;
-}
+export { hex as hexOf };
 
 export class BlockReader {
   readonly #chain: ChainClient;
@@ -34,7 +33,7 @@ export class BlockReader {
     let responses: UpstreamResponse[];
     try {
       responses = await this.#chain.batch(
-        numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [hexOf(number), true] })),
+        numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [hex(number), true] })),
       );
     } catch (error) {
       if (to === from || !isBatchTooLarge(error)) throw error;
@@ -86,12 +85,12 @@ export class BlockReader {
 
   /** Returns a block's timestamp in Unix seconds, or undefined if the node lacks the block. */
   async timeOf(number: number): Promise<number | undefined> {
-    const block = (await this.#chain.call('eth_getBlockByNumber', [hexOf(number), false])) as RpcBlock | null;
+    const block = (await this.#chain.call('eth_getBlockByNumber', [hex(number), false])) as RpcBlock | null;
     return block === null ? undefined : Number(block.timestamp);
   }
 
   async hashOf(number: number): Promise<string | undefined> {
-    const block = (await this.#chain.call('eth_getBlockByNumber', [hexOf(number), false])) as { hash: string } | null;
+    const block = (await this.#chain.call('eth_getBlockByNumber', [hex(number), false])) as { hash: string } | null;
     return block?.hash;
   }
 

@@ -6,7 +6,7 @@ import { Upstream } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { type RpcHeader, readSealing } from './header.ts';
 import { Members } from './members.ts';
-import { hexOf } from './reader.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 let network: SealedChain;
 let chain: Upstream;
@@ -27,7 +27,7 @@ afterAll(async () => {
 });
 
 const header = async (number: number) =>
-  (await chain.call('eth_getBlockByNumber', [hexOf(number), false])) as RpcHeader;
+  (await chain.call('eth_getBlockByNumber', [hex(number), false])) as RpcHeader;
 const addresses = () =>
   network.nodes
     .slice(0, 4)

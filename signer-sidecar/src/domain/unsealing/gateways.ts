@@ -7,6 +7,8 @@ import type { TesseraKeysConfig } from '@quorum-operator/common/contracts/tesser
 import { publicKeyOf, type SealedKey } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Logger } from 'pino';
 import { dnsProblem } from '../../adapters/dns.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
+import { backoff } from '@quorum-operator/common/base/backoff.ts';
 
 const PATH = '/v1/tessera-keys/open';
 const TIMEOUT_MS = 10_000;
@@ -40,8 +42,8 @@ export async function requestUnseal(
   sealed: SealedKey,
   parts: UnsealParts,
 ): Promise<Buffer> {
-  let pause = PAUSE.firstMs;
-  for (;;) {
+  for (let retries = 0; ; retries += 1) {
+    const pause = backoff(retries, PAUSE.firstMs, PAUSE.maxMs);
     const failures: string[] = [];
     for (const url of gateways) {
       for (const address of await addressesOf(url, failures)) {
@@ -64,7 +66,6 @@ export async function requestUnseal(
     }
     parts.log.warn({ name: sealed.name, why }, 'no gateway unsealed the key; retrying');
     await sleep(pause * (0.75 + Math.random() / 2));
-    pause = Math.min(pause * 2, PAUSE.maxMs);
   }
 }
 
@@ -82,7 +83,7 @@ async function addressesOf(url: string, failures: string[]): Promise<string[]> {
 /** @throws Error for a transient failure, KeyRefusedError for a permanent one */
 async function requestKey(url: string, address: string, sealed: SealedKey, parts: UnsealParts): Promise<Buffer> {
   const { status, text } = await post(url, address, JSON.stringify(sealed), parts);
-  const result = parse(text);
+  const result = (parseJson(text) ?? {}) as { privateKey?: unknown; error?: unknown };
   if (status === 200) return checked(result.privateKey, sealed);
   const message = `${status} ${result.error ?? '(no reason given)'}`;
   // 401 and 404 are retried: that gateway's CAs may be about to rotate, or it does not sign while another does.
@@ -96,14 +97,6 @@ function checked(privateKey: unknown, sealed: SealedKey): Buffer {
   const key = Buffer.from(typeof privateKey === 'string' ? privateKey : '', 'base64');
   if (key.length === 32 && publicKeyOf(key) === sealed.publicKey) return key;
   throw new Error('the gateway returned a different key');
-}
-
-function parse(text: string): { privateKey?: unknown; error?: unknown } {
-  try {
-    return JSON.parse(text) as { privateKey?: unknown; error?: unknown };
-  } catch {
-    return {};
-  }
 }
 
 function post(url: string, address: string, body: string, { node, tls }: UnsealParts) {

@@ -23,6 +23,7 @@ import {
 import { RateLimiter } from '../../base/limits.ts';
 import { auditEntry } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 export const OPEN_PATH = '/v1/tessera-keys/open';
 /** A TesseraNode has at most 32 keys. The burst covers two starts, followed by one key per five seconds. */
@@ -135,12 +136,8 @@ export class KeyOpening {
 
 /** @throws RpcError 400 that names the invalid fields but not their values */
 function parse(body: string): SealedKey {
-  let input: unknown;
-  try {
-    input = JSON.parse(body);
-  } catch {
-    throw invalidRequest('the body is not JSON');
-  }
+  const input = parseJson(body);
+  if (input === undefined) throw invalidRequest('the body is not JSON');
   const parsed = sealedKeySchema.safeParse(input);
   if (parsed.success) return parsed.data;
   const fields = parsed.error.issues.map((issue) => issue.path.join('.') || issue.code);

@@ -9,6 +9,7 @@ import type { Logger } from 'pino';
 import { readPasswordFile } from '../../base/password-file.ts';
 import { GatewaysUnavailableError, KeyRefusedError, requestUnseal } from './gateways.ts';
 import { encryptProperty } from './jasypt.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /** A machine-readable failure reason, which starts the container's termination message. */
 export type KeysProblem =
@@ -101,7 +102,7 @@ function readPlainKey({ privateKeyFile, publicKey }: Extract<Key, { source: 'sec
   try {
     key = parsePrivateKey(text, privateKeyFile);
   } catch (error) {
-    throw new KeysError('KeyInvalid', (error as Error).message);
+    throw new KeysError('KeyInvalid', messageOf(error));
   } finally {
     text.fill(0);
   }

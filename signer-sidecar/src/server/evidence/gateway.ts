@@ -12,6 +12,7 @@ import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { probeAddresses } from '../../base/probe-addresses.ts';
 import { CANARY } from './canary.ts';
 import type { OwnTls } from './handshake.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 export interface GatewayTarget {
   readonly config: Pick<GatewayConfig, 'cors' | 'limits' | 'issuers' | 'signer' | 'upstream'>;
@@ -195,12 +196,8 @@ function caller(
 }
 
 function errorCode(text: string): number | undefined {
-  try {
-    const code = (JSON.parse(text) as { error?: { code?: unknown } }).error?.code;
-    return typeof code === 'number' ? code : undefined;
-  } catch {
-    return undefined;
-  }
+  const code = (parseJson(text) as { error?: { code?: unknown } } | undefined)?.error?.code;
+  return typeof code === 'number' ? code : undefined;
 }
 
 /** Creates a JWT with valid claims, signed by a throwaway key. */

@@ -5,6 +5,8 @@
 import { BlockList, type SocketAddress } from 'node:net';
 import { addressKey } from '../../base/client-address.ts';
 import { RateLimiter } from '../../base/limits.ts';
+import { backoff } from '@quorum-operator/common/base/backoff.ts';
+import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 
 export interface BanOptions {
   /** Number of rate-limit refusals within `windowMs` that bans an address. */
@@ -49,13 +51,14 @@ export class Bans {
   readonly #options: BanOptions;
   readonly #now: () => number;
   /** In insertion order. The oldest entry is evicted first. */
-  readonly #addresses = new Map<string, AddressState>();
+  readonly #addresses: BoundedMap<string, AddressState>;
   readonly #admittedPerAddress: RateLimiter;
   readonly #admittedTotal: RateLimiter;
 
   /** @param now monotonic clock in milliseconds */
   constructor(options: Partial<BanOptions> = {}, now: () => number = () => performance.now()) {
     this.#options = { ...defaults, ...options };
+    this.#addresses = new BoundedMap(this.#options.maxAddresses);
     this.#now = now;
     this.#admittedPerAddress = new RateLimiter({ perSecond: ADMITTED_PER_SECOND.perAddress, burst: 1, now });
     this.#admittedTotal = new RateLimiter({ perSecond: ADMITTED_PER_SECOND.total, burst: 1, now });
@@ -83,7 +86,7 @@ export class Bans {
     const { banMs, maxBanMs } = this.#options;
     if (state.bannedUntil > now) return; // Refusals on existing connections do not extend a ban.
     if (now - state.bannedUntil > maxBanMs) state.bans = 0;
-    state.bannedUntil = now + Math.min(banMs * 2 ** state.bans, maxBanMs);
+    state.bannedUntil = now + backoff(state.bans, banMs, maxBanMs);
     state.bans += 1;
   }
 
@@ -115,10 +118,6 @@ export class Bans {
     const never = Number.NEGATIVE_INFINITY;
     const state: AddressState = { refusals: 0, since: this.#now(), goodAt: never, bannedUntil: never, bans: 0 };
     this.#addresses.set(key, state);
-    if (this.#addresses.size > this.#options.maxAddresses) {
-      const [oldest] = this.#addresses.keys();
-      this.#addresses.delete(oldest!);
-    }
     return state;
   }
 }

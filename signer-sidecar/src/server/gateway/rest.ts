@@ -5,6 +5,7 @@ import { accessDenied, invalidParams, parseError, type RpcError, wrongHttp } fro
 import { checkJson } from '../../base/json-text.ts';
 import type { RestMethod, RestRoute } from '../../base/rest-route.ts';
 import { describeIssue } from '../../base/schema-issues.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 interface Match {
   route: RestRoute;
@@ -73,12 +74,8 @@ export function parseRestBody({ body }: RestRoute, text: string): unknown {
   const omitted = text.trim() === '' ? body.safeParse(undefined) : undefined;
   if (omitted?.success) return omitted.data;
   checkJson(text);
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    throw parseError('the body is not JSON');
-  }
+  const value = parseJson(text);
+  if (value === undefined) throw parseError('the body is not JSON');
   const parsed = body.safeParse(value, { reportInput: false });
   if (parsed.success) return parsed.data;
   const faults = parsed.error.issues.map((issue) => ({

@@ -26,6 +26,7 @@ import { type KeyOpening, OPEN_PATH } from '../../domain/unsealing/opening.ts';
 import type { EvidenceCollector } from '../evidence/collector.ts';
 import { reach, reachRequest } from '../evidence/reach.ts';
 import { tlsOptions } from '../gateway/gateway.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 const MAX_BODY_BYTES = 64 * 1024;
 
@@ -271,14 +272,6 @@ export class OpsServer {
     await closed;
     clearTimeout(timer);
     await this.#gethMetrics?.pool.destroy();
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }
 

@@ -1,5 +1,6 @@
 /** Checks Tessera's database without blocking on a database that hangs. */
 import type { DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
+import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 
 /** Maximum wait per check. A kubelet probe has three seconds in total. */
 const WAIT_MS = 1_000;
@@ -23,12 +24,7 @@ export class DatabaseProbe {
   async state(publicKey: string): Promise<DatabaseState> {
     this.#pending ??= { at: performance.now(), result: this.#check(publicKey) };
     const { at, result } = this.#pending;
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<undefined>((resolve) => {
-      timer = setTimeout(resolve, WAIT_MS, undefined);
-    });
-    const state = await Promise.race([result, timeout]);
-    clearTimeout(timer);
+    const state = await waitAtMost(result, WAIT_MS);
     if (state) return state;
     // Prefer Tessera's own error message to the generic timeout.
     return performance.now() - at < SILENT_MS || this.#last.state === 'unreachable' ? this.#last : SILENT;

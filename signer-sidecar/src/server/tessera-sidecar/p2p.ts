@@ -3,6 +3,7 @@ import { createHash, randomBytes, X509Certificate } from 'node:crypto';
 import type { CertificateFacts, DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { SendRequest } from './http-client.ts';
 import { encodePartyInfo, type PartyInfo, readPartyInfo } from './party-info.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /** Longer than Tessera's pool waits for a connection (30 s), so that Tessera's own error is received. */
 const DATABASE_TIMEOUT_MS = 45_000;
@@ -63,7 +64,7 @@ export class P2p {
       const message = `Tessera returned HTTP ${status}: ${text.slice(0, 300).replace(/ after \d+ms/, '')}`;
       return status >= 500 ? { state: 'unreachable', message } : { state: 'unknown', message };
     } catch (error) {
-      return { state: 'unknown', message: (error as Error).message };
+      return { state: 'unknown', message: messageOf(error) };
     }
   }
 

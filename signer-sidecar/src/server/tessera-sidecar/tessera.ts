@@ -1,4 +1,5 @@
 import type { SendRequest } from './http-client.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const TIMEOUT_MS = 2_000;
 /** Long, because giving up does not free the database connection of a hanging write, and the next attempt takes another. */
@@ -52,7 +53,7 @@ export class Tessera {
       const { status, text } = await this.#send('/storeraw', { body, timeoutMs: STORE_TIMEOUT_MS });
       return status >= 500 ? `Tessera returned HTTP ${status}: ${text.slice(0, 300)}` : undefined;
     } catch (error) {
-      return `a test write got no response: ${(error as Error).message}`;
+      return `a test write got no response: ${messageOf(error)}`;
     }
   }
 

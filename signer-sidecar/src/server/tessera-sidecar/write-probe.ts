@@ -1,5 +1,6 @@
 /** Checks that the database stores new payloads. A full or read-only database still serves reads. */
 import { statfs } from 'node:fs/promises';
+import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 
 /** Each successful probe leaves a row of some hundred bytes. */
 const INTERVAL_MS = 600_000;
@@ -33,14 +34,7 @@ export class WriteProbe {
   async refusal(): Promise<string | undefined> {
     const free = await this.#freeBytes?.();
     if (free !== undefined && free < MIN_FREE_BYTES) return 'the database volume has less than 1 MiB free';
-    if (this.#runningSince === undefined && performance.now() >= this.#dueAt) {
-      let timer: NodeJS.Timeout | undefined;
-      const waited = new Promise((resolve) => {
-        timer = setTimeout(resolve, WAIT_MS);
-      });
-      await Promise.race([this.#run(), waited]);
-      clearTimeout(timer);
-    }
+    if (this.#runningSince === undefined && performance.now() >= this.#dueAt) await waitAtMost(this.#run(), WAIT_MS);
     const hangs = this.#runningSince !== undefined && performance.now() - this.#runningSince > HANGS_MS;
     return hangs ? `a test write has not finished within ${HANGS_MS / 1_000} seconds` : this.#refusal;
   }

@@ -9,6 +9,7 @@ import {
   privateArgs,
 } from '../../../base/private-args.ts';
 import { describeIssue } from '../../../base/schema-issues.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** GoQuorum's highest transaction size limit. */
 const MAX_PUBLIC_DATA_BYTES = 128 * 1024;
@@ -33,7 +34,7 @@ const unformatted = <T extends z.ZodType>(schema: T) =>
   z.preprocess((value) => {
     const isScalar = typeof value === 'number' || typeof value === 'string';
     return isScalar && /^([0-9]{1,20}|0x[0-9a-fA-F]{1,64})$/.test(String(value))
-      ? `0x${BigInt(value).toString(16)}`
+      ? hex(BigInt(value))
       : value;
   }, schema);
 

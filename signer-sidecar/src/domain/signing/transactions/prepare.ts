@@ -10,11 +10,11 @@ import { intrinsicGas } from '../../accounts/encode.ts';
 import type { ChainFacts } from './chain-facts.ts';
 import { asFreeLegacy, type TransactionRequest } from './fields.ts';
 import { COSTLIEST_DIGEST, privateGas } from './private-gas.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** An estimate is exact only for its state, which other transactions can change before the block. */
 const GAS_MARGIN_PERCENT = 25n;
 
-const hex = (value: bigint) => `0x${value.toString(16)}`;
 
 /**
  * Chooses type and fees, estimates gas if none is given, and refuses what the node would refuse after signing.

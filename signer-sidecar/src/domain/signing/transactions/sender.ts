@@ -8,6 +8,7 @@ import type { RpcError } from '../../../base/errors.ts';
 import type { PrivateSend } from '../../../base/private-args.ts';
 import type { StoredTransaction } from '../nonces/nonces.ts';
 import { inBatches } from './batches.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const MAX_BATCH = 64;
 const MARK_DELAY_MS = 50;
@@ -142,6 +143,6 @@ export async function sendPrivate(
       await sleep(pauseMs);
     }
   } catch (error) {
-    return { kind: 'later', message: (error as Error).message };
+    return { kind: 'later', message: messageOf(error) };
   }
 }

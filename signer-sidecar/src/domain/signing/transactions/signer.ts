@@ -42,6 +42,7 @@ import { signMessage, signTypedData } from './sign-message.ts';
 import { signTransactionOnly } from './sign-transaction.ts';
 import { followSignedTransfers } from './signed-transfers.ts';
 import { MinedNonces } from './unmined.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const BIND_RETRY_MS = 2_000;
 const ANCHOR_POLL_MS = 15_000;
@@ -272,7 +273,7 @@ export class Signer {
       ok = true;
       return result;
     } catch (error) {
-      this.#lastError = (error as Error).message;
+      this.#lastError = messageOf(error);
       throw error;
     } finally {
       this.#parts.onSignature?.(purpose, (performance.now() - started) / 1000, ok);

@@ -13,6 +13,7 @@ import { refuseLeak } from '../transactions/request.ts';
 import { currentOutcome } from './outcomes.ts';
 import { chainOf, requestOf, type Transfer, transferIntent } from './request.ts';
 import { revertOf, revertText } from './revert.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** Refuses a transfer that would fail, before gas is estimated. Funds are checked again under the account's lock. */
 export async function checkTransfer(context: SignerContext, transfer: Transfer): Promise<void> {
@@ -64,7 +65,7 @@ async function checkExecution({ chain, state, store, units }: SignerContext, tra
   const call = {
     from: request.from,
     to: request.to,
-    value: `0x${request.value.toString(16)}`,
+    value: hex(request.value),
     data: request.data,
   };
   let result: unknown;

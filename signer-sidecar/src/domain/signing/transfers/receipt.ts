@@ -5,6 +5,8 @@ import { type ChainClient, UpstreamRpcError } from '../../../adapters/geth/upstr
 import type { Store } from '../../../adapters/store/store.ts';
 import { type TransactionView, transactionById } from '../../../adapters/store/transaction-views.ts';
 import { decodeRevert, type Revert, revertOf } from './revert.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
+import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 
 export interface Receipt {
   blockNumber: number;
@@ -50,18 +52,9 @@ export async function waitForOutcome(
 }
 
 /** @param deadline in milliseconds of performance.now(). `work` always gets at least one poll interval. */
-export async function before<T>(deadline: number, work: Promise<T>): Promise<T> {
-  const controller = new AbortController();
+export function before<T>(deadline: number, work: Promise<T>): Promise<T> {
   const ms = Math.max(deadline - performance.now(), POLL_MS);
-  const late = sleep(ms, undefined, { signal: controller.signal }).then(() =>
-    Promise.reject(new Error('the receipt request timed out')),
-  );
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    late.catch(() => undefined);
-    controller.abort();
-  }
+  return withTimeout(work, ms, () => new Error('the receipt request timed out'));
 }
 
 export async function receiptOf(chain: ChainClient, hash: string): Promise<Receipt | undefined> {
@@ -114,7 +107,7 @@ export async function whyReverted(
     if (BigInt(transaction.gas!) === receipt.gasUsed) return { kind: 'out-of-gas' };
     const { from, to, gas, value, input } = transaction;
     const call = { from, ...(to ? { to } : {}), gas, value, data: payload ?? input };
-    await chain.call('eth_call', [call, `0x${Math.max(receipt.blockNumber - 1, 0).toString(16)}`]);
+    await chain.call('eth_call', [call, hex(Math.max(receipt.blockNumber - 1, 0))]);
     return { kind: 'silent' };
   } catch (error) {
     // The revert itself is certain, even if no node can give the reason now.

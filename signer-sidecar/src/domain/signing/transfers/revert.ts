@@ -1,4 +1,5 @@
 import { AbiCoder, Interface } from 'ethers';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 
 export type Revert =
   /** `require(false, message)` or `revert(message)`. */
@@ -73,7 +74,7 @@ export function decodeRevert(data: unknown): Revert {
     }
     if (selector === PANIC) {
       const [value] = AbiCoder.defaultAbiCoder().decode(['uint256'], `0x${data.slice(10)}`);
-      const code = `0x${BigInt(value).toString(16)}`;
+      const code = hex(BigInt(value));
       return { kind: 'panic', code, message: panics[code] ?? 'unknown panic' };
     }
   } catch {
