@@ -1,9 +1,9 @@
 /** Each subcommand imports only what it needs. */
 
 import { parseArgs } from 'node:util';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { GATEWAY, INGRESS_PROBE, TESSERA_SIDECAR } from '@quorum-operator/common/base/names.ts';
 import type { BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const usage = `usage: signer-sidecar <subcommand>
 

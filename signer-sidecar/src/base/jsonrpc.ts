@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { batchTooLarge, invalidRequest, parseError, type RpcError } from './errors.ts';
 import { checkJson } from './json-text.ts';
-import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 export type RpcId = string | number | null;
 

@@ -81,6 +81,6 @@ it('writes its findings or its error to the termination message', async () => {
   await runDestinationCheck(JSON.stringify(destinationConfig), terminationLog);
   expect(JSON.parse(readFileSync(terminationLog, 'utf8'))).toEqual({ newest: found(1), damaged: [] });
   const none = { ...destinationConfig, directory: join(folder, 'archive', 'none') };
-  await expect(runDestinationCheck(JSON.stringify(none), terminationLog)).rejects.toThrow();
+  await expect(runDestinationCheck(JSON.stringify(none), terminationLog)).rejects.toThrow('ENOTDIR');
   expect(JSON.parse(readFileSync(terminationLog, 'utf8'))).toEqual({ error: expect.stringContaining('claim backups') });
 });

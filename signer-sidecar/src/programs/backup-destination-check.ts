@@ -1,5 +1,6 @@
 /** Inspects a backup destination without a decryption key. Restore test results come from the marker files there. */
 import { writeFileSync } from 'node:fs';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { destinationSchema } from '@quorum-operator/common/contracts/backup-config.ts';
 import type {
   StoreCheckResult,
@@ -9,7 +10,6 @@ import type {
 import { type Destination, list, listable, readManifest } from '@quorum-operator/common/formats/backup/destination.ts';
 import { newestFirst } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { openDestination } from '@quorum-operator/common/formats/backup/open-destination.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 /** Keeps the termination message within its limit of 4096 bytes. */

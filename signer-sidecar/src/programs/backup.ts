@@ -3,6 +3,7 @@
  * `unpack` extracts the files that geth or H2 must open, and `prove` runs the restore test with only the test's key.
  */
 import { existsSync, writeFileSync } from 'node:fs';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { type BackupStep, readBackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import { removeLeftovers } from '@quorum-operator/common/formats/backup/destination.ts';
 import { BackupError, type Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
@@ -10,7 +11,6 @@ import { openDestination } from '@quorum-operator/common/formats/backup/open-des
 import { dnsProblem } from '../adapters/dns.ts';
 import { createLogger } from '../base/log.ts';
 import { steps } from '../domain/backup/steps.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 

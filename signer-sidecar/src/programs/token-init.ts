@@ -1,4 +1,5 @@
 import { writeFile } from 'node:fs/promises';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { readTokenConfig } from '@quorum-operator/common/contracts/token-config.ts';
 import { EXIT_LOGINS_NOT_SEPARATED, EXIT_PIN_REFUSED } from '@quorum-operator/common/contracts/token-exit-codes.ts';
 import { type DnsOptions, dnsProblem } from '../adapters/dns.ts';
@@ -8,7 +9,6 @@ import { ImportedKeyError } from '../domain/token/imported-key.ts';
 import { initToken } from '../domain/token/init.ts';
 import { ReplacementError } from '../domain/token/replacement.ts';
 import { NotSeparatedError } from '../domain/token/separation.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 

@@ -3,8 +3,9 @@
  * the whole block for each `eth_getTransactionReceipt` (ReadTransaction in core/rawdb): seconds of CPU for a full
  * block.
  */
-import { z } from 'zod';
+
 import { hex } from '@quorum-operator/common/base/hex.ts';
+import { z } from 'zod';
 
 /** The fields of a JSON-RPC receipt that the gateway stores. Quantities are 0x and hex. */
 export interface BlockReceipt {
@@ -23,9 +24,7 @@ const QUERY =
   'query($hash: Bytes32) { block(hash: $hash) { transactions { hash status gasUsed createdContract { address } } } }';
 
 /** GraphQL's Long is a number in GoQuorum 24.4.1, and hex in other versions of geth. */
-const long = z
-  .union([z.int().min(0), z.string().regex(/^0x[0-9a-f]+$/)])
-  .transform((value) => hex(BigInt(value)));
+const long = z.union([z.int().min(0), z.string().regex(/^0x[0-9a-f]+$/)]).transform((value) => hex(BigInt(value)));
 const transaction = z.object({
   hash: z.string(),
   status: long,

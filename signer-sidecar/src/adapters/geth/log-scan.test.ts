@@ -180,7 +180,9 @@ test('at the deadline, names the blocks that were read in 30 s', async () => {
 
 test('stops calling the node when the client has left', async () => {
   const node = sparse();
-  await expect(node.scan({ fromBlock: '0x0' }, () => node.calls === 5)).rejects.toThrow();
+  await expect(node.scan({ fromBlock: '0x0' }, () => node.calls === 5)).rejects.toMatchObject({
+    data: { reason: 'node_busy' },
+  });
   expect([node.calls, node.pool.bytes]).toEqual([5, 0]);
 });
 

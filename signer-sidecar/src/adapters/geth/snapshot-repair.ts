@@ -6,10 +6,11 @@
  * for a snapshot that is already in its cache (`snapshot` in consensus/istanbul/backend/engine.go). Requesting each
  * snapshot twice, in order, therefore rebuilds the right one.
  */
+
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { lastCheckpoint } from '@quorum-operator/common/ethereum/quorum.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from './upstream.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 const CHECK_EVERY_MS = 3_000;
 const BLOCKS_AT_ONCE = 50;

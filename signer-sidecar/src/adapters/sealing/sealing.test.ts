@@ -169,7 +169,9 @@ describe('sealed data', () => {
         expect(error).toMatchObject({ code: 'TAMPERED' });
       }
     }
-    expect(() => decodeFields(encodeFields([Buffer.from('a')]), 2)).toThrow();
+    expect(() => decodeFields(encodeFields([Buffer.from('a')]), 2)).toThrow(
+      expect.objectContaining({ code: 'TAMPERED' }),
+    );
   });
 });
 

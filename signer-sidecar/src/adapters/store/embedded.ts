@@ -1,10 +1,10 @@
 /** PGlite: in-process Postgres with its files on the node's volume. Supports only a single signing node. */
 import type { PGlite } from '@electric-sql/pglite';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { Logger } from 'pino';
 import { migrate } from './migrate.ts';
 import { openPglite } from './pglite.ts';
 import { type Queries, type Store, StoreUnavailableError, type Transaction } from './store.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const WAL_CHECK_MS = 10_000;
 const MAX_WAL_BYTES = 32 * 2 ** 20;

@@ -2,6 +2,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { TesseraConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { buildConnector, type Dispatcher, Pool } from 'undici';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../../base/errors.ts';
 import { MAX_RESPONSE_BYTES, ownMeter, ResponseBudget } from '../geth/response-budget.ts';
 import { readDefaultSender } from './default-sender.ts';
-import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 const TIMEOUT_MS = 10_000;
 const DIGEST_BYTES = 64;

@@ -1,6 +1,7 @@
 /** The gateway that gets the lock signs the heads of all chains in the HSM, then stores and logs the checkpoint. */
 
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import {
   byWriter,
   type Checkpoint,
@@ -14,12 +15,11 @@ import {
 import type { Logger } from 'pino';
 import type { HsmClient, HsmSignature } from '../../adapters/hsm/types.ts';
 import type { Queries, Store, Transaction } from '../../adapters/store/store.ts';
+import { Repeater } from '../../base/repeater.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { signatureHex, signDigest } from '../accounts/sign.ts';
 import { auditEntry, ownOrigin } from './entry.ts';
 import type { AuditLog } from './log.ts';
-import { Repeater } from '../../base/repeater.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /** Advisory lock ID. Arbitrary, but shared by all gateways, so that only one creates a checkpoint at a time. */
 const LOCK = 7_202_612;
@@ -98,7 +98,7 @@ export class Checkpointer {
   }
 
   start(): void {
-this.#repeater.start(() => this.#pollAndLogFailure(), this.#parts.options.pollMs);
+    this.#repeater.start(() => this.#pollAndLogFailure(), this.#parts.options.pollMs);
   }
 
   async stop(): Promise<void> {

@@ -265,7 +265,7 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
     for (const table of ['transactions', 'audit_checkpoints']) {
       const commitAgain = await failCommits(store, table);
       if (table === 'transactions') {
-        await expect(one.send()).rejects.toThrow();
+        await expect(one.send()).rejects.toHaveProperty('cause.message', 'no room on the disk');
         await store.query('UPDATE nonces SET next = next + 2 WHERE address = $1', [address]);
         await expect(fill()).rejects.toThrow('no room');
       } else {

@@ -1,5 +1,5 @@
-import type { Head } from '@quorum-operator/common/formats/audit/chain.ts';
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
+import type { Head } from '@quorum-operator/common/formats/audit/chain.ts';
 
 /** Covers the 25 seconds between two verifications at 200 commits per second. */
 const MAX_COMMITS = 5_000;

@@ -177,7 +177,8 @@ test('canonical JSON does not depend on key order', () => {
   );
   // Only the outer keys are sorted here. Integer-like keys must sort as text, not in JavaScript's numeric order.
   expect(canonicalJson({ a: [{ 9: 1, 10: 2 }], b: { z: 1, y: 2 } })).toBe('{"a":[{"10":2,"9":1}],"b":{"y":2,"z":1}}');
-  for (const value of [1.5, Number.NaN, -0, 2 ** 60, 1n, undefined]) expect(() => canonicalJson(value)).toThrow();
+  for (const value of [1.5, Number.NaN, -0, 2 ** 60, 1n, undefined])
+    expect(() => canonicalJson(value)).toThrow('no canonical form');
   fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.oneof(fc.string(), fc.integer(), fc.boolean())), (value) => {
       const shuffled = Object.fromEntries(Object.entries(value).reverse());

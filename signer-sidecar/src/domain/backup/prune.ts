@@ -2,6 +2,8 @@
  * Applies retention after a successful backup. A failed deletion is reported and retried next time, and does not fail
  * the backup.
  */
+
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import {
   type Destination,
@@ -13,7 +15,6 @@ import {
 import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
 import { MANIFEST_FILE, newestFirst, type Stored } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { expired } from './retention.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /** Deleted VolumeSnapshots per run. Limited because the termination message must name each one. */
 const MAX_SNAPSHOTS = 10;

@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import { type AuditReport, AuditVerifier, verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
 import { bytes, type IndexEntry, readArchive } from '@quorum-operator/common/formats/backup/archive.ts';
@@ -14,7 +15,6 @@ import { exportAudit } from '../audit/export.ts';
 import { linesOf } from './lines.ts';
 import { loadDatabase } from './load.ts';
 import { checkObjects, type StoredData } from './objects.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 type Expected = Pick<BackupConfig, 'expected' | 'objects' | 'signers' | 'databases' | 'scratchDirectory'>;
 

@@ -2,13 +2,13 @@ import { isUtf8 } from 'node:buffer';
 import { createReadStream, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import type { ArchiveFile } from '@quorum-operator/common/formats/backup/archive.ts';
 import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
 import { Agent, type Dispatcher, request } from 'undici';
 import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
 import { postgresClient } from './postgres.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /**
  * Streams of unknown length are cut into pieces of this size, because tar needs sizes up front and plaintext must not

@@ -1,4 +1,6 @@
 /** Messages between the check and the child processes that load the module. */
+
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type {
   CheckConfig,
   CheckFinding,
@@ -6,7 +8,6 @@ import type {
   PinOutcome,
   TokenRole,
 } from '@quorum-operator/common/contracts/signer-check.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 export interface TokenName {
   readonly label: string;

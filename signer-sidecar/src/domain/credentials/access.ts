@@ -3,6 +3,7 @@
  * costs one map lookup per signature.
  */
 import { createHmac, randomBytes } from 'node:crypto';
+import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import { CredentialError, type SessionRow, type UserRole } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
@@ -14,7 +15,6 @@ import type { Organization } from './organization.ts';
 import { sessionInvalid, sessionRequired, toRefusal } from './refusals.ts';
 import { holdUsers } from './rows.ts';
 import { validGrants } from './session-rows.ts';
-import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 
 /** Lifetime of the grant for a password sent with a request. */
 const PASSWORD_GRANT_MS = 60_000;

@@ -1,11 +1,12 @@
 /** Tests whether the service login can sign for an account. It needs the service PIN only, and never stops signing. */
+
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { SeparationObservation } from '@quorum-operator/common/contracts/status.ts';
 import type { Logger } from 'pino';
 import type { ServiceHsm } from '../../adapters/hsm/types.ts';
 import type { Account } from '../accounts/accounts.ts';
 import type { AuditLog } from '../audit/log.ts';
 import { beginSelfTest } from '../audit/self-test.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /** Check interval. An HSM administrator can share a key at any time. */
 const CHECK_MS = 600_000;

@@ -1,7 +1,7 @@
 /** In-memory cache of recent wrong passwords, so that a client which repeats one costs no key derivation. */
 import { createHmac, randomBytes } from 'node:crypto';
-import type { OpenProof } from '../../adapters/sealing/types.ts';
 import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
+import type { OpenProof } from '../../adapters/sealing/types.ts';
 
 /** After this time, a repeated password is checked and audited again. */
 const REMEMBER_MS = 900_000;

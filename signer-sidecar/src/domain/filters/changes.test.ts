@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { expect, test } from 'vitest';
 import type { CallForwarder } from '../../adapters/geth/upstream.ts';
 import { answerTooLarge, tooLargeForNode, withLogRange } from '../../base/errors.ts';
@@ -5,7 +6,6 @@ import { success } from '../../base/jsonrpc.ts';
 import { commonLogs, newBlocks, newLogs, newTransactions } from './changes.ts';
 import { FILTER_LIMITS } from './filter.ts';
 import { MemoryFilterStore } from './memory-store.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** Stand-in for a node that accepts at most `maxBatch` calls per batch. */
 function node(methods: Record<string, (first: never) => unknown>, maxBatch = 100): CallForwarder {

@@ -1,9 +1,10 @@
 /** Blocks are final, so all nodes return the same changes for them. A node behind the filter returns none. */
+
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { type CallForwarder, isBatchTooLarge, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { type LogRange, RpcError } from '../../base/errors.ts';
 import { type Criteria, logQuery } from './criteria.ts';
 import { FILTER_LIMITS, type Progress } from './filter.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 export interface Changes<Item = unknown> {
   items: Item[];
@@ -67,10 +68,7 @@ async function blocksAfter(node: CallForwarder, delivered: number, head: number)
   const blocks: Block[] = [];
   for (let hashes = 0; blocks.length < count && hashes < MAX_HASHES; ) {
     const first = delivered + 1 + blocks.length;
-    const calls = Array.from({ length: Math.min(BATCH, count - blocks.length) }, (_, at) => [
-      hex(first + at),
-      false,
-    ]);
+    const calls = Array.from({ length: Math.min(BATCH, count - blocks.length) }, (_, at) => [hex(first + at), false]);
     for (const block of await inBatches<Block | null>(node, 'eth_getBlockByNumber', calls)) {
       if (block === null) return blocks;
       blocks.push({ hash: block.hash, transactions: block.transactions });

@@ -1,7 +1,8 @@
 /** Parses the argument of eth_newFilter as GoQuorum does (eth/filters/api.go). */
+
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { codes, invalidParams } from '../../base/errors.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** The node validates `address`, `topics` and `blockHash`. An absent block number means the latest block. */
 export interface Criteria {
@@ -11,7 +12,6 @@ export interface Criteria {
   fromBlock?: number | undefined;
   toBlock?: number | undefined;
 }
-
 
 const invalid = (reason: string) =>
   invalidParams(`invalid argument 0: ${reason}`, {

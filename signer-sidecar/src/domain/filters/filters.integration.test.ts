@@ -1,4 +1,6 @@
 /** Two gateways share one store and one chain (anvil). The second gateway's node can lag. */
+
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { id, Wallet } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -14,7 +16,6 @@ import { DatabaseFilterStore } from './database-store.ts';
 import { FILTER_LIMITS, type FilterStore } from './filter.ts';
 import { Filters } from './filters.ts';
 import { MemoryFilterStore } from './memory-store.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** Creation code that emits `Created()`. */
 const EMITS = `0x7f${id('Created()').slice(2)}60006000a100`;

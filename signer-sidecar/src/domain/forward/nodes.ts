@@ -3,6 +3,7 @@
  * that responds, so it survives a node that is down, hangs or lags.
  */
 
+import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import type { Logger } from 'pino';
@@ -20,7 +21,6 @@ import { InFlightMap } from '../../base/in-flight-map.ts';
 import { type RpcCall, type RpcResponse, success } from '../../base/jsonrpc.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
 import { bestHead, type Head, inOrder, isBehind, type NodeView } from './order.ts';
-import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 
 const POLL_MS = 2_000;
 const POLL_TIMEOUT_MS = 3_000;

@@ -1,10 +1,10 @@
 /** Parties are the nodes that hold a private state. Nodes that share a Tessera hold the same state. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 import type { Upstream } from '../../adapters/geth/upstream.ts';
 import { privateStateUnavailable, RpcError } from '../../base/errors.ts';
 import { isUnavailable, type KnownNode, type Nodes } from './nodes.ts';
 import { bestHead, inOrder, isBehind } from './order.ts';
-import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 
 /** Maximum wait for a node's head. A node that hangs must not delay requests that other nodes can serve. */
 const POLL_TIMEOUT_MS = 500;

@@ -88,7 +88,7 @@ test('drops the fault metric while the log cannot be verified, unless a fault wa
   const faultMetric = () => metricOf(registry, 'quorum_signer_audit_faults', {});
   expect(await check.verifyTail()).toBe(0);
   await store.query('ALTER TABLE audit_checkpoints RENAME TO elsewhere');
-  await expect(check.verifyTail()).rejects.toThrow();
+  await expect(check.verifyTail()).rejects.toMatchObject({ code: '42P01' });
   now += 200_000;
   expect(await faultMetric()).toBe(0);
   now += 200_000;

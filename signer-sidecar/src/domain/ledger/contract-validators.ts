@@ -1,10 +1,11 @@
 /** Finds the validators of QBFT blocks that a contract selected. The headers of those blocks list none. */
+
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
 import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream.ts';
 import { type FullBlock, MalformedBlockError } from './events.ts';
 import { readSealing } from './header.ts';
 import type { Members } from './members.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** Selector of `getValidators()`. */
 const GET_VALIDATORS = '0xb7ab4db5';

@@ -4,9 +4,9 @@ import { type TesseraState, tesseraStatesSchema } from '@quorum-operator/common/
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
 import type { Queries } from '../../adapters/store/store.ts';
+import { Repeater } from '../../base/repeater.ts';
 import { type LineContext, lineHead } from './events.ts';
 import type { LedgerStore } from './store.ts';
-import { Repeater } from '../../base/repeater.ts';
 
 export interface NetworkTesserasParts {
   /** See TESSERA_STATES_FILE. */
@@ -33,8 +33,8 @@ export class NetworkTesseras {
   }
 
   start(everyMs = 5_000): void {
-const failed = (err: unknown): void => this.#parts.log.debug({ err }, "cannot record the network's Tesseras");
-this.#repeater.start(() => this.poll().catch(failed), everyMs);
+    const failed = (err: unknown): void => this.#parts.log.debug({ err }, "cannot record the network's Tesseras");
+    this.#repeater.start(() => this.poll().catch(failed), everyMs);
   }
 
   async stop(): Promise<void> {

@@ -3,6 +3,7 @@ import { CREATE, ManualChain, observe, REVERT, silent } from '../../../test/ledg
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { CommitUnknownError } from '../../adapters/store/store.ts';
+import { MalformedBlockError } from './events.ts';
 import { LedgerStore, OtherChainError } from './store.ts';
 
 const [ALICE, BOB] = [ManualChain.account(1), ManualChain.account(2)];
@@ -308,7 +309,7 @@ describe('ledger observer with a faulty node', () => {
     ];
     for (const fault of faults) {
       const one = observe(through(fault), store);
-      await expect(one.settle()).rejects.toThrow();
+      await expect(one.settle()).rejects.toThrow(MalformedBlockError);
       expect(one.texts.join('\n')).not.toContain('forged');
     }
     await observe(chain.client, store).settle();

@@ -5,6 +5,7 @@
  * duplicates a block. Every block is fetched by number; new heads only wake the observer.
  */
 
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { CommitUnknownError, StoreUnavailableError } from '../../adapters/store/store.ts';
 import { RpcError } from '../../base/errors.ts';
 import { ContractValidators } from './contract-validators.ts';
@@ -22,7 +23,6 @@ import { BlockReader } from './reader.ts';
 import { CursorMovedError, OtherChainError, previousOf } from './store.ts';
 import type { Scan } from './store-types.ts';
 import { Upkeep } from './upkeep.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 class RefusedError extends Error {
   override name = 'RefusedError';

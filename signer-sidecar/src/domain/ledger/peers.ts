@@ -2,11 +2,11 @@ import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts'
 import type { Logger } from 'pino';
 import { Gauge, type Registry } from 'prom-client';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { Repeater } from '../../base/repeater.ts';
 import { type LineContext, lineHead } from './events.ts';
 import type { Members } from './members.ts';
 import type { LedgerStore } from './store.ts';
 import type { ObservedEvent } from './store-types.ts';
-import { Repeater } from '../../base/repeater.ts';
 
 /** Maximum number of events buffered for the database. Standard output always gets all of them. */
 const MAX_WAITING = 10_000;
@@ -59,8 +59,8 @@ export class PeerWatcher {
   }
 
   start(everyMs = 5_000): void {
-const failed = (err: unknown): void => this.#parts.log.debug({ err }, "failed to check the node's peers");
-this.#repeater.start(() => this.poll().catch(failed), everyMs);
+    const failed = (err: unknown): void => this.#parts.log.debug({ err }, "failed to check the node's peers");
+    this.#repeater.start(() => this.poll().catch(failed), everyMs);
   }
 
   async stop(): Promise<void> {

@@ -1,8 +1,8 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { MIN_RECEIPTS_PER_BLOCK } from '../../adapters/geth/block-receipts.ts';
 import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
 import { type ChainClient, isBatchTooLarge, type UpstreamResponse } from '../../adapters/geth/upstream.ts';
 import { type FullBlock, MalformedBlockError, type RpcBlock, type RpcReceipt } from './events.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 const RECEIPTS_AT_ONCE = 500;
 

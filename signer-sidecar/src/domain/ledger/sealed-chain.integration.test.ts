@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { observe, silent } from '../../../test/ledger/ledger-fixture.ts';
 import { SealedChain } from '../../../test/ledger/sealed-chain-fixture.ts';
@@ -6,7 +7,6 @@ import { Upstream } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { type RpcHeader, readSealing } from './header.ts';
 import { Members } from './members.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 let network: SealedChain;
 let chain: Upstream;
@@ -26,8 +26,7 @@ afterAll(async () => {
   await store.close();
 });
 
-const header = async (number: number) =>
-  (await chain.call('eth_getBlockByNumber', [hex(number), false])) as RpcHeader;
+const header = async (number: number) => (await chain.call('eth_getBlockByNumber', [hex(number), false])) as RpcHeader;
 const addresses = () =>
   network.nodes
     .slice(0, 4)

@@ -4,10 +4,10 @@ import { request } from 'node:https';
 import type { TesseraConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import { Gauge, type Registry } from 'prom-client';
+import { Repeater } from '../../base/repeater.ts';
 import { type LineContext, lineHead } from './events.ts';
 import type { LedgerStore } from './store.ts';
 import type { ObservedEvent } from './store-types.ts';
-import { Repeater } from '../../base/repeater.ts';
 
 const TIMEOUT_MS = 3_000;
 /** Consecutive failed polls until Tessera counts as down, so that a quick restart is not reported. */
@@ -40,7 +40,7 @@ export class TesseraWatcher {
   }
 
   start(everyMs = 5_000): void {
-this.#repeater.start(() => this.poll().catch(() => undefined), everyMs);
+    this.#repeater.start(() => this.poll().catch(() => undefined), everyMs);
   }
 
   async stop(): Promise<void> {

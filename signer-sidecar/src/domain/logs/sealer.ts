@@ -7,11 +7,11 @@ import {
 } from '@quorum-operator/common/formats/logs/chain.ts';
 import type { Logger } from 'pino';
 import type { Store } from '../../adapters/store/store.ts';
+import { Repeater } from '../../base/repeater.ts';
 import { signatureHex } from '../accounts/sign.ts';
 import type { CheckpointKey } from '../audit/checkpoints.ts';
 import { auditEntry, ownOrigin } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
-import { Repeater } from '../../base/repeater.ts';
 
 export interface SealerOptions {
   everyLines: number;
@@ -44,8 +44,9 @@ export class LogSealer {
   }
 
   start(): void {
-const failed = (err: unknown): void => this.#parts.log.debug({ err }, 'failed to create a log checkpoint; retrying');
-this.#repeater.start(() => this.sealIfDue().catch(failed), this.#options.pollMs);
+    const failed = (err: unknown): void =>
+      this.#parts.log.debug({ err }, 'failed to create a log checkpoint; retrying');
+    this.#repeater.start(() => this.sealIfDue().catch(failed), this.#options.pollMs);
   }
 
   /** Stops the timer and seals the last lines, if the HSM still responds. */

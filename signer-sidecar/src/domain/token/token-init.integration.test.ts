@@ -118,7 +118,7 @@ it("the module refuses to reveal a private key's value", async () => {
     const key = findPrivateKey(session, record.keys[0]!.id);
     expect(() => key.getAttribute({ value: null })).toThrow(/CKR_ATTRIBUTE_SENSITIVE/);
     expect(readAttribute(key, { value: null })).toEqual({});
-    expect(() => login(session.slot, PINS.service)).toThrow();
+    expect(() => login(session.slot, PINS.service)).toThrow(/CKR_USER_ALREADY_LOGGED_IN/);
   } finally {
     module.finalize();
     module.close();

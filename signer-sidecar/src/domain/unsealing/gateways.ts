@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerCertificate } from 'node:tls';
+import { backoff } from '@quorum-operator/common/base/backoff.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { TesseraKeysConfig } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import { publicKeyOf, type SealedKey } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Logger } from 'pino';
 import { dnsProblem } from '../../adapters/dns.ts';
-import { parseJson } from '@quorum-operator/common/base/json.ts';
-import { backoff } from '@quorum-operator/common/base/backoff.ts';
 
 const PATH = '/v1/tessera-keys/open';
 const TIMEOUT_MS = 10_000;

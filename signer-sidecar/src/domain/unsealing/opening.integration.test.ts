@@ -259,8 +259,12 @@ describe('POST /v1/tessera-keys/open', () => {
     const wrong = await pki.issue(pki.organization, uri('tessera', 'alpha-tessera', 'bravo'));
     expect((await requestOpen(sealed, wrong)).status).toBe(401);
     const foreign = await createCa({ commonName: 'bravo', now: new Date(), days: 1 });
-    await expect(requestOpen(sealed, await pki.issue(foreign, uri('tessera', 'alpha-tessera')))).rejects.toThrow();
-    await expect(post(gateway.ports.ops, pki, sealed, { path: OPEN_PATH })).rejects.toThrow();
+    await expect(requestOpen(sealed, await pki.issue(foreign, uri('tessera', 'alpha-tessera')))).rejects.toMatchObject({
+      code: 'ECONNRESET',
+    });
+    await expect(post(gateway.ports.ops, pki, sealed, { path: OPEN_PATH })).rejects.toMatchObject({
+      code: 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED',
+    });
   });
 
   test('refuses an envelope that is foreign, modified or malformed', async () => {

@@ -1,5 +1,6 @@
 /** Unseals Tessera keys for their owners: `POST /v1/tessera-keys/open` on the ops port. */
 
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { Purpose, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
 import {
   openKey,
@@ -23,7 +24,6 @@ import {
 import { RateLimiter } from '../../base/limits.ts';
 import { auditEntry } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
-import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 export const OPEN_PATH = '/v1/tessera-keys/open';
 /** A TesseraNode has at most 32 keys. The burst covers two starts, followed by one key per five seconds. */

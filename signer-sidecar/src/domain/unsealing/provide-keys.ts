@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { TesseraKeysConfig } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import { parsePrivateKey } from '@quorum-operator/common/formats/key-file.ts';
 import { publicKeyOf, type SealedKey, sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
@@ -9,7 +10,6 @@ import type { Logger } from 'pino';
 import { readPasswordFile } from '../../base/password-file.ts';
 import { GatewaysUnavailableError, KeyRefusedError, requestUnseal } from './gateways.ts';
 import { encryptProperty } from './jasypt.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /** A machine-readable failure reason, which starts the container's termination message. */
 export type KeysProblem =

@@ -1,5 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { Agent, request } from 'node:https';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type {
   BurstEvidence,
   CallEvidence,
@@ -12,7 +13,6 @@ import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { probeAddresses } from '../../base/probe-addresses.ts';
 import { CANARY } from './canary.ts';
 import type { OwnTls } from './handshake.ts';
-import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 export interface GatewayTarget {
   readonly config: Pick<GatewayConfig, 'cors' | 'limits' | 'issuers' | 'signer' | 'upstream'>;

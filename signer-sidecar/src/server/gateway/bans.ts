@@ -3,10 +3,10 @@
  * a connection dropped before TLS costs almost nothing, so a flood barely affects authenticated clients.
  */
 import { BlockList, type SocketAddress } from 'node:net';
-import { addressKey } from '../../base/client-address.ts';
-import { RateLimiter } from '../../base/limits.ts';
 import { backoff } from '@quorum-operator/common/base/backoff.ts';
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
+import { addressKey } from '../../base/client-address.ts';
+import { RateLimiter } from '../../base/limits.ts';
 
 export interface BanOptions {
   /** Number of rate-limit refusals within `windowMs` that bans an address. */

@@ -524,7 +524,7 @@ describe('TLS', () => {
       maxVersion: 'TLSv1.1',
       ciphers: 'DEFAULT@SECLEVEL=0',
     });
-    await expect(once(socket, 'secureConnect')).rejects.toThrow();
+    await expect(once(socket, 'secureConnect')).rejects.toMatchObject({ code: 'ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION' });
   });
 });
 
@@ -537,7 +537,9 @@ describe('the ops port', () => {
   };
 
   test('requires an operator or monitoring certificate, and ignores tokens', async () => {
-    await expect(post(gateway.ports.ops, pki, '', { method: 'GET', path: '/status', token: good })).rejects.toThrow();
+    await expect(
+      post(gateway.ports.ops, pki, '', { method: 'GET', path: '/status', token: good }),
+    ).rejects.toMatchObject({ code: 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED' });
     const forged = await pki.issue(pki.organization, OPERATOR_URI);
     expect((await post(gateway.ports.ops, pki, '', { method: 'GET', path: '/status', client: forged })).status).toBe(
       401,

@@ -113,11 +113,11 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
   test('resends a transaction after a kill between storing and sending, and mines it once', async () => {
     await run();
     const fields = { from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}` };
-    const lost = send('eth_sendTransaction', fields).catch(() => 'cut off');
+    const lost = send('eth_sendTransaction', fields).catch(({ code }) => code);
     await until(() => node.rawTransactions.length > 0);
     child!.kill('SIGKILL');
     await once(child!, 'exit');
-    expect(await lost).toBe('cut off');
+    expect(await lost).toBe('ECONNRESET');
     expect(await chain.rpc('eth_getTransactionCount', [fields.from, 'pending'])).toBe('0x0');
     node.holding = false;
     await run();

@@ -94,10 +94,14 @@ test('detects a changed report, statement or signature', async () => {
 test('requires exactly the scope reports:sign and a body with only a digest', () => {
   for (const scope of ['signer:admin', 'rpc://*_*', 'reports:*']) {
     const identity = { ...auditor, scopes: new Scopes([scope]) } as never;
-    expect(() => checkScope(route!, { identity }, '/v1/reports/sign')).toThrow();
+    expect(() => checkScope(route!, { identity }, '/v1/reports/sign')).toThrow(
+      expect.objectContaining({ data: expect.objectContaining({ reason: 'missing_scope' }) }),
+    );
   }
   for (const body of [{}, { sha256: 'A'.repeat(64) }, { sha256: 'a'.repeat(64), digest: '0x' }]) {
-    expect(() => parseRestBody(route!, JSON.stringify(body))).toThrow();
+    expect(() => parseRestBody(route!, JSON.stringify(body))).toThrow(
+      expect.objectContaining({ data: expect.objectContaining({ reason: 'invalid_params' }) }),
+    );
   }
 });
 

@@ -1,11 +1,12 @@
 /** REST routing under /v1, with scope checks and body parsing. Errors are problem details (RFC 9457). */
+
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { accessDenied, invalidParams, parseError, type RpcError, wrongHttp } from '../../base/errors.ts';
 import { checkJson } from '../../base/json-text.ts';
 import type { RestMethod, RestRoute } from '../../base/rest-route.ts';
 import { describeIssue } from '../../base/schema-issues.ts';
-import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 interface Match {
   route: RestRoute;

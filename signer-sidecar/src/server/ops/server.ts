@@ -6,6 +6,7 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { BOUNDED_SERVER_OPTIONS, limitConnections } from '@quorum-operator/common/base/connection-limits.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { IssuersStatus } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { CONSENSUS_METHODS, type ConsensusResponse } from '@quorum-operator/common/contracts/status.ts';
@@ -26,7 +27,6 @@ import { type KeyOpening, OPEN_PATH } from '../../domain/unsealing/opening.ts';
 import type { EvidenceCollector } from '../evidence/collector.ts';
 import { reach, reachRequest } from '../evidence/reach.ts';
 import { tlsOptions } from '../gateway/gateway.ts';
-import { parseJson } from '@quorum-operator/common/base/json.ts';
 
 const MAX_BODY_BYTES = 64 * 1024;
 

@@ -1,6 +1,7 @@
 /** Checks Tessera's database without blocking on a database that hangs. */
-import type { DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
+
 import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
+import type { DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 
 /** Maximum wait per check. A kubelet probe has three seconds in total. */
 const WAIT_MS = 1_000;

@@ -1,9 +1,9 @@
 /** Client for the local Tessera's P2P server. */
 import { createHash, randomBytes, X509Certificate } from 'node:crypto';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { CertificateFacts, DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { SendRequest } from './http-client.ts';
 import { encodePartyInfo, type PartyInfo, readPartyInfo } from './party-info.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 /** Longer than Tessera's pool waits for a connection (30 s), so that Tessera's own error is received. */
 const DATABASE_TIMEOUT_MS = 45_000;

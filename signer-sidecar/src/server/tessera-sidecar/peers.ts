@@ -4,11 +4,11 @@ import { request } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import type { NamedPeer, PeerStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Logger } from 'pino';
+import { Repeater } from '../../base/repeater.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
 import { setDeadline } from './http-client.ts';
 import type { MetricLabels } from './metrics.ts';
 import { labelText } from './metrics.ts';
-import { Repeater } from '../../base/repeater.ts';
 
 const TIMEOUT_MS = 3_000;
 /** Maximum number of peers to poll, which also bounds the metric series. */
@@ -42,8 +42,8 @@ export class TesseraPeers {
   }
 
   start(everyMs = 10_000): void {
-const failed = (err: unknown): void => this.#parts.log.debug({ err }, "cannot check Tessera's peers");
-this.#repeater.start(() => this.poll().catch(failed), everyMs);
+    const failed = (err: unknown): void => this.#parts.log.debug({ err }, "cannot check Tessera's peers");
+    this.#repeater.start(() => this.poll().catch(failed), everyMs);
   }
 
   stop(): void {

@@ -175,8 +175,8 @@ describe('Tessera sidecar listeners', () => {
   });
 
   it("accepts the organization's monitoring certificate and refuses other clients", async () => {
-    await expect(get('/status')).rejects.toThrow();
-    await expect(get('/status', await leaf(untrustedCa, OPERATOR))).rejects.toThrow();
+    await expect(get('/status')).rejects.toMatchObject({ code: 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED' });
+    await expect(get('/status', await leaf(untrustedCa, OPERATOR))).rejects.toMatchObject({ code: 'ECONNRESET' });
     // An organization's CA cannot issue operator certificates, under any URI.
     for (const uri of [OPERATOR, 'quorum-operator://demo/alpha/operator/quorum-operator']) {
       expect((await get('/status', await leaf(organization, uri))).status).toBe(403);

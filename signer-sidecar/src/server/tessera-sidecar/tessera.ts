@@ -1,5 +1,5 @@
-import type { SendRequest } from './http-client.ts';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
+import type { SendRequest } from './http-client.ts';
 
 const TIMEOUT_MS = 2_000;
 /** Long, because giving up does not free the database connection of a hanging write, and the next attempt takes another. */

@@ -257,7 +257,7 @@ function behaviour(open: () => Store): void {
       throw new Error('device error');
     };
     const again = () => nonceAllocator.allocate(hsm.account.address, request(hsm, { idempotencyKey: 'again' }));
-    await expect(again()).rejects.toThrow();
+    await expect(again()).rejects.toMatchObject({ data: { reason: 'hsm_unavailable' } });
     hsm.before = undefined;
     expect((await again()).fresh).toBe(true);
   });

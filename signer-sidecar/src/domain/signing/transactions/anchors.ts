@@ -6,6 +6,7 @@
 import { type Anchor, anchorData } from '@quorum-operator/common/formats/audit/anchor-data.ts';
 import { sha256 } from '@quorum-operator/common/formats/audit/chain.ts';
 import type { Store } from '../../../adapters/store/store.ts';
+import { Repeater } from '../../../base/repeater.ts';
 import type { Account } from '../../accounts/accounts.ts';
 import { signUnsigned, unsignedTransaction } from '../../accounts/sign.ts';
 import { auditEntry, ownOrigin, transactionPurpose } from '../../audit/entry.ts';
@@ -13,7 +14,6 @@ import type { StoredTransaction } from '../nonces/nonces.ts';
 import type { SignerContext } from './context.ts';
 import type { TransactionRequest } from './fields.ts';
 import { prepareFor } from './request.ts';
-import { Repeater } from '../../../base/repeater.ts';
 
 /** Gas of a zero-value transfer plus 72 bytes of data at up to 40 each (EIP-7623; less where that is not in force). */
 const GAS = 21_000n + 40n * 72n;
@@ -37,8 +37,9 @@ export class Anchorer {
   }
 
   start(): void {
-const failed = (err: unknown): void => this.#context.log.warn({ err }, 'failed to anchor an audit checkpoint; retrying');
-this.#repeater.start(() => this.anchorIfDue().catch(failed), this.#options.pollMs);
+    const failed = (err: unknown): void =>
+      this.#context.log.warn({ err }, 'failed to anchor an audit checkpoint; retrying');
+    this.#repeater.start(() => this.anchorIfDue().catch(failed), this.#options.pollMs);
   }
 
   async stop(): Promise<void> {

@@ -104,7 +104,7 @@ describe('the digest', () => {
 
   test('matches viem for unused types and a nested primary type, which ethers refuses', () => {
     const typed = { ...mail, primaryType: 'Person', message: { name: 'a', wallet: address } };
-    expect(() => TypedDataEncoder.hash(typed.domain, usedOnly(typed.types, 'Mail'), typed.message)).toThrow();
+    expect(() => TypedDataEncoder.hash(typed.domain, usedOnly(typed.types, 'Mail'), typed.message)).toThrow(TypeError);
     expect(digest(typed)).toBe(byViem(typed));
     expect(digest(typed)).not.toBe(digest(mail));
   });

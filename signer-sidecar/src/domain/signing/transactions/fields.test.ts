@@ -97,6 +97,8 @@ describe('parseTransaction', () => {
   });
 
   test.each([[undefined], [[]], [{}], [[{}, {}]], [[null]], [['0x']]])('refuses the params %j', (params) => {
-    expect(() => parseTransaction(params, 83210)).toThrow();
+    expect(() => parseTransaction(params, 83210)).toThrow(
+      expect.objectContaining({ data: expect.objectContaining({ reason: 'invalid_params' }) }),
+    );
   });
 });

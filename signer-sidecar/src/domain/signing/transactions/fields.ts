@@ -1,4 +1,6 @@
 /** Strictly validates a client's transaction fields. No field that affects its meaning or privacy is ignored. */
+
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { z } from 'zod';
 import { dataAndInputDiffer } from '../../../adapters/geth/call-params.ts';
 import { invalidParams } from '../../../base/errors.ts';
@@ -9,7 +11,6 @@ import {
   privateArgs,
 } from '../../../base/private-args.ts';
 import { describeIssue } from '../../../base/schema-issues.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** GoQuorum's highest transaction size limit. */
 const MAX_PUBLIC_DATA_BYTES = 128 * 1024;
@@ -33,9 +34,7 @@ const quantity = (bits: number) =>
 const unformatted = <T extends z.ZodType>(schema: T) =>
   z.preprocess((value) => {
     const isScalar = typeof value === 'number' || typeof value === 'string';
-    return isScalar && /^([0-9]{1,20}|0x[0-9a-fA-F]{1,64})$/.test(String(value))
-      ? hex(BigInt(value))
-      : value;
+    return isScalar && /^([0-9]{1,20}|0x[0-9a-fA-F]{1,64})$/.test(String(value)) ? hex(BigInt(value)) : value;
   }, schema);
 
 const address = z

@@ -1,5 +1,6 @@
 /** Turns a request into a transaction without nonce and signature. All node queries happen here, before any lock. */
 
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import { evmVersionOf, isBefore, rethrowWithEvmVersion } from '../../../adapters/geth/evm-version.ts';
 import { USE_PRICE_ZERO } from '../../../adapters/geth/node-advice.ts';
@@ -10,11 +11,9 @@ import { intrinsicGas } from '../../accounts/encode.ts';
 import type { ChainFacts } from './chain-facts.ts';
 import { asFreeLegacy, type TransactionRequest } from './fields.ts';
 import { COSTLIEST_DIGEST, privateGas } from './private-gas.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** An estimate is exact only for its state, which other transactions can change before the block. */
 const GAS_MARGIN_PERCENT = 25n;
-
 
 /**
  * Chooses type and fees, estimates gas if none is given, and refuses what the node would refuse after signing.

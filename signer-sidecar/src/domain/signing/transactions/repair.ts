@@ -15,12 +15,12 @@ import {
   type OpenTransaction,
   openTransactions,
 } from '../../../adapters/store/transactions.ts';
+import { Repeater } from '../../../base/repeater.ts';
 import type { Account, Accounts } from '../../accounts/accounts.ts';
 import { chainNonce } from '../nonces/nonces.ts';
 import { reopenLost } from './chain-rollback.ts';
 import { type FillerTools, fillGaps, releaseNonce } from './nonce-gaps.ts';
 import { sendPrivate, sendRaw } from './sender.ts';
-import { Repeater } from '../../../base/repeater.ts';
 
 const PASS_SIZE = 1_000;
 const SEND_AT_ONCE = 64;
@@ -109,7 +109,7 @@ export class Repair {
   }
 
   start(): void {
-this.#repeater.start(() => this.#all(), this.#options.intervalMs);
+    this.#repeater.start(() => this.#all(), this.#options.intervalMs);
   }
 
   async stop(): Promise<void> {

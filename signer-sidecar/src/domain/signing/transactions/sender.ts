@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { Logger } from 'pino';
 import { type Outcome, outcomeOf, privateOutcomeOf } from '../../../adapters/geth/outcome.ts';
 import type { ChainClient, UpstreamResponse } from '../../../adapters/geth/upstream.ts';
@@ -8,7 +9,6 @@ import type { RpcError } from '../../../base/errors.ts';
 import type { PrivateSend } from '../../../base/private-args.ts';
 import type { StoredTransaction } from '../nonces/nonces.ts';
 import { inBatches } from './batches.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const MAX_BATCH = 64;
 const MARK_DELAY_MS = 50;

@@ -1,3 +1,4 @@
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
@@ -42,7 +43,6 @@ import { signMessage, signTypedData } from './sign-message.ts';
 import { signTransactionOnly } from './sign-transaction.ts';
 import { followSignedTransfers } from './signed-transfers.ts';
 import { MinedNonces } from './unmined.ts';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 
 const BIND_RETRY_MS = 2_000;
 const ANCHOR_POLL_MS = 15_000;

@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { balanceOf } from '../../../adapters/geth/erc20.ts';
 import { rethrowWithEvmVersion } from '../../../adapters/geth/evm-version.ts';
 import { UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
@@ -13,7 +14,6 @@ import { refuseLeak } from '../transactions/request.ts';
 import { currentOutcome } from './outcomes.ts';
 import { chainOf, requestOf, type Transfer, transferIntent } from './request.ts';
 import { revertOf, revertText } from './revert.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
 
 /** Refuses a transfer that would fail, before gas is estimated. Funds are checked again under the account's lock. */
 export async function checkTransfer(context: SignerContext, transfer: Transfer): Promise<void> {

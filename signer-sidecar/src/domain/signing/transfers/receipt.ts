@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hex } from '@quorum-operator/common/base/hex.ts';
+import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 import { batchWithSplitting } from '../../../adapters/geth/receipts.ts';
 import type { Log } from '../../../adapters/geth/transfer-events.ts';
 import { type ChainClient, UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
 import type { Store } from '../../../adapters/store/store.ts';
 import { type TransactionView, transactionById } from '../../../adapters/store/transaction-views.ts';
 import { decodeRevert, type Revert, revertOf } from './revert.ts';
-import { hex } from '@quorum-operator/common/base/hex.ts';
-import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 
 export interface Receipt {
   blockNumber: number;

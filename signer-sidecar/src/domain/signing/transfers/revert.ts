@@ -1,5 +1,5 @@
-import { AbiCoder, Interface } from 'ethers';
 import { hex } from '@quorum-operator/common/base/hex.ts';
+import { AbiCoder, Interface } from 'ethers';
 
 export type Revert =
   /** `require(false, message)` or `revert(message)`. */
