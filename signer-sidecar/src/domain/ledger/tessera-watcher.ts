@@ -1,6 +1,6 @@
 /** Reports whether the node's Tessera is up. The Tessera sidecar watches Tessera's peers. */
 import { readFileSync } from 'node:fs';
-import { request } from 'node:https';
+import { httpRequest } from '@quorum-operator/common/base/http.ts';
 import type { TesseraConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import { Gauge, type Registry } from 'prom-client';
@@ -49,7 +49,7 @@ export class TesseraWatcher {
 
   async poll(): Promise<void> {
     const { config, context, output, store } = this.#parts;
-    const up = await upcheck(config);
+    const up = await upcheck(config).catch(() => false);
     this.#failures = up ? 0 : this.#failures + 1;
     const reported = up ? true : this.#failures >= FAILURES_UNTIL_DOWN ? false : this.#up;
     if (reported !== undefined && reported !== this.#up) {
@@ -75,23 +75,9 @@ export class TesseraWatcher {
 }
 
 /** Reads the TLS files on each call to pick up renewed certificates. */
-function upcheck({ url, tls }: TesseraConfig): Promise<boolean> {
-  return new Promise((resolve) => {
-    try {
-      const [ca, cert, key] = [tls.caFile, tls.certFile, tls.keyFile].map((file) => readFileSync(file, 'utf8'));
-      const call = request(
-        new URL('upcheck', url.endsWith('/') ? url : `${url}/`),
-        { ca, cert, key, timeout: TIMEOUT_MS, agent: false },
-        (response) => {
-          response.resume();
-          resolve(response.statusCode === 200);
-        },
-      );
-      call.on('timeout', () => call.destroy());
-      call.on('error', () => resolve(false));
-      call.end();
-    } catch {
-      resolve(false);
-    }
-  });
+async function upcheck({ url, tls }: TesseraConfig): Promise<boolean> {
+  const [ca, cert, key] = [tls.caFile, tls.certFile, tls.keyFile].map((file) => readFileSync(file, 'utf8'));
+  const options = { connect: { ca, cert, key }, silenceMs: TIMEOUT_MS, timeoutMs: 3 * TIMEOUT_MS };
+  const { status } = await httpRequest(new URL('upcheck', url.endsWith('/') ? url : `${url}/`), options);
+  return status === 200;
 }

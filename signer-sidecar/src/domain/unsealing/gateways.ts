@@ -1,14 +1,15 @@
 import { lookup } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
-import { request } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerCertificate } from 'node:tls';
 import { backoff } from '@quorum-operator/common/base/backoff.ts';
+import { type HttpResponse, httpRequest } from '@quorum-operator/common/base/http.ts';
 import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { TesseraKeysConfig } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import { publicKeyOf, type SealedKey } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Logger } from 'pino';
 import { dnsProblem } from '../../adapters/dns.ts';
+import { rethrowRequestFailure } from '../../base/request-failure.ts';
 
 const PATH = '/v1/tessera-keys/open';
 const TIMEOUT_MS = 10_000;
@@ -99,46 +100,24 @@ function checked(privateKey: unknown, sealed: SealedKey): Buffer {
   throw new Error('the gateway returned a different key');
 }
 
-function post(url: string, address: string, body: string, { node, tls }: UnsealParts) {
+function post(url: string, address: string, body: string, { node, tls }: UnsealParts): Promise<HttpResponse> {
   const { hostname, port } = new URL(url);
-  return new Promise<{ status: number; text: string }>((resolve, reject) => {
-    const call = request(
-      {
-        host: address,
-        port: port || 443,
-        ...(/^[\d.:[\]]+$/.test(hostname) ? {} : { servername: hostname }),
-        path: PATH,
-        method: 'POST',
-        agent: false,
-        timeout: TIMEOUT_MS,
-        // Read for each request, because certificates can be renewed during the wait.
-        ca: readFileSync(tls.organizationCaFile),
-        cert: readFileSync(tls.certFile),
-        key: readFileSync(tls.keyFile),
-        minVersion: 'TLSv1.3',
-        checkServerIdentity: (_, certificate) => checkGatewayIdentity(certificate, node),
-        headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) },
-      },
-      (response) => {
-        const chunks: Buffer[] = [];
-        let size = 0;
-        response.on('data', (chunk: Buffer) => {
-          size += chunk.length;
-          if (size > MAX_RESPONSE_BYTES) response.destroy(new Error('the response is too large'));
-          else chunks.push(chunk);
-        });
-        response.on('error', reject);
-        response.on('end', () => {
-          const text = Buffer.concat(chunks).toString('utf8');
-          for (const chunk of chunks) chunk.fill(0);
-          resolve({ status: response.statusCode ?? 0, text });
-        });
-      },
-    );
-    call.on('timeout', () => call.destroy(new Error('the request timed out')));
-    call.on('error', reject);
-    call.end(body);
-  });
+  return httpRequest(`https://${address.includes(':') ? `[${address}]` : address}:${port || 443}${PATH}`, {
+    body,
+    headers: { 'content-type': 'application/json' },
+    silenceMs: TIMEOUT_MS,
+    timeoutMs: 3 * TIMEOUT_MS,
+    maxBytes: MAX_RESPONSE_BYTES,
+    connect: {
+      ...(/^[\d.:[\]]+$/.test(hostname) ? {} : { servername: hostname }),
+      // Read for each request, because certificates can be renewed during the wait.
+      ca: readFileSync(tls.organizationCaFile),
+      cert: readFileSync(tls.certFile),
+      key: readFileSync(tls.keyFile),
+      minVersion: 'TLSv1.3',
+      checkServerIdentity: (_, certificate) => checkGatewayIdentity(certificate, node),
+    },
+  }).catch(rethrowRequestFailure);
 }
 
 /** Accepts any gateway of this organization. The returned key is verified against its public key anyway. */

@@ -134,7 +134,10 @@ interface CallerOptions {
   readonly timeoutMs: number;
 }
 
-/** @returns a function that sends one call; its status is 0 for a closed connection and -1 for a timeout */
+/**
+ * Uses node:https, because the status counts even if the gateway cuts off the body, where `httpRequest` fails.
+ * @returns a function that sends one call; its status is 0 for a closed connection and -1 for a timeout
+ */
 function caller(
   port: number,
   tls: () => OwnTls,

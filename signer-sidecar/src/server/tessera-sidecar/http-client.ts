@@ -1,8 +1,7 @@
 /** HTTP clients for Tessera: mutual TLS with this pod's certificate, or the local Tessera's Unix socket. */
 import { X509Certificate } from 'node:crypto';
-import { type ClientRequest, request as plainRequest } from 'node:http';
-import { request } from 'node:https';
-import { TLSSocket } from 'node:tls';
+import { type HttpRequest, httpRequest } from '@quorum-operator/common/base/http.ts';
+import { rethrowRequestFailure } from '../../base/request-failure.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
 
 /** Socket inactivity timeout. */
@@ -20,6 +19,7 @@ export interface TesseraRequest {
   /** The content type defaults to JSON if there is a body. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
+  readonly onCertificate?: HttpRequest['onCertificate'];
 }
 
 export interface TesseraResponse {
@@ -36,13 +36,12 @@ export type SendRequest = (path: string, tesseraRequest?: TesseraRequest) => Pro
  * responds with `400 Invalid SNI`. The certificate is not verified, because the peer is in this pod.
  */
 export function localTessera(base: string, tls: OwnTls): SendRequest {
-  return (path, tesseraRequest) => {
+  return async (path, tesseraRequest) => {
     const host = firstDnsName(tls().cert);
     const name: Record<string, string> = host === undefined ? {} : { host };
     return send(
       new URL(path, base),
-      tls,
-      { rejectUnauthorized: false },
+      { ...ownCertificate(tls), rejectUnauthorized: false },
       { ...tesseraRequest, headers: { ...name, ...tesseraRequest?.headers } },
     );
   };
@@ -50,72 +49,44 @@ export function localTessera(base: string, tls: OwnTls): SendRequest {
 
 /** @param socketPath at most 107 bytes */
 export function tesseraBySocket(socketPath: string): SendRequest {
-  return (path, tesseraRequest) =>
-    readResponse(plainRequest({ socketPath, path, ...optionsOf(tesseraRequest) }), tesseraRequest);
+  return (path, tesseraRequest) => send(new URL(path, 'http://localhost'), { socketPath }, tesseraRequest);
 }
 
-/** @param trustedCas returns the CAs that may issue the peer's certificate, as PEM */
-export function peerTessera(base: string, tls: OwnTls, trustedCas: () => readonly string[]): SendRequest {
-  return (path, tesseraRequest) => send(new URL(path, base), tls, { ca: [...trustedCas()] }, tesseraRequest);
+/** @param trustedCas returns the CAs that may issue the peer's certificate, as PEM, or undefined to accept any */
+export function peerTessera(base: string, tls: OwnTls, trustedCas: () => readonly string[] | undefined): SendRequest {
+  return async (path, tesseraRequest) => {
+    const ca = trustedCas();
+    const trust = ca === undefined ? { rejectUnauthorized: false } : { ca: [...ca] };
+    return send(new URL(path, base), { ...ownCertificate(tls), ...trust }, tesseraRequest);
+  };
 }
 
 function firstDnsName(certificate: string | Buffer): string | undefined {
   return /DNS:([^,"]+)/.exec(new X509Certificate(certificate).subjectAltName ?? '')?.[1];
 }
 
-function headersOf({ body, headers }: TesseraRequest = {}): Record<string, string> {
-  return { ...(body === undefined ? {} : { 'content-type': 'application/json' }), ...headers };
-}
-
-function optionsOf(tesseraRequest: TesseraRequest = {}) {
-  return {
-    method: tesseraRequest.body === undefined ? 'GET' : 'POST',
-    headers: headersOf(tesseraRequest),
-    agent: false,
-    timeout: tesseraRequest.timeoutMs ?? TIMEOUT_MS,
-  } as const;
+function ownCertificate(tls: OwnTls): ReturnType<OwnTls> {
+  const { cert, key } = tls();
+  return { cert, key };
 }
 
 async function send(
   url: URL,
-  tls: OwnTls,
-  trust: { readonly ca: string[] } | { readonly rejectUnauthorized: false },
-  tesseraRequest: TesseraRequest = {},
+  connect: NonNullable<HttpRequest['connect']>,
+  { body, headers, timeoutMs = TIMEOUT_MS, onCertificate }: TesseraRequest = {},
 ): Promise<TesseraResponse> {
-  const { cert, key } = tls();
-  return readResponse(request(url, { ...optionsOf(tesseraRequest), cert, key, ...trust }), tesseraRequest);
-}
-
-/** A socket timeout covers only inactivity, so a peer of another organization could trickle its response forever. */
-export function setDeadline(silenceMs: number, call: ClientRequest, reject: (reason: Error) => void): void {
-  const timer = setTimeout(() => {
-    reject(new Error('the response did not finish in time'));
-    call.destroy();
-  }, silenceMs * DEADLINE_FACTOR);
-  call.on('close', () => clearTimeout(timer));
-}
-
-function readResponse(
-  call: ClientRequest,
-  { body, timeoutMs = TIMEOUT_MS }: TesseraRequest = {},
-): Promise<TesseraResponse> {
-  return new Promise((resolve, reject) => {
-    setDeadline(timeoutMs, call, reject);
-    call.on('response', async (response) => {
-      try {
-        const raw = response.socket instanceof TLSSocket ? response.socket.getPeerCertificate().raw : undefined;
-        let text = '';
-        for await (const chunk of response) {
-          text += chunk;
-          if (text.length > MAX_BODY) throw new Error('the response is too large');
-        }
-        resolve({ status: response.statusCode ?? 0, text, ...(raw === undefined ? {} : { certificate: raw }) });
-      } catch (error) {
-        reject(error);
-      }
-    });
-    call.on('timeout', () => call.destroy(new Error('the request timed out')));
-    call.on('error', reject);
-    call.end(body);
-  });
+  const served: { certificate?: Buffer } = {};
+  const { status, text } = await httpRequest(url, {
+    connect,
+    body,
+    headers: { ...(body === undefined ? {} : { 'content-type': 'application/json' }), ...headers },
+    silenceMs: timeoutMs,
+    timeoutMs: timeoutMs * DEADLINE_FACTOR,
+    maxBytes: MAX_BODY,
+    onCertificate: (certificate) => {
+      served.certificate = certificate;
+      onCertificate?.(certificate);
+    },
+  }).catch(rethrowRequestFailure);
+  return { status, text, ...served };
 }

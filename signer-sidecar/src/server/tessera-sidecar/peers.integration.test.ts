@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { pino } from 'pino';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { localTessera } from './http-client.ts';
 import { P2p } from './p2p.ts';
 import { TesseraPeers } from './peers.ts';
@@ -45,7 +45,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await closed(own);
-  await closed(peer).catch(() => undefined);
+  await closed(peer);
 });
 
 test('reports a peer down after two failed polls and up again, once each', async () => {
@@ -117,15 +117,19 @@ test('reports peers by name, with the error for an untrusted or refusing peer', 
   await watcher.poll();
   const [bravo, charlie, delta, echo] = watcher.status();
   expect(bravo).toMatchObject({ name: 'bravo-tessera', reachable: true, certificateExpiresAt: expect.any(String) });
-  expect(charlie).toMatchObject({ name: 'charlie-tessera', reachable: false, error: expect.any(String) });
+  expect(charlie).toMatchObject({
+    name: 'charlie-tessera',
+    reachable: false,
+    error: expect.stringMatching(/^(socket hang up|read ECONNRESET)$/),
+  });
   expect(delta).toMatchObject({ reachable: false, error: expect.stringMatching(/certificate|signature/) });
   expect(echo).toMatchObject({ reachable: false, error: expect.stringContaining('ECONNREFUSED') });
   await Promise.all([closed(closedToUs), closed(impostor)]);
 });
 
 test('times out a peer whose response never ends', async () => {
-  const dripping = createServer(tls, ({ socket }) => {
-    socket.write('HTTP/1.1 200 OK\r\n');
+  const dripping = createServer(tls, ({ socket, url }) => {
+    socket.write(`HTTP/1.1 200 OK\r\n${url === '/upcheck' ? '' : '\r\n'}`);
     const drops = setInterval(() => socket.write('x: y\r\n'), 20);
     socket.on('error', () => undefined).on('close', () => clearInterval(drops));
   });
@@ -133,20 +137,8 @@ test('times out a peer whose response never ends', async () => {
   const url = `https://localhost:${port(dripping)}/`;
   const log = pino({ level: 'silent' });
   const watcher = new TesseraPeers({ known: async () => [{ name: 'bravo-tessera', url }], tls: () => tls, log });
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  const afterAWhile = async <T>(promise: Promise<T>): Promise<T> => {
-    await vi.waitFor(() => expect(vi.getTimerCount()).toBeGreaterThan(0));
-    vi.advanceTimersByTime(10_000);
-    return promise;
-  };
-  try {
-    const pending = localTessera(url, () => tls)('/partyinfo');
-    await expect(afterAWhile(pending)).rejects.toThrow('in time');
-    await afterAWhile(watcher.poll());
-    await afterAWhile(watcher.poll());
-  } finally {
-    vi.useRealTimers();
-  }
-  expect(watcher.status()).toMatchObject([{ reachable: false, error: expect.stringContaining('in time') }]);
+  const slowBody = localTessera(url, () => tls)('/partyinfo', { timeoutMs: 1_000 });
+  await Promise.all([expect(slowBody).rejects.toThrow('in time'), watcher.poll(), watcher.poll()]);
+  expect(watcher.status()).toMatchObject([{ reachable: false, error: 'the request timed out' }]);
   await closed(dripping);
 });

@@ -1,16 +1,13 @@
 /** Checks from this pod whether the local Tessera's peers are reachable. */
 import { X509Certificate } from 'node:crypto';
-import { request } from 'node:https';
-import type { TLSSocket } from 'node:tls';
 import type { NamedPeer, PeerStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Logger } from 'pino';
 import { Repeater } from '../../base/repeater.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
-import { setDeadline } from './http-client.ts';
+import { peerTessera } from './http-client.ts';
 import type { MetricLabels } from './metrics.ts';
 import { labelText } from './metrics.ts';
 
-const TIMEOUT_MS = 3_000;
 /** Maximum number of peers to poll, which also bounds the metric series. */
 const MAX_PEERS = 100;
 const FAILURES_UNTIL_DOWN = 2;
@@ -86,37 +83,18 @@ export class TesseraPeers {
   }
 
   /** Sends `/upcheck` over mutual TLS. A response proves that each side accepts the other's certificate. */
-  #upcheck(url: string, peer: Peer): Promise<void> {
-    const { cert, key } = this.#parts.tls();
-    const ca = this.#parts.trustedCas?.();
-    return new Promise((resolve, reject) => {
-      const call = request(
-        new URL('/upcheck', url),
-        {
-          cert,
-          key,
-          ...(ca === undefined ? { rejectUnauthorized: false } : { ca: [...ca] }),
-          agent: false,
-          timeout: TIMEOUT_MS,
-        },
-        (response) => {
-          response.resume();
-          response.on('error', reject);
-          if (response.statusCode === 200) resolve();
-          else reject(new Error(`the peer returned HTTP ${response.statusCode}`));
-        },
-      );
-      setDeadline(TIMEOUT_MS, call, reject);
-      call.on('socket', (socket) =>
-        socket.once('secureConnect', () => {
-          const { raw } = (socket as TLSSocket).getPeerCertificate();
-          if (raw) peer.expiresAt = new Date(new X509Certificate(raw).validTo).toISOString();
-        }),
-      );
-      call.on('timeout', () => call.destroy(new Error('the request timed out')));
-      call.on('error', reject);
-      call.end();
+  async #upcheck(url: string, peer: Peer): Promise<void> {
+    const send = peerTessera(
+      url,
+      () => this.#parts.tls(),
+      () => this.#parts.trustedCas?.(),
+    );
+    const { status } = await send('/upcheck', {
+      onCertificate: (certificate) => {
+        peer.expiresAt = new Date(new X509Certificate(certificate).validTo).toISOString();
+      },
     });
+    if (status !== 200) throw new Error(`the peer returned HTTP ${status}`);
   }
 
   status(): PeerStatus[] {

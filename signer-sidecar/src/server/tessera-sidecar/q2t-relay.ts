@@ -37,6 +37,7 @@ export function q2tRelay(config: RelayConfig, files: Pick<TlsFiles, 'cert' | 'ke
   return limitConnections(server, CLIENT_CAPACITY);
 }
 
+/** Uses node:http, because a relay passes on the path and headers as received, and undici refuses some, such as `Expect`. */
 async function relay(config: RelayConfig, incoming: IncomingMessage, response: ServerResponse): Promise<void> {
   const { method, url: path = '/' } = incoming;
   const headers = { ...incoming.headers, connection: 'close' };
