@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
@@ -11,7 +12,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '../../test/gateway/gateway-fixture.ts';
 import { EmbeddedStore } from '../adapters/store/embedded.ts';
 import { type RunningGateway, startGateway } from '../programs/gateway.ts';

@@ -1,5 +1,6 @@
 /** An organization with a real SoftHSM token, its HSM process and a database, but no users yet. */
 import { rmSync } from 'node:fs';
+import { until } from '@quorum-operator/common/test/until.ts';
 import pino, { type Logger } from 'pino';
 import { type HsmTuning, startHsm } from '../../src/adapters/hsm/client.ts';
 import type { AccountHsm, HsmOptions } from '../../src/adapters/hsm/types.ts';
@@ -102,7 +103,7 @@ export class TestCredentialServices {
       throttle: options.throttle ?? lenient,
       ...(options.now === undefined ? {} : { now: options.now }),
     });
-    while (!hsm.idle()) await new Promise((resolve) => setTimeout(resolve, 10));
+    await until(() => hsm.idle());
     return new TestCredentialServices(hsm, organization, logged);
   }
 

@@ -1,12 +1,5 @@
-import {
-  bootstrapAndOpenSession,
-  ISSUER,
-  post,
-  type Reply,
-  type TestPki,
-  type TokenMaker,
-  until,
-} from './gateway-fixture.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
+import { bootstrapAndOpenSession, ISSUER, post, type Reply, type TestPki, type TokenMaker } from './gateway-fixture.ts';
 
 const PASSWORD = 'correct horse battery staple';
 

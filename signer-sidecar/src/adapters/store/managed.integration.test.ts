@@ -1,9 +1,9 @@
 /** Tests the store on a real Postgres set up like a managed one: a password, no superuser, and PgBouncer in front. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { hasPgBouncer, startPgBouncer, type TestPgBouncer } from '../../../test/store/pgbouncer-fixture.ts';
 import { type PasswordLogin, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { dumpStore } from '../../domain/backup/store-dump.ts';
@@ -45,7 +45,7 @@ describe('a password', () => {
   const fromSessions = `FROM pg_stat_activity WHERE datname = 'managed'`;
   async function reconnect(store: PostgresStore): Promise<void> {
     await server.sql(`SELECT pg_terminate_backend(pid, 30000) ${fromSessions}`);
-    await until(() => burst(store).then(store.ready.bind(store), () => false), 20_000);
+    await until(() => burst(store).then(store.ready.bind(store), () => false));
   }
   afterEach(async () => {
     inSecret(login.password);

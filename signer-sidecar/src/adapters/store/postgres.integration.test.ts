@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { PostgresStore } from './postgres.ts';
 import { type Queries, StoreUnavailableError } from './store.ts';
@@ -144,7 +144,7 @@ test('a migration times out on a table held by a long read instead of blocking o
   try {
     await store.transaction(async ({ query }) => {
       await query('SELECT count(*) FROM transactions');
-      await until(() => other.lastError()?.includes('lock timeout') === true, 10_000);
+      await until(() => other.lastError()?.includes('lock timeout') === true, undefined, 10_000);
     });
     await other.whenReady();
   } finally {

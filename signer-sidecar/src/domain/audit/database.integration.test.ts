@@ -5,11 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { PGlite } from '@electric-sql/pglite';
 import { GENESIS, legacyEntryHash, type SignedCheckpoint } from '@quorum-operator/common/formats/audit/chain.ts';
 import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import pg from 'pg';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
-import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { failCommits } from '../../../test/store/failing-commit-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken } from '../../../test/token/softhsm-fixture.ts';
@@ -536,10 +536,14 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
       await store.transaction(async ({ query }) => {
         await query('LOCK TABLE transactions IN ROW EXCLUSIVE MODE'); // A writer's lock, which blocks the index build.
         other = new PostgresStore(postgres.config, log, { checkMs: 100 });
-        await until(async () => {
-          await query('SELECT 1');
-          return other!.lastError() === 'indexes are being built';
-        }, 60_000);
+        await until(
+          async () => {
+            await query('SELECT 1');
+            return other!.lastError() === 'indexes are being built';
+          },
+          undefined,
+          60_000,
+        );
         await createCheckpoint(checkpointer(store, hsm, 'going-on'));
       });
       await other!.whenReady();

@@ -10,9 +10,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { searchBytes, searchFiles, searchProcesses } from '../../../test/credentials/canary-fixture.ts';
-import { makeIssuer, post, rpc, TestChain, TestPki, testConfig, until } from '../../../test/gateway/gateway-fixture.ts';
+import { makeIssuer, post, rpc, TestChain, TestPki, testConfig } from '../../../test/gateway/gateway-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
 
@@ -100,16 +101,20 @@ describe.skipIf(postgresBinaries() === undefined)('secret leaks', () => {
   };
 
   test('serves enrollment, signing, a transfer, a PIN change and a password change', async () => {
-    await until(async () => {
-      const bootstrapped = await request('admin', 0, 'POST', '/v1/bootstrap', {
-        pin: PIN,
-        password: ADMIN_PASSWORD,
-      }).catch(() => undefined);
-      return bootstrapped?.status === 201;
-    }, 60_000);
+    await until(
+      async () => {
+        const bootstrapped = await request('admin', 0, 'POST', '/v1/bootstrap', {
+          pin: PIN,
+          password: ADMIN_PASSWORD,
+        }).catch(() => undefined);
+        return bootstrapped?.status === 201;
+      },
+      undefined,
+      60_000,
+    );
     // The second gateway may still be starting: it then refuses the connection, or answers 503.
     const login = () => request('admin', 1, 'POST', '/v1/sessions', { password: ADMIN_PASSWORD });
-    await until(async () => (await login().catch(() => ({ status: 503 }))).status !== 503, 60_000);
+    await until(async () => (await login().catch(() => ({ status: 503 }))).status !== 503, undefined, 60_000);
     const admin = await login();
     expect(admin.status, JSON.stringify(admin.body)).toBe(201);
     const adminSession = { 'quorum-session': admin.body.secret };

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { Wallet } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -18,7 +19,6 @@ import {
   type TokenMaker,
   testConfig,
   testSigner,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { Upstream, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
@@ -85,7 +85,7 @@ describe('failover between two gateways', () => {
       { hsm, store, repair, pollMs: 200 },
     );
     gateways('of-plain', [{ name: 'alpha-signing', url: at(signing) }]);
-    await until(async () => (await send()).body.result !== undefined, 30_000);
+    await until(async () => (await send()).body.result !== undefined);
   });
 
   afterAll(async () => {
@@ -117,8 +117,7 @@ describe('failover between two gateways', () => {
     const text = await gateway.metrics.registry.getSingleMetricAsString(name);
     return Number(text.split('\n').at(-1)!.split(' ').at(-1));
   };
-  const mined = (hash: string) =>
-    until(async () => (await chain.rpc('eth_getTransactionReceipt', [hash])) !== null, 30_000);
+  const mined = (hash: string) => until(async () => (await chain.rpc('eth_getTransactionReceipt', [hash])) !== null);
 
   test('serves calls, batches, transactions and ethers while the local node is dead', async () => {
     localNode.kill();

@@ -1,3 +1,4 @@
+import { until } from '@quorum-operator/common/test/until.ts';
 import { expect, onTestFinished, test } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
 import {
@@ -8,7 +9,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { metricOf, silent } from '../../../test/ledger/ledger-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { ManualChain, observe, silent } from '../../../test/ledger/ledger-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
@@ -60,7 +60,7 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
     await first.observer.stop(); // The second observer takes over.
     await load(10);
     const head = await chain.head();
-    await until(async () => (await second.metric('quorum_ledger_block')) === head, 30_000);
+    await until(async () => (await second.metric('quorum_ledger_block')) === head);
     expect(await number(other, 'ledger_blocks')).toBe(head + 1);
     expect(await number(other, 'ledger_transactions')).toBe(sent);
     expect(await number(other, '(SELECT DISTINCT hash FROM ledger_transactions) AS t')).toBe(sent);
@@ -92,7 +92,7 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
     const one = observe(watched, store, { holder: 'node-3/1', leaseSeconds: 1, batchBlocks: 20, now });
     await chain.mine();
     one.observer.start();
-    await until(async () => (await one.metric('quorum_ledger_block')) === (await chain.head()), 30_000);
+    await until(async () => (await one.metric('quorum_ledger_block')) === (await chain.head()));
     const [before, counted] = [await chain.head(), (await one.metric('quorum_ledger_transactions_total')) ?? 0];
     await postgres.kill();
     for (let block = 0; block < 300; block += 1) {
@@ -105,7 +105,7 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
     expect(Math.max(...requested)).toBeLessThanOrEqual(before + 20); // At most one batch.
     expect(new Set(one.texts).size).toBe(one.texts.length); // The batch was logged once despite the retries.
     await postgres.run();
-    await until(async () => (await one.metric('quorum_ledger_block')) === before + 300, 60_000);
+    await until(async () => (await one.metric('quorum_ledger_block')) === before + 300, undefined, 60_000);
     expect(await one.metric('quorum_ledger_transactions_total')).toBe(counted + 900);
     const stored = `FROM ledger_transactions WHERE block > ${before}`;
     const [row] = await store.query<{ n: string; d: string }>(

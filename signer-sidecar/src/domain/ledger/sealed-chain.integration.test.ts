@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { hex } from '@quorum-operator/common/base/hex.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { observe, silent } from '../../../test/ledger/ledger-fixture.ts';
 import { SealedChain } from '../../../test/ledger/sealed-chain-fixture.ts';
@@ -54,13 +54,8 @@ test("records a stopped validator's missed turns, votes, and added and removed v
   const [first, second, third, gone, member] = network.nodes as [(typeof network.nodes)[0], ...typeof network.nodes];
   const one = observe(chain, store, { members: new Members(undefined, silent) });
   await network.stop(gone!);
-  const settled = async (holds: () => boolean | Promise<boolean>) => {
-    for (const deadline = Date.now() + 20_000; Date.now() < deadline; await sleep(50)) {
-      await one.settle();
-      if (await holds()) return;
-    }
-    throw new Error('not in time');
-  };
+  const settled = async (holds: () => boolean | Promise<boolean>) =>
+    until(() => one.settle().then(holds), String(holds));
   const missed = () => one.metric('quorum_ledger_missed_turns_total', { validator: gone!.key.address });
   await settled(async () => ((await missed()) ?? 0) >= 2);
   expect(await one.metric('quorum_ledger_missed_turns_total')).toBe(await missed());

@@ -1,10 +1,10 @@
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { z } from 'zod';
 import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
-import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
@@ -63,7 +63,7 @@ class TestGateway {
 
   async start(): Promise<this> {
     this.signer.start();
-    await until(() => this.signer.status().databaseReady, 60_000);
+    await until(() => this.signer.status().databaseReady, undefined, 60_000);
     return this;
   }
 

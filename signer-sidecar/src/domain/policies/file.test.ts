@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { POLICIES_FILE, policiesDocument, policiesHash } from '@quorum-operator/common/policies/document.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import pino from 'pino';
 import { afterEach, expect, test } from 'vitest';
-import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { PolicyFile } from './file.ts';
 
 /** Simulates a ConfigMap mount: files are symlinks into `..data`, a symlink that kubelet swaps atomically. */

@@ -9,6 +9,7 @@ import {
   policiesDocument,
   policiesHash,
 } from '@quorum-operator/common/policies/document.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { z } from 'zod';
@@ -22,7 +23,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { GROUPS_OMITTED } from '../../base/errors.ts';
@@ -89,7 +89,7 @@ async function ops(path: string) {
 }
 
 test('signs nothing and is not ready while the policy file is missing', async () => {
-  await until(async () => (await sign()).error.data.reason === 'policies_not_loaded', 60_000);
+  await until(async () => (await sign()).error.data.reason === 'policies_not_loaded', undefined, 60_000);
   const { signer } = (await ops('/status')).body;
   expect(signer).toMatchObject({ ready: false, policies: { count: 0, error: expect.stringContaining('ENOENT') } });
 });

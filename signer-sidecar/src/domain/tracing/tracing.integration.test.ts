@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import type { GatewayConfigInput } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import {
@@ -14,7 +15,6 @@ import {
   type Send,
   TestPki,
   testConfig,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { MAX_RESPONSE_BYTES, ResponseBudget } from '../../adapters/geth/response-budget.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';

@@ -9,10 +9,11 @@ import {
   sealKey,
 } from '@quorum-operator/common/formats/sealed-key.ts';
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
-import { CHAIN_ID, OPERATOR_URI, post, TestPki, testConfig, until } from '../../../test/gateway/gateway-fixture.ts';
+import { CHAIN_ID, OPERATOR_URI, post, TestPki, testConfig } from '../../../test/gateway/gateway-fixture.ts';
 import { anyTestEntry } from '../../../test/hsm/test-entry-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
 import { startHsm } from '../../adapters/hsm/client.ts';

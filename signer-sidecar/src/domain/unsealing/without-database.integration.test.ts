@@ -1,9 +1,10 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '@quorum-operator/common/test/until.ts';
 import pino from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
-import { OPERATOR_URI, post, TestPki, testConfig, until } from '../../../test/gateway/gateway-fixture.ts';
+import { OPERATOR_URI, post, TestPki, testConfig } from '../../../test/gateway/gateway-fixture.ts';
 import { TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
@@ -59,5 +60,5 @@ test('logs in to the service token after a container restart while the database 
   await postgres.kill();
   await restart();
   expect(await serviceTokenReady()).toBe(false);
-  await until(serviceTokenReady, 120_000);
+  await until(serviceTokenReady, undefined, 120_000);
 });

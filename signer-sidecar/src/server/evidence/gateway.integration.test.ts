@@ -4,6 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { createServer as createTls } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import type { Evidence, SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
@@ -15,7 +16,6 @@ import {
   TestChain,
   TestPki,
   testConfig,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { probeAddresses } from '../../base/probe-addresses.ts';

@@ -6,10 +6,11 @@ import type { Socket } from 'node:net';
 import { connect, createSecureContext } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { dial, externalListener } from '../../../test/gateway/external-fixture.ts';
-import { makeIssuer, post, rpc, TestPki, testConfig, until } from '../../../test/gateway/gateway-fixture.ts';
+import { makeIssuer, post, rpc, TestPki, testConfig } from '../../../test/gateway/gateway-fixture.ts';
 
 const main = fileURLToPath(new URL('../../main.ts', import.meta.url));
 /** As in the Dockerfile. */
@@ -94,7 +95,7 @@ test.runIf(process.env.QUORUM_NIGHTLY === '1' && process.platform === 'linux')(
       console.log(`${name}: ${open.size} open, peak ${memoryMib('VmHWM')} MiB, ${startMib} MiB at the start`);
     }
     expect(memoryMib('VmHWM') - startMib).toBeLessThan(FREE_MIB);
-    await until(() => open.size === 0, 120_000);
+    await until(() => open.size === 0, undefined, 120_000);
     quiet.send(CALL);
     expect(JSON.parse(String((await once(quiet, 'message'))[0])).result).toEqual([]);
     quiet.terminate();

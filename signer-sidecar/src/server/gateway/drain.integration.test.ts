@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { connect } from 'node:tls';
+import { until } from '@quorum-operator/common/test/until.ts';
 import pino from 'pino';
 import { Agent as Dispatcher, fetch as undiciFetch } from 'undici';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -18,7 +19,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { TestService } from '../../../test/gateway/service-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';

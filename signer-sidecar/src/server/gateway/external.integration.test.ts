@@ -6,6 +6,7 @@ import { Agent } from 'node:https';
 import { connect } from 'node:tls';
 import type { ExternalConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
@@ -18,7 +19,6 @@ import {
   type Send,
   TestPki,
   testConfig,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 

@@ -1,5 +1,6 @@
 /** The gateway in these tests has no signer. */
 import { once } from 'node:events';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { Contract, id, Wallet } from 'ethers';
 import { pino } from 'pino';
 import { createPublicClient, custom, type Hex, parseAbi } from 'viem';
@@ -13,7 +14,6 @@ import {
   TestChain,
   TestPki,
   testConfig,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 

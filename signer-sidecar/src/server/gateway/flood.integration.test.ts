@@ -1,7 +1,8 @@
 import { Agent, request } from 'node:https';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { makeIssuer, post, rpc, TestPki, testConfig, until } from '../../../test/gateway/gateway-fixture.ts';
+import { makeIssuer, post, rpc, TestPki, testConfig } from '../../../test/gateway/gateway-fixture.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
 const log = pino({ level: 'silent' });

@@ -5,6 +5,7 @@ import { Agent, request } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import fc from 'fast-check';
 import { exportJWK, SignJWT } from 'jose';
 import { pino } from 'pino';
@@ -21,7 +22,6 @@ import {
   type TokenMaker,
   testConfig,
   testSigner,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import type { AccountHsm } from '../../adapters/hsm/types.ts';
 import { CredentialError, type CredentialOp, type CredentialRequest } from '../../adapters/sealing/types.ts';
@@ -110,7 +110,7 @@ beforeAll(async () => {
     'rpc://eth_* rpc://net_* rpc://web3_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4';
   good = await issuer.token('alice', everything);
   admin = await issuer.token('alice', 'rpc://eth_* signer:admin');
-  await until(async () => (await transfer()).body.reason !== 'database_unavailable', 60_000);
+  await until(async () => (await transfer()).body.reason !== 'database_unavailable', undefined, 60_000);
 });
 afterAll(async () => {
   await gateway?.stop();
@@ -846,7 +846,7 @@ describe(`${CASES} cases of bad input`, () => {
     const users = await startGateway(gatewayConfig(closed), log, { hsm: closed, repair: quiet });
     try {
       const exchange = () => post(users.ports.door, pki, { password: 'wrong' }, { path: '/v1/sessions', token: admin });
-      await until(async () => (await exchange()).status < 500, 60_000);
+      await until(async () => (await exchange()).status < 500, undefined, 60_000);
       await sendAll(sample(credentialCase, 0.08, 5).map((one) => ({ ...one, at: users })));
       expect(closed.signed).toBe(0);
     } finally {

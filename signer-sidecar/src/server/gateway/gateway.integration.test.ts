@@ -5,6 +5,7 @@ import { Agent } from 'node:https';
 import { type TLSSocket, connect as tlsConnect } from 'node:tls';
 import type { GatewayConfigInput } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { Transaction, Wallet } from 'ethers';
 import fc from 'fast-check';
 import { UnsecuredJWT } from 'jose';
@@ -24,7 +25,6 @@ import {
   TestPki,
   type TokenMaker,
   testConfig,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';

@@ -2,18 +2,11 @@
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:https';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
-import {
-  makeIssuer,
-  post,
-  type Reply,
-  rpc,
-  TestPki,
-  testConfig,
-  until,
-} from '../../../test/gateway/gateway-fixture.ts';
+import { makeIssuer, post, type Reply, rpc, TestPki, testConfig } from '../../../test/gateway/gateway-fixture.ts';
 import { SENT_HASH, SizedNode } from '../../../test/gateway/sized-node-fixture.ts';
 import { responseMemory } from '../../adapters/geth/response-budget.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';

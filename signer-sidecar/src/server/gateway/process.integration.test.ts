@@ -4,6 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { fileURLToPath } from 'node:url';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
   bootstrapAndOpenSession,
@@ -15,7 +16,6 @@ import {
   TestPki,
   testConfig,
   tokenSigner,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../test/token/softhsm-fixture.ts';
@@ -101,10 +101,14 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
     for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (chunk) => (output += chunk));
     const fields = { from: token.record.keys[0]!.address, to: `0x${'33'.repeat(20)}`, nonce: '0x0', gas: '0x5208' };
     session ??= await bootstrapAndOpenSession(port, pki, bearer, readFileSync(token.pinFile, 'utf8').trim());
-    await until(async () => {
-      const reply = await send('eth_signTransaction', fields).catch(() => undefined);
-      return reply?.body.result !== undefined;
-    }, 60_000);
+    await until(
+      async () => {
+        const reply = await send('eth_signTransaction', fields).catch(() => undefined);
+        return reply?.body.result !== undefined;
+      },
+      undefined,
+      60_000,
+    );
   }
 
   const send = (method: string, fields: object) =>
@@ -121,7 +125,7 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
     expect(await chain.rpc('eth_getTransactionCount', [fields.from, 'pending'])).toBe('0x0');
     node.holding = false;
     await run();
-    await until(async () => (await chain.rpc('eth_getTransactionCount', [fields.from, 'latest'])) === '0x1', 30_000);
+    await until(async () => (await chain.rpc('eth_getTransactionCount', [fields.from, 'latest'])) === '0x1');
     expect(new Set(node.rawTransactions).size).toBe(1);
     const user = provider(port, pki, bearer, session);
     const response = await (await user.getSigner()).sendTransaction({ to: fields.to });

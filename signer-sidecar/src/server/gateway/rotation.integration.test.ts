@@ -3,6 +3,7 @@ import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, type TLSSocket } from 'node:tls';
 import { type Ca, createCa } from '@quorum-operator/common/formats/x509.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
@@ -13,7 +14,6 @@ import {
   TestChain,
   TestPki,
   testConfig,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 

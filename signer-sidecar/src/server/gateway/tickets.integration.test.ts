@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { createPublicClient, webSocket } from 'viem';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
@@ -18,7 +19,6 @@ import {
   type TokenMaker,
   testConfig,
   testSigner,
-  until,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';

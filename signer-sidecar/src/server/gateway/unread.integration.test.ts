@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { createServer, get, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterEach, expect, test } from 'vitest';
-import { until } from '../../../test/gateway/gateway-fixture.ts';
 import { CLIENT_GRACE_MS, MemoryPool } from '../../base/memory-pool.ts';
 import { IDLE_MS, overdueAt, partsOf, UnreadResponses } from './unread.ts';
 

@@ -1,10 +1,11 @@
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { rpc, until } from '../../../test/gateway/gateway-fixture.ts';
+import { rpc } from '../../../test/gateway/gateway-fixture.ts';
 import { responseMemory } from '../../adapters/geth/response-budget.ts';
 import { InFlight } from '../../base/limits.ts';
 import { Scopes } from '../../base/scopes.ts';
@@ -144,7 +145,7 @@ test('settles pending calls when the client disconnects', async () => {
   await until(() => inFlight === 1 && atNode.length === 1);
   client.terminate();
   await until(() => !open);
-  await until(() => inFlight === 0, 15_000); // Well before the node's response timeout.
+  await until(() => inFlight === 0, undefined, 15_000); // Well before the node's response timeout.
 });
 
 test('closes with 1013 when the node stops answering pings', async () => {

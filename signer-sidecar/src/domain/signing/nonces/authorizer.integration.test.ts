@@ -1,9 +1,9 @@
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
-import { until } from '../../../../test/gateway/gateway-fixture.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import type { LocalMethod } from '../../../base/methods.ts';

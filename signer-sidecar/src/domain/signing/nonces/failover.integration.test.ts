@@ -5,6 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { MemoryHsm, noCheckpoints } from '../../../../test/accounts/memory-hsm-fixture.ts';
@@ -16,7 +17,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '../../../../test/gateway/gateway-fixture.ts';
 import { TestEndpoint } from '../../../../test/store/endpoint-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../../test/store/postgres-fixture.ts';
@@ -98,10 +98,14 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     };
     const send = async (key: string): Promise<string> => {
       let response = '';
-      await until(async () => {
-        response = await ask(key);
-        return response.startsWith('0x');
-      }, 90_000);
+      await until(
+        async () => {
+          response = await ask(key);
+          return response.startsWith('0x');
+        },
+        undefined,
+        90_000,
+      );
       return response;
     };
     const pay = async (amount: string, reference: string) =>

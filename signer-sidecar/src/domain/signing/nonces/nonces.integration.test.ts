@@ -1,6 +1,7 @@
 import { copyFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sha256 } from '@quorum-operator/common/formats/audit/chain.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { Transaction } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -417,7 +418,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     await sleep(200);
     const before = hashes.length;
     await postgres.run();
-    while (hashes.length < before + 20) await sleep(20);
+    await until(() => hashes.length >= before + 20);
     stop = true;
     await Promise.all(users);
     expect(errors.length).toBeGreaterThan(0);
@@ -432,7 +433,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     const pki = await TestPki.create();
     const caFile = pki.file('organization-ca.crt');
     const wrong = new PostgresStore({ ...postgres.config, caFile }, log, { checkMs: 50 });
-    while (wrong.lastError() === undefined) await sleep(10);
+    await until(() => wrong.lastError());
     expect(wrong.ready()).toBe(false);
     expect(wrong.lastError()).toMatch(/certificate/);
     await wrong.close();
@@ -441,14 +442,14 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
 
   test('refuses a server certificate for another host, and rereads certificate files for each connection', async () => {
     const wrong = new PostgresStore({ ...postgres.config, host: '127.0.0.1' }, log, { checkMs: 50 });
-    while (wrong.lastError() === undefined) await sleep(10);
+    await until(() => wrong.lastError());
     expect(wrong.ready()).toBe(false);
     expect(wrong.lastError()).toContain('IP');
     await wrong.close();
     const later = new PostgresStore({ ...postgres.config, certFile: `${postgres.directory}/later.crt` }, log, {
       checkMs: 50,
     });
-    while (later.lastError() === undefined) await sleep(10);
+    await until(() => later.lastError());
     expect(later.lastError()).toContain('ENOENT');
     copyFileSync(postgres.config.certFile, `${postgres.directory}/later.crt`);
     await later.whenReady();

@@ -1,6 +1,7 @@
 /** Tests unmodified client libraries against a real gateway, with a key in SoftHSM and a real EVM. */
 import { readFileSync, rmSync } from 'node:fs';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
+import { until } from '@quorum-operator/common/test/until.ts';
 import {
   ContractFactory,
   FetchRequest,
@@ -35,7 +36,6 @@ import {
   type TokenMaker,
   testConfig,
   tokenSigner,
-  until,
 } from '../../../../test/gateway/gateway-fixture.ts';
 import { type TestUser, TestUsers } from '../../../../test/gateway/users-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../../test/token/softhsm-fixture.ts';

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { ContractFactory, getAddress, Transaction, TypedDataEncoder, verifyMessage, verifyTypedData } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -15,7 +16,6 @@ import {
   type TokenMaker,
   testConfig,
   tokenSigner,
-  until,
 } from '../../../../test/gateway/gateway-fixture.ts';
 import { TestUsers } from '../../../../test/gateway/users-fixture.ts';
 import { makeTestToken, type TestToken } from '../../../../test/token/softhsm-fixture.ts';

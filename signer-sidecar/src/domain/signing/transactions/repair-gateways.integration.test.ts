@@ -1,5 +1,6 @@
 /** A signer in its own Deployment repairs through the nodes' gateways, which limit batch sizes. */
 import { writeFileSync } from 'node:fs';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
@@ -11,7 +12,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '../../../../test/gateway/gateway-fixture.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import { STATUS } from '../../../adapters/store/transactions.ts';

@@ -1,7 +1,8 @@
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
-import { CHAIN_ID, TestChain, until } from '../../../../test/gateway/gateway-fixture.ts';
+import { CHAIN_ID, TestChain } from '../../../../test/gateway/gateway-fixture.ts';
 import { type ChainClient, Upstream, type UpstreamResponse } from '../../../adapters/geth/upstream.ts';
 import type { HsmClient } from '../../../adapters/hsm/types.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';

@@ -1,10 +1,10 @@
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { Transaction, toQuantity } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { MemoryHsm, noCheckpoints } from '../../../../test/accounts/memory-hsm-fixture.ts';
-import { until } from '../../../../test/gateway/gateway-fixture.ts';
 import { type ChainClient, UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import type { Caller } from '../../../base/caller.ts';
@@ -62,7 +62,7 @@ async function setUp(gasPrice: bigint) {
     });
     onTestFinished(() => signer.stop());
     signer.start();
-    await until(() => signer.status().databaseReady, 60_000);
+    await until(() => signer.status().databaseReady, undefined, 60_000);
     return signer;
   }
   const identity = { kind: 'token' as const, issuer: 'https://login.alpha.example', subject: `user-${seed}` };

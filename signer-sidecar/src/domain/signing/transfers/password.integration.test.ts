@@ -1,7 +1,7 @@
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
-import { until } from '../../../../test/gateway/gateway-fixture.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import type { AccessProof, Caller } from '../../../base/caller.ts';
@@ -39,7 +39,7 @@ beforeAll(async () => {
     ],
   });
   signer.start();
-  await until(() => signer.status().databaseReady, 60_000);
+  await until(() => signer.status().databaseReady, undefined, 60_000);
 });
 afterAll(async () => {
   await signer.stop();

@@ -1,5 +1,6 @@
 /** Two gateways share one Postgres and one account, on a real EVM with a real token. */
 import { randomUUID } from 'node:crypto';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { getAddress, Interface, Wallet } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -16,7 +17,6 @@ import {
   type TokenMaker,
   testConfig,
   testSigner,
-  until,
 } from '../../../../test/gateway/gateway-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../../test/store/postgres-fixture.ts';
 import { PostgresStore } from '../../../adapters/store/postgres.ts';
