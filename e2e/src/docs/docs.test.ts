@@ -27,20 +27,35 @@ test('the scan finds pages at the root and under docs, and their links', () => {
   }
 });
 
+function resolves(page: string, link: string): boolean {
+  const [file, anchor] = link.split('#');
+  const target = file ? join(dirname(page), file) : page;
+  return existsSync(join(repository, target)) && (anchor === undefined || anchorsOf(target).includes(anchor));
+}
+
 test.each(pages)('links in %s resolve to files and headings', (page) => {
-  const broken = linksOf(page).filter((link) => {
-    const [file, anchor] = link.split('#');
-    const target = file ? join(dirname(page), file) : page;
-    return !existsSync(join(repository, target)) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
-  });
-  expect(broken).toEqual([]);
+  expect(linksOf(page).filter((link) => !resolves(page, link))).toEqual([]);
 });
 
-test('docs/README.md lists every page in docs/', () => {
+// The list has the pages and headings that a release's messages, alerts, CRDs and examples name. Only add to it.
+test('links that a release prints or ships still resolve', () => {
+  const links = read('e2e/src/docs/released-links.txt').trim().split('\n');
+  expect(links).toContain('logging.md#metrics');
+  expect(links.filter((link) => !resolves('docs/README.md', link))).toEqual([]);
+});
+
+test('docs/README.md lists every page in docs/ that has not moved', () => {
   const index = read('docs', 'README.md');
-  const listed = readdirSync(docs).filter((file) => file.endsWith('.md') && file !== 'README.md');
+  const listed = readdirSync(docs).filter(
+    (file) => file.endsWith('.md') && file !== 'README.md' && !read('docs', file).startsWith('Moved to '),
+  );
   expect(listed).not.toEqual([]);
   expect(listed.filter((file) => !index.includes(`(${file})`))).toEqual([]);
+});
+
+test("the README's manifest is part of examples/one-signer.yaml", () => {
+  const [, manifest] = /```yaml\n([^`]+)```/.exec(read('README.md'))!;
+  expect(read('examples/one-signer.yaml')).toContain(`---\n${manifest}---\n`);
 });
 
 describe('the security model', () => {

@@ -47,7 +47,7 @@ export function generatedFiles(): Map<string, string> {
   files.set('charts/quorum-operator/templates/_references.tpl', referencesTemplate());
   files.set(METHODS_PAGE, methodsPage());
   files.set('examples/gitops/argocd-cm.yaml', argoConfigMap());
-  files.set('docs/rights.md', rbacPage(roleTemplates.flatMap((name) => parseRbacRules(readTemplate(name)))));
+  files.set('docs/rbac.md', rbacPage(roleTemplates.flatMap((name) => parseRbacRules(readTemplate(name)))));
   files.set('docs/runbooks/README.md', runbookIndex(readRunbooks(join(repository, 'docs/runbooks'))));
   for (const [path, pattern] of VERSIONED) {
     files.set(path, readFileSync(join(repository, path), 'utf8').replace(pattern, VERSION));
