@@ -32,15 +32,17 @@ import { parseAllDocuments } from 'yaml';
 import type { Attempt } from '../fixtures/client/stream.ts';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
 import { callGeth, callGethBatch } from '../src/scenario/geth-rpc.ts';
-import { quorum } from '../src/scenario/kubectl-quorum.ts';
+import { PROGRAM, quorum } from '../src/scenario/kubectl-quorum.ts';
 import { identityOf } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { buildRelease, type Release } from '../src/scenario/release.ts';
+import { PAID, type StoredPayments, storePayments, WAITING } from '../src/scenario/stored-payments.ts';
 import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;
-const LOAD = { name: 'upgrade-load', namespace: CLIENT_NAMESPACE };
+const loadJob = (organization: string) => ({ name: `load-${organization}`, namespace: CLIENT_NAMESPACE });
+const VERSIONS = (['0.3.0', '0.1.0'] as const).filter((one) => one === (process.env.QUORUM_UPGRADE_FROM ?? one));
 const POLL_OPTIONS = { timeout: 180_000, interval: 2_000 };
 
 interface Transaction {
@@ -50,13 +52,15 @@ interface Transaction {
 }
 
 // Uses a separate cluster, because installing the old release would downgrade the shared cluster's CRDs.
-describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIGHTLY=1, GOQUORUM_BIN)', () => {
+describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM_NIGHTLY=1, GOQUORUM_BIN)', (from) => {
+  const hasPayments = from !== '0.1.0';
   const output = consoleOutput();
   let cluster: Cluster;
   let images: Images;
   let parts: Parts;
   let release: Release;
-  let issuer: Issuer;
+  let issuers: Map<string, Issuer>;
+  let payments: StoredPayments | undefined;
   let volume: BackupVolume | undefined;
   let before: Awaited<ReturnType<typeof identities>>;
   let mined: Transaction[];
@@ -78,8 +82,9 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     return { members, enodes, auditKey };
   }
 
-  async function attempts(): Promise<Attempt[]> {
-    const logs = await cluster.kubectl(['logs', `job/${LOAD.name}`, '-n', LOAD.namespace], { allowFailure: true });
+  async function attempts(organization = 'alpha'): Promise<Attempt[]> {
+    const { name, namespace } = loadJob(organization);
+    const logs = await cluster.kubectl(['logs', `job/${name}`, '-n', namespace], { allowFailure: true });
     return jsonLines(logs.stdout) as unknown as Attempt[];
   }
 
@@ -114,40 +119,46 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
     ]);
   }
 
-  async function startLoad(): Promise<void> {
-    const password = (await enrolUsers(cluster, images, issuer, MEMBER, [USER])).get(USER)!;
+  async function startLoad(organization: string): Promise<void> {
+    const issuer = issuers.get(organization)!;
+    const password = (await enrolUsers(cluster, images, issuer, `${organization}-member`, [USER])).get(USER)!;
     const env = {
-      URL: gatewayUrl('alpha', SIGNER),
+      URL: gatewayUrl(organization, `${organization}-signer`),
       TOKEN_FILE: '/run/client/token',
       PASSWORD_FILE: '/run/client/password',
       NODE_EXTRA_CA_CERTS: '/run/client/ca.crt',
     };
     const token = await issuer.token(USER, USER_SCOPE, 7_200);
-    const files = { token, password, 'ca.crt': await organizationCa(cluster, 'alpha') };
+    const files = { token, password, 'ca.crt': await organizationCa(cluster, organization) };
     const image = imageOf(images, 'fixture-client');
-    await applyManifests(cluster, jobManifests({ ...LOAD, image, args: ['stream'], env, files }));
+    await applyManifests(cluster, jobManifests({ ...loadJob(organization), image, args: ['stream'], env, files }));
   }
 
   beforeAll(async () => {
     const stage = await openSharedCluster();
     ({ images, parts } = stage);
     await removeNetworks(stage.cluster);
-    release = await buildRelease(REPOSITORY);
-    const name = `${stage.cluster.name}-upgrade`;
+    release = await buildRelease(REPOSITORY, from);
+    const name = `${stage.cluster.name}-from-${from.replaceAll('.', '')}`;
     await (await findCluster(name))?.down();
     cluster = await openCluster({ name, prefer: 'local', log: output.line });
     await cluster.loadImages([...images.values(), ...release.images].map(({ image, file }) => ({ name: image, file })));
     await installRelease();
     const example = parseAllDocuments(await readFile(join(release.examples, 'consortium.yaml'), 'utf8'));
-    issuer = (await applyExample(cluster, example.map((document) => document.toJS()).filter(Boolean))).get('alpha')!;
+    issuers = await applyExample(cluster, example.map((document) => document.toJS()).filter(Boolean));
     await waitReady(cluster, output, 600);
     before = await identities();
-    await startLoad();
+    if (hasPayments) {
+      payments = await storePayments(cluster, images, issuers, release.plugin);
+      await startLoad('bravo');
+    }
+    await startLoad('alpha');
     await tenMoreAreAcknowledged();
   }, 1_800_000);
 
   afterAll(async () => {
     await volume?.close();
+    await payments?.close();
     if (process.env.QUORUM_E2E_KEEP !== '1') await cluster?.down();
   });
 
@@ -174,12 +185,46 @@ describe.skipIf(!possible)('an upgrade from release 0.1.0 under load (QUORUM_NIG
   });
 
   test('a password enrolled before the upgrade opens a new session', async () => {
-    expect(await sendTransactions(cluster, images, issuer, [{ user: USER, node: MEMBER, count: 1 }])).toHaveLength(1);
+    const sends = [{ user: USER, node: MEMBER, count: 1 }];
+    expect(await sendTransactions(cluster, images, issuers.get('alpha')!, sends)).toHaveLength(1);
   });
+
+  if (hasPayments) {
+    test.each([PAID, WAITING])('reference %s cannot be paid again, with either plugin', async (reference) => {
+      for (const plugin of [release.plugin, PROGRAM]) {
+        const outcome = await payments!.pay(plugin, '1', reference);
+        expect(outcome).toMatchObject({ state: 'refused', reason: 'reference_conflict' });
+      }
+    });
+
+    test('the waiting request is paid once when it is approved', async () => {
+      const { as, waitingId } = payments!;
+      const pending = { id: waitingId, state: 'pending', reference: WAITING, amount: '75000000' };
+      expect(await as('approver', PROGRAM, 'approvals', 'show', waitingId)).toMatchObject(pending);
+      expect(await as('approver', PROGRAM, 'approvals', 'approve', waitingId, '--yes')).toMatchObject({ state: 'mined' });
+      expect(await as('payer', PROGRAM, 'payments')).toMatchObject({
+        payments: [
+          { reference: WAITING, amount: '75000000', outcome: 'moved' },
+          { reference: PAID, amount: '10000000', outcome: 'moved' },
+        ],
+      });
+    });
+
+    test('the frozen account signs nothing throughout the upgrade, and signs once it is unfrozen', async () => {
+      const all = await attempts('bravo');
+      await removeJobs(cluster, [loadJob('bravo')]);
+      const refusals = all.map(({ failure }) => failure?.match(/account_frozen|database_unavailable/)?.[0] ?? failure);
+      expect(refusals.filter((reason) => reason !== 'account_frozen' && reason !== 'database_unavailable')).toEqual([]);
+      expect([refusals[0], refusals.at(-1)]).toEqual(['account_frozen', 'account_frozen']);
+      expect(await payments!.as('freezer', PROGRAM, 'unfreeze', 'default')).not.toHaveProperty('frozen');
+      const sends = [{ user: USER, node: 'bravo-member', count: 1 }];
+      expect(await sendTransactions(cluster, images, issuers.get('bravo')!, sends)).toHaveLength(1);
+    });
+  }
 
   test('every acknowledged transaction is mined, and no request is mined twice', async () => {
     const all = await attempts();
-    await removeJobs(cluster, [LOAD]);
+    await removeJobs(cluster, [loadJob('alpha')]);
     const acknowledged = all.filter(({ hash }) => hash !== undefined);
     const unmined = async (): Promise<Attempt[]> => {
       const head = Number(await callGeth<string>(cluster, NAMESPACE, `${MEMBER}-0`, 'eth_blockNumber'));

@@ -1,0 +1,87 @@
+/** The payments and the freeze that a released signer stores before an upgrade. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { RECEIVER } from '@quorum-operator/tools/demo/commands.ts';
+import { call, deployToken } from '@quorum-operator/tools/demo/contracts.ts';
+import { ADMINISTRATOR, enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
+import type { Images } from '@quorum-operator/tools/demo/install.ts';
+import { organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
+import { startProxy } from '@quorum-operator/tools/demo/proxy.ts';
+import { ADMIN_SCOPE, type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
+import { expect } from 'vitest';
+
+export const [PAID, WAITING] = ['Invoice-1', 'Invoice-2'];
+
+/** By role, with each user's organization and subject. */
+const USERS = {
+  developer: ['alpha', 'alice'],
+  payer: ['alpha', 'paula'],
+  approver: ['alpha', 'anton'],
+  freezer: ['bravo', ADMINISTRATOR],
+} as const;
+type Role = keyof typeof USERS;
+
+export interface StoredPayments {
+  readonly waitingId: string;
+  /** Runs a command of the plugin with the given main file, and returns its JSON output. */
+  as(role: Role, plugin: string, ...args: string[]): Promise<object>;
+  pay(plugin: string, amount: string, reference: string): Promise<object>;
+  close(): Promise<void>;
+}
+
+/** Alpha pays one invoice and leaves another waiting for approval. Bravo freezes its account. */
+export async function storePayments(
+  cluster: Cluster,
+  images: Images,
+  issuers: ReadonlyMap<string, Issuer>,
+  releasedPlugin: string,
+): Promise<StoredPayments> {
+  const folder = await mkdtemp(join(tmpdir(), 'upgrade-'));
+  for (const [role, [organization, user]] of Object.entries(USERS)) {
+    const issuer = issuers.get(organization)!;
+    const others = user === ADMINISTRATOR ? [] : ['alice', 'paula', 'anton'];
+    const passwords = await enrolUsers(cluster, images, issuer, `${organization}-member`, others);
+    const scope = user === ADMINISTRATOR ? `${USER_SCOPE} ${ADMIN_SCOPE}` : USER_SCOPE;
+    await writeFile(join(folder, `${role}.jwt`), await issuer.token(user, scope, 7_200, [role]), { mode: 0o600 });
+    await writeFile(join(folder, role), passwords.get(user)!, { mode: 0o600 });
+  }
+  const flags = (role: Role, args: readonly string[]): string[] => [
+    ...args,
+    ...['-n', organizationNamespace(USERS[role][0]), '--kubeconfig', cluster.kubeconfig],
+    ...['--token-file', join(folder, `${role}.jwt`)],
+    ...(['freeze', 'payments'].includes(args[0]!) ? [] : ['--password-file', join(folder, role)]),
+  ];
+  const as: StoredPayments['as'] = async (role, plugin, ...args) => {
+    const command = [plugin, ...flags(role, args), '-o', 'json'];
+    const { stdout, stderr } = await run(process.execPath, command, { allowFailure: true });
+    if (stdout === '') throw new Error(`kubectl quorum ${args.join(' ')}: ${stderr}`);
+    return JSON.parse(stdout);
+  };
+
+  const proxyCommand = [releasedPlugin, ...flags('developer', ['proxy', '--port', '0'])];
+  const proxy = await startProxy(process.execPath, proxyCommand, process.env);
+  const { contractAddress: token } = await call<[string]>(proxy.url, 'eth_accounts')
+    .then(([account]) => deployToken(proxy.url, account))
+    .finally(proxy.stop);
+  await requireApproval(cluster, token);
+  const pay: StoredPayments['pay'] = (plugin, amount, reference) =>
+    as('payer', plugin, 'pay', amount, RECEIVER, '--token', token, '--units', 'token', '--reference', reference);
+
+  expect(await pay(releasedPlugin, '10', PAID)).toMatchObject({ state: 'mined' });
+  const waiting = (await pay(releasedPlugin, '75', WAITING)) as { id: string };
+  expect(waiting).toMatchObject({ state: 'awaiting_approval' });
+  expect(await as('freezer', releasedPlugin, 'freeze', 'default')).toHaveProperty('frozen');
+  return { waitingId: waiting.id, as, pay, close: () => rm(folder, { recursive: true }) };
+}
+
+async function requireApproval(cluster: Cluster, address: string): Promise<void> {
+  const signer = ['hsmsigner/alpha-signer', '-n', organizationNamespace('alpha')];
+  const tokens = [{ address, approval: { above: '50000000', count: 1, roles: ['approver'] } }];
+  const patch = [{ op: 'add', path: '/spec/policies/-', value: { name: 'payments', roles: ['payer'], tokens } }];
+  await cluster.kubectl(['patch', ...signer, '--type=json', '--patch', JSON.stringify(patch)]);
+  const wait = ['wait', ...signer, '--for=condition=PoliciesLoaded', '--timeout=180s'];
+  await cluster.kubectl(wait, { timeoutMs: 200_000 });
+}
