@@ -1,5 +1,5 @@
 # A permanent relay to one gateway, for users who may port-forward but may not create Jobs. Others do not need it: kubectl quorum
-# sets up its own route. Set the image and the gateway's name below. See docs/route.md.
+# sets up its own route. Set the image and the gateway's name below. See docs/gateway-access.md.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -1,4 +1,4 @@
-# One member and its signer on a network that others run, in Development. See docs/lone-member.md.
+# One member and its signer on a network that others run, in Development. See docs/join-network.md.
 #
 # Replace chainId and the bridge node's enode, then:
 #

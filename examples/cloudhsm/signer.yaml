@@ -1,4 +1,4 @@
-# A Production signer with AWS CloudHSM (Client SDK 5) and Amazon RDS. See docs/hsm-vendors.md to create the Secrets and
+# A Production signer with AWS CloudHSM (Client SDK 5) and Amazon RDS. See docs/hsm-modules.md to create the Secrets and
 # CA bundles. This file follows the AWS documentation and was not tested on CloudHSM. Replace the addresses, names and digest.
 apiVersion: v1
 kind: ConfigMap

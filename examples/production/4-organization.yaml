@@ -14,7 +14,7 @@ spec:
   rpc:
     clients:
       - namespace: ${CLIENT_NAMESPACE}
-  # Some vendors need more fields, such as a client daemon (docs/hsm-vendors.md).
+  # Some vendors need more fields, such as a client daemon (docs/hsm-modules.md).
   module:
     image: ${HSM_IMAGE}
     path: ${HSM_MODULE_PATH}

@@ -1,5 +1,5 @@
 -- Runs in H2, on a COPY of Tessera's database. Writes three CSV files to the current directory.
--- Guide: docs/import-privacy.md
+-- Guide: docs/import-tessera.md
 
 -- Databases of older Tessera releases lack these.
 ALTER TABLE encrypted_transaction ADD COLUMN IF NOT EXISTS payload_codec VARCHAR(50);

@@ -1,5 +1,5 @@
 -- Runs in psql, as Tessera's database user, in the directory with the CSV files of export.sql.
--- Imports everything or nothing. Guide: docs/import-privacy.md
+-- Imports everything or nothing. Guide: docs/import-tessera.md
 \set ON_ERROR_STOP on
 BEGIN;
 

@@ -13,7 +13,7 @@ export const audit: Runnable = command({
 
 Record status.service.publicKey of the HsmSigner while you trust the cluster. If the key has changed, pass every key that the signer has used.
 
-Permissions: export needs access to the gateway (docs/route.md) and a JWT with the scope audit:read. verify needs none, or with --signer, get on hsmsigners in the signer's namespace.`,
+Permissions: export needs access to the gateway (docs/gateway-access.md) and a JWT with the scope audit:read. verify needs none, or with --signer, get on hsmsigners in the signer's namespace.`,
   examples: {
     'Export the whole log': 'export audit.jsonl -n demo-alpha --token-file token.jwt',
     'Verify an export with a public key that you recorded earlier': 'verify audit.jsonl --public-key "$PUBLIC_KEY"',

@@ -39,7 +39,7 @@ export const checklist: Runnable = command({
 
 To verify a report later, record status.service.publicKey of the HsmSigner while you trust the cluster.
 
-Permissions: list on checklistreports. --sign needs access to the gateway (docs/route.md). verify with --signer needs get on hsmsigners in the signer's namespace.`,
+Permissions: list on checklistreports. --sign needs access to the gateway (docs/gateway-access.md). verify with --signer needs get on hsmsigners in the signer's namespace.`,
   examples: {
     'Show only the failing controls': 'demo --failing',
     'Write a signed HTML report': 'demo -o html --to report.html --sign -n demo-alpha --token-file token.jwt',

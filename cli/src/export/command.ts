@@ -40,7 +40,7 @@ export const exportCommand: Runnable = command({
 
 The JWT needs the scopes rpc://eth_* and rpc://istanbul_*. --url accepts http:// only for loopback addresses.
 
-Permissions: access to the gateway (docs/route.md), get on quorumnodes in the namespace, and get on consortiums. None are needed if you pass --url and --genesis-file without -n.`,
+Permissions: access to the gateway (docs/gateway-access.md), get on quorumnodes in the namespace, and get on consortiums. None are needed if you pass --url and --genesis-file without -n.`,
   examples: {
     'Export the chain and the private payloads of an organization':
       './export -n demo-alpha --token-file token.jwt --private',

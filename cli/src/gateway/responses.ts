@@ -5,7 +5,7 @@ export interface User {
   readonly subject: string;
 }
 
-/** Gateways of release 2e132f04 send only `token` and `amount`. */
+/** Gateways of release 0.3.0 send only `token` and `amount`. */
 export interface Amount {
   readonly token?: string | undefined;
   readonly amount?: string | undefined;

@@ -148,7 +148,7 @@ function loneMember(staying: readonly PlacedNode[], cidrs: readonly string[]): F
   return bridges.length > 0
     ? warning(
         'lone-member',
-        `Only members move, and they do not reach every validator. The Consortium lists no validators, and blocks arrive through ${abridged(bridges.map(({ address }) => address))} (docs/lone-member.md).`,
+        `Only members move, and they do not reach every validator. The Consortium lists no validators, and blocks arrive through ${abridged(bridges.map(({ address }) => address))} (docs/join-network.md).`,
       )
     : blocker(
         'no-peers',
@@ -200,12 +200,12 @@ function* tesseraFindings(
   if (role === 'Validator' && (tessera || (usesTessera && !choices.has(address))))
     yield blocker(
       'tessera',
-      `Validator ${address} cannot keep Tessera: validators run without it, so its private state would stop updating. Give --tessera ${address}=none, and start a Member with a TesseraNode from a copy of its data (docs/import-privacy.md).`,
+      `Validator ${address} cannot keep Tessera: validators run without it, so its private state would stop updating. Give --tessera ${address}=none, and start a Member with a TesseraNode from a copy of its data (docs/import-tessera.md).`,
     );
   else if (usesTessera && !choices.has(address))
     yield blocker(
       'tessera',
-      `Node ${address} uses Tessera and would miss private transactions without it. Give --tessera ${address}=NAME with the name of the TesseraNode that takes over its keys and database (docs/import-privacy.md), or --stay ${address}.`,
+      `Node ${address} uses Tessera and would miss private transactions without it. Give --tessera ${address}=NAME with the name of the TesseraNode that takes over its keys and database (docs/import-tessera.md), or --stay ${address}.`,
     );
   else if (usesTessera && !tessera)
     yield warning('tessera', `Node ${address} moves without Tessera, so its private state stops updating.`);

@@ -145,7 +145,7 @@ function nodeSteps(target: Target, plan: Plan, node: MovingNode, apply: string):
         `Create PersistentVolumeClaim ${claimName} with the data directory ${target.dataPath ? `in ${target.dataPath}` : 'at its root'}, owned by ${uids.geth}:${uids.geth} (docs/import.md).`,
         ...(tessera
           ? [
-              `Move its Tessera keys and database to TesseraNode ${tessera} (docs/import-privacy.md).`,
+              `Move its Tessera keys and database to TesseraNode ${tessera} (docs/import-tessera.md).`,
               'Add its Tessera peers to remote.tesseraUrls of the Consortium (docs/exposure.md).',
             ]
           : []),

@@ -35,7 +35,7 @@ export const approvals: Runnable = command({
 
 Exit codes of approve: ${EXIT_HELP}. The command is safe to repeat.
 
-Permissions: access to the gateway (docs/route.md). The JWT needs the scopes rpc://eth_getTransactionByHash and, except for list and show, rpc://eth_sendTransaction. For list and show, signer:payments:read is enough.`,
+Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scopes rpc://eth_getTransactionByHash and, except for list and show, rpc://eth_sendTransaction. For list and show, signer:payments:read is enough.`,
   examples: {
     'List the payments that wait for approval': '-n demo-alpha --token-file token.jwt',
     'Review a payment and approve it': 'approve "$ID" -n demo-alpha --token-file token.jwt',

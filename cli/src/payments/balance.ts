@@ -13,7 +13,7 @@ export const balance: Runnable = command({
   usage: ['[options]'],
   description: `Show each account's balance of the chain's coin and of the policies' tokens, and what is left of your limits. Exits with 1 if a balance cannot be read. See docs/payments.md.
 
-Permissions: access to the gateway (docs/route.md). The JWT needs the scope rpc://eth_call.`,
+Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scope rpc://eth_call.`,
   examples: { 'Show all balances and your limits': '-n demo-alpha --token-file token.jwt' },
   options: {
     '--account <ACCOUNT>': 'Show only this account, by name or address',

@@ -12,7 +12,7 @@ interface Account {
 }
 
 const PERMISSIONS =
-  'Permissions: access to the gateway (docs/route.md), and the JWT of an administrator with the scope signer:admin.';
+  'Permissions: access to the gateway (docs/gateway-access.md), and the JWT of an administrator with the scope signer:admin.';
 
 export const freeze: Runnable = command({
   name: 'freeze',

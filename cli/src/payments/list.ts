@@ -12,7 +12,7 @@ export const payments: Runnable = command({
   usage: ['[options]'],
   description: `List your payments, newest first. Only the statuses "paid" and "minted" mean that funds moved. The json and csv formats have more fields than the table. See docs/payments.md.
 
-Permissions: access to the gateway (docs/route.md). The JWT needs the scope rpc://eth_getTransactionByHash or signer:payments:read.`,
+Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scope rpc://eth_getTransactionByHash or signer:payments:read.`,
   examples: {
     'Find out who paid an invoice': '--all --reference invoice-4711 -n demo-alpha --token-file token.jwt',
     'Write the last 30 days for a spreadsheet':

@@ -48,7 +48,7 @@ The command warns of dust, and of paying the token contract, the zero address or
 
 Exit codes: ${EXIT_HELP}. After 4 or 5, repeat the command with the same idempotency key. A dry run exits with 0 (allowed), 1 (refused) or 3 (needs approval).
 
-Permissions: access to the gateway (docs/route.md). The JWT needs the scope rpc://eth_sendTransaction.`,
+Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scope rpc://eth_sendTransaction.`,
   examples: {
     'Pay an invoice':
       '12.50 "$PAYEE" --units token --token "$ERC20" --reference invoice-4711 -n demo-alpha --token-file token.jwt',

@@ -10,7 +10,7 @@ export const settle: Runnable = command({
   usage: ['ID --as paid|not-paid --reason TEXT [options]'],
   description: `Record whether a payment with the status "unconfirmed" reached its recipient. ID is the payment's id or hash. "paid" is final. "not-paid" frees the reference, so that it can be paid again. A payment whose outcome the chain shows cannot be settled. The command needs your password or session.
 
-Permissions: access to the gateway (docs/route.md), and the JWT of an administrator with the scope signer:admin.`,
+Permissions: access to the gateway (docs/gateway-access.md), and the JWT of an administrator with the scope signer:admin.`,
   examples: {
     'Record a payment that the recipient has confirmed':
       '"$ID" --as paid --reason "statement of 3 May" -n demo-alpha --token-file token.jwt',

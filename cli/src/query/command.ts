@@ -17,7 +17,7 @@ export const query: Runnable = command({
   usage: ['QUERY [options]'],
   description: `Query an organization's ledger through a gateway of its signer. The JWT needs the scope ledger:read.
 
-Permissions: access to the gateway (docs/route.md).`,
+Permissions: access to the gateway (docs/gateway-access.md).`,
   examples: {
     'List the accounts that sent transactions in the last 24 hours':
       'accounts -n demo-alpha --token-file token.jwt --since 24h',

@@ -26,7 +26,7 @@ export const relay: Runnable = command({
   usage: ['--to HOST:PORT [--listen PORT]'],
   description: `Forward TCP connections to a gateway until stopped. TLS remains end to end.
 
-Other commands start a temporary relay automatically. Use this command to run a permanent relay for users who lack permission to create Jobs. Run it in a namespace that spec.rpc.clients allows. See docs/route.md.`,
+Other commands start a temporary relay automatically. Use this command to run a permanent relay for users who lack permission to create Jobs. Run it in a namespace that spec.rpc.clients allows. See docs/gateway-access.md.`,
   examples: {
     'Forward local port 8443 to the gateways of a signer': '--to alpha-signer.demo-alpha.svc:8443',
   },

@@ -36,9 +36,9 @@ const start = (): Promise<TestOperator> => startOperator(apiServer().kubeconfig,
 const setPins = (stringData: object, annotations = {}) =>
   api.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'pins', namespace, annotations }, stringData });
 
-/** Writes a kubeconfig whose user has only the Role from docs/signer-check.md. */
+/** Writes a kubeconfig whose user has only the Role from docs/hsm-modules.md. */
 async function createUser(): Promise<void> {
-  const page = readFileSync(join(import.meta.dirname, '../../../docs/signer-check.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../../docs/hsm-modules.md'), 'utf8');
   const role = parseAllDocuments(/```yaml\n(apiVersion: rbac[^`]+)```/.exec(page)![1]!)[0]!.toJS();
   const metadata = { name: 'checker', namespace };
   await api.apply({ ...role, metadata });

@@ -56,7 +56,7 @@ export const signer: Runnable = command({
 
 Administrative actions need the JWT of an active administrator, with the scope signer:admin. Passwords, PINs and codes are read from files or the terminal, because other processes can read command-line arguments.
 
-Permissions: access to the gateway (docs/route.md). init also needs get on hsmsigners and secrets, unless you pass --pin-file. check needs no JWT, but needs get on hsmsigners, get on ConfigMap NAME.check, and get, create and patch on ConfigMap NAME.check-request.`,
+Permissions: access to the gateway (docs/gateway-access.md). init also needs get on hsmsigners and secrets, unless you pass --pin-file. check needs no JWT, but needs get on hsmsigners, get on ConfigMap NAME.check, and get, create and patch on ConfigMap NAME.check-request.`,
   examples: {
     'Test the connection to the HSM': 'check --signer alpha-signer -n demo-alpha',
     'Invite the user whose JWTs have the subject alice': 'invite alice -n demo-alpha --token-file token.jwt',

@@ -1,4 +1,4 @@
-/** Data exchanged by `kubectl quorum signer check`, the operator and the check Job. See docs/signer-check.md. */
+/** Data exchanged by `kubectl quorum signer check`, the operator and the check Job. See docs/hsm-modules.md. */
 import { createHmac } from 'node:crypto';
 import { z } from 'zod';
 import { GROUP } from '../base/names.ts';

@@ -54,7 +54,7 @@ export function policySettings(spec: {
 
 const hasSettings = (settings: PolicySettings): boolean => Object.values(settings).some((value) => value !== undefined);
 
-/** Whether gateways of release 7fc8aea and earlier cannot load the file. */
+/** Whether gateways of release 0.2.0 and earlier cannot load the file. */
 export function needsPaymentControls(list: readonly Policy[], settings: PolicySettings): boolean {
   return hasSettings(settings) || list.some(({ tokens, primaryTypes }) => (tokens ?? primaryTypes) !== undefined);
 }

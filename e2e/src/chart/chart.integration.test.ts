@@ -124,7 +124,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     expect(rules.filter(([, before]) => !/^ {2}# /.test(before!)).map(([, , resources]) => resources)).toEqual([]);
   });
 
-  test('docs/rights.md lists every verb of every RBAC rule', async () => {
+  test('docs/rbac.md lists every verb of every RBAC rule', async () => {
     const templates = [
       'cluster-role.yaml',
       'organization-role.yaml',
@@ -158,7 +158,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
       );
     expect(declared).not.toEqual([]);
     expect(declared.sort()).toEqual(granted.sort());
-    expect(readFileSync(join(CHART, '..', '..', 'docs', 'rights.md'), 'utf8')).toContain(
+    expect(readFileSync(join(CHART, '..', '..', 'docs', 'rbac.md'), 'utf8')).toContain(
       rbacPage(templates.flatMap((name) => parseRbacRules(readFileSync(join(CHART, 'templates', name), 'utf8')))),
     );
   });

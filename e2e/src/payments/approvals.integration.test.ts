@@ -218,7 +218,7 @@ describe.skipIf(!postgresBinaries())(`approvals and freezes on ${CHAIN} (Postgre
   test.each([
     ['connects under the application name of 0.1.0', 'quorum-operator-signer', 'SELECT 1'],
     [
-      'registers as 7fc8aea does behind a pooler',
+      'registers as 0.2.0 does behind a pooler',
       'pooler',
       "INSERT INTO gateways (name, server) SELECT 'older', server FROM gateways LIMIT 1",
     ],

@@ -103,7 +103,7 @@ describe.skipIf(!postgresBinaries())(`the record of payments on ${CHAIN} (Postgr
     );
   });
 
-  test('keeps a reference that release 2e132f04 freed or tries to free without proof', async () => {
+  test('keeps a reference that release 0.3.0 freed or tries to free without proof', async () => {
     const { id } = await pay(tokens.notIndexed, 'older');
     const markUnpaid = 'UPDATE payments SET unpaid = true WHERE transaction_id = $1 RETURNING unpaid';
     expect(await treasury.store.query(markUnpaid, [id])).toEqual([{ unpaid: false }]);

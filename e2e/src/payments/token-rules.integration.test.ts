@@ -104,7 +104,7 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
     const waiting = await mint(70, {}, { key: 'mint' });
     expect(waiting).toMatchObject({ operation: 'mint', approval: { operation: 'mint', token } });
     expect((await pay(70, {}, { key: 'mint' })).reason).toBe('idempotency_conflict');
-    // Release 2e132f04 would sign a transfer of any token address in this column.
+    // Release 0.3.0 would sign a transfer of any token address in this column.
     const [row] = await treasury.store.query<{ token: string }>('SELECT token FROM approvals WHERE id = $1', [
       waiting.id,
     ]);

@@ -1,4 +1,4 @@
-/** Tests the scripts of docs/import-privacy.md. Tables have Tessera's columns, and rows are random bytes. */
+/** Tests the scripts of docs/import-tessera.md. Tables have Tessera's columns, and rows are random bytes. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -22,7 +22,7 @@ export const rotateAccount: Runnable = command({
 
 With an administrator's JWT, the command checks the old key's coin, the policies' tokens, pending transactions, waiting approval requests and the freeze. If the policies name tokens, --moved needs this JWT.
 
-Permissions: get on hsmsigners, and patch with --apply. With a JWT, access to the gateway (docs/route.md), and the scopes rpc://eth_* and signer:admin.`,
+Permissions: get on hsmsigners, and patch with --apply. With a JWT, access to the gateway (docs/gateway-access.md), and the scopes rpc://eth_* and signer:admin.`,
   examples: {
     'Apply the next step of replacing key treasury with treasury-2':
       'treasury --to treasury-2 --signer alpha-signer -n demo-alpha --apply',

@@ -37,7 +37,7 @@ export function keyBackupCondition(signer: HsmSigner, token: TokenReading): KeyB
       ? 'spec.token.exportable applies to new keys only'
       : 'Set spec.token.exportable for new keys';
     const others = exportable === '' ? '' : ` Exportable: ${exportable}. ${exposure}`;
-    const message = `These keys cannot be exported under wrap: ${fixed}. ${consequence} ${remedy}. See docs/hsm-backup.md.${others}`;
+    const message = `These keys cannot be exported under wrap: ${fixed}. ${consequence} ${remedy}. See docs/hsm.md.${others}`;
     return [{ type: KEYS_EXPORTABLE, status: 'False', reason: reasons.KeysNotExportable, message }];
   }
   if (!optedIn || exportable === '') return [];

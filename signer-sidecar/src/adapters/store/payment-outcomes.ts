@@ -61,7 +61,7 @@ export async function storeOutcome(
     [id, outcome, received ?? null, by?.issuer ?? null, by?.subject ?? null, reason],
   );
   if (written.length === 0) return false;
-  // Release 2e132f04 reads only this flag.
+  // Release 0.3.0 reads only this flag.
   await queries.query('UPDATE payments SET unpaid = $2 WHERE transaction_id = $1 AND unpaid <> $2', [
     id,
     outcome !== 'moved',

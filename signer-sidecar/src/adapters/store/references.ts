@@ -9,7 +9,7 @@ export const hasReference = (value: string): string =>
   `reference = ANY ((SELECT reference_spellings(${value}))::text[])`;
 
 /**
- * Returns the ID of the payment that holds the reference. Ignores `unpaid`, which release 2e132f04 set without proof.
+ * Returns the ID of the payment that holds the reference. Ignores `unpaid`, which release 0.3.0 set without proof.
  * @param nonce the nonce of the new transfer, if known. An abandoned transaction cannot be mined beside it with the same one.
  */
 export async function paymentWithReference(

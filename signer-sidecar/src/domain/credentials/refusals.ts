@@ -173,7 +173,7 @@ export function toRefusal(error: unknown): RpcError {
       return pinProblem(
         error,
         'token_mismatch',
-        'If the HSM was replaced, restore its keys and declare it in spec.token.replacements of the HsmSigner (docs/hsm-backup.md).',
+        'If the HSM was replaced, restore its keys and declare it in spec.token.replacements of the HsmSigner (docs/hsm.md).',
       );
     case 'PIN_CHANGE_UNSUPPORTED':
       return pinProblem(

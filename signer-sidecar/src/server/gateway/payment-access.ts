@@ -1,4 +1,4 @@
-/** Decides what a caller may read of other users' payments. See "Who sees a payment" in docs/transfers.md. */
+/** Decides what a caller may read of other users' payments. See "Who sees a payment" in docs/rest-api.md. */
 import { z } from 'zod';
 import { type TransactionView, transactionById } from '../../adapters/store/transaction-views.ts';
 import type { Caller } from '../../base/caller.ts';

@@ -152,7 +152,7 @@ export const signerAlerts: readonly Alert[] = [
       'A payment has waited for approval for half of its lifetime. It will not be paid unless it is approved and signed before it expires.',
     diagnostics: ['kubectl quorum approvals --all -n {{ namespace }} --token-file admin.jwt'],
     remediation:
-      'Run `kubectl quorum approvals show ID` for each request, and follow its `next step`. A request that has all its approvals still waits if signing was [blocked](../../transfers.md#blocked-requests). Reject a request that should not be paid.',
+      'Run `kubectl quorum approvals show ID` for each request, and follow its `next step`. A request that has all its approvals still waits if signing was [blocked](../../rest-api.md#blocked-requests). Reject a request that should not be paid.',
   },
   {
     name: 'QuorumApprovalExpired',

@@ -48,7 +48,7 @@ function verify(signer: SignerObservation, observed: Observations): Verdict {
   const keys = verifyKeys(signer, observed);
   if (!isSoftHsm(signer.declared)) return keys;
   const remedy =
-    'Create an HsmSigner with the PKCS#11 module of an HSM (docs/hsm-vendors.md), and transfer what the old accounts own.';
+    'Create an HsmSigner with the PKCS#11 module of an HSM (docs/hsm-modules.md), and transfer what the old accounts own.';
   return worstOf(
     failUnmetRequirement('hsm', 'the keys are in SoftHSM, whose token is a Secret', remedy, keys.evidence),
     keys,

@@ -33,7 +33,7 @@ const NO_TESSERA: readonly EnvVar[] = [{ name: 'PRIVATE_CONFIG', value: 'ignore'
 
 /**
  * Flags for a brief first run without peers, done after `geth init` on a volume without blocks. GoQuorum 24.4.1 sorts
- * the validators differently in its first run than in later ones (docs/consensus-safety.md, "Who proposes"), so this
+ * the validators differently in its first run than in later ones (docs/consensus-safety.md, "Proposer order"), so this
  * makes a new node expect the same proposers as restarted nodes. A failure is ignored: geth refuses to run without
  * Tessera if the genesis has privacy enhancements.
  */
