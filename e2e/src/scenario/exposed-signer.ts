@@ -30,7 +30,11 @@ export class ExposedSigner {
     const text = await readFile(join(REPOSITORY, 'examples', 'one-signer.yaml'), 'utf8');
     const manifests = parseAllDocuments(text).map((document) => document.toJS());
     const [name, key] = ['users-jwks', 'jwks.json'];
-    manifests.find(({ kind }) => kind === 'HsmSigner').spec.issuers = [{ issuer, jwksConfigMapRef: { name, key } }];
+    Object.assign(manifests.find(({ kind }) => kind === 'HsmSigner').spec, {
+      issuers: [{ issuer, jwksConfigMapRef: { name, key } }],
+      // Placement Deployment cannot use the embedded database.
+      database: { provision: { storage: { size: '1Gi' } } },
+    });
     const metadata = { name, namespace: NAMESPACE };
     const keys = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { [key]: JSON.stringify(jwks) } };
     await applyManifests(this.#cluster, [...manifests, keys]);
