@@ -82,7 +82,9 @@ describe.each<[string, readonly string[] | undefined]>([
 
     test("accepts a node's certificate at Q2T but not at P2P", async () => {
       expect((await alpha.asNode('q2t')('/upcheck')).status).toBe(200);
-      await expect(alpha.asNode('p2p')('/upcheck')).rejects.toThrow();
+      // Java sends a TLS alert. The stand-in closes the connection.
+      const code = expect.stringMatching(/^(ERR_SSL_.*ALERT_.*|ECONNRESET)$/);
+      await expect(alpha.asNode('p2p')('/upcheck')).rejects.toMatchObject({ code });
     });
   });
 });
