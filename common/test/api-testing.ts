@@ -26,5 +26,3 @@ export async function countRequests(client: KubeClient): Promise<number> {
   const { values } = await client.metrics.requests.get();
   return values.reduce((sum, { value }) => sum + value, 0);
 }
-
-export { until as eventually } from './until.ts';

@@ -1,7 +1,7 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { certificatesOf, issuedBy, shortFingerprint } from '@quorum-operator/operator/domain/pki/inspect.ts';
 import { type Images, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { KINDS, organizationCa, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
@@ -89,7 +89,7 @@ describe.skipIf(!runsSlowScenarios())(
       await setTrustSpread(cluster.kind === 'local' ? 45 : 180);
       load = await startGatewayLoad(cluster, images, issuer, GATEWAY);
       const flowing = async () => ((await load.report())?.socket.blocks ?? 0) > 0;
-      await until(flowing, { timeoutMs: 120_000, everyMs: 1_000, what: 'the first block through the gateway' });
+      await poll(flowing, { timeoutMs: 120_000, everyMs: 1_000, what: 'the first block through the gateway' });
     });
 
     afterAll(async () => {

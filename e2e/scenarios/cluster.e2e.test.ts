@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readAuditLog, WRITE_VERBS } from '@quorum-operator/common/test/api-server/audit.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
 import { writeImageArchive } from '@quorum-operator/tools/cluster/image-archive.ts';
 import { localObstacle } from '@quorum-operator/tools/cluster/local/cluster.ts';
@@ -101,7 +101,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     });
     const serviceAccount = ['-n', NAMESPACE, 'get', 'serviceaccount', 'default'];
     const exists = async () => (await cluster.kubectl(serviceAccount, { allowFailure: true })).code === 0;
-    await until(exists, { timeoutMs: 10_000, what: 'the default ServiceAccount' });
+    await poll(exists, { timeoutMs: 10_000, what: 'the default ServiceAccount' });
   });
 
   afterAll(async () => {
@@ -151,7 +151,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     expect(await readdir(volumes)).toHaveLength(1);
 
     await cluster.kubectl(['-n', NAMESPACE, 'delete', 'pod/writer', 'persistentvolumeclaim/data']);
-    await until(async () => (await readdir(volumes)).length === 0, {
+    await poll(async () => (await readdir(volumes)).length === 0, {
       timeoutMs: 20_000,
       what: 'the volume to be removed',
     });
@@ -207,7 +207,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
     const get = (from: string) =>
       exec(from, 'timeout', '3', 'wget', '-qO-', `http://server.${NAMESPACE}.svc.cluster.local/`);
     for (const from of ['client', 'stranger']) {
-      await until(async () => (await get(from)) === 'hello', { timeoutMs: 60_000, what: `the Service, from ${from}` });
+      await poll(async () => (await get(from)) === 'hello', { timeoutMs: 60_000, what: `the Service, from ${from}` });
     }
 
     const policy = (name: string, spec: object) => ({
@@ -233,14 +233,14 @@ describe.skipIf(localObstacle())('a local cluster', () => {
       policy('default-deny', { podSelector: {}, policyTypes: ['Ingress', 'Egress'] }),
       policy('allow-dns', { podSelector: {}, policyTypes: ['Egress'], egress: [dns] }),
     );
-    await until(async () => (await get('client')) !== 'hello', { timeoutMs: 15_000, what: 'default deny' });
+    await poll(async () => (await get('client')) !== 'hello', { timeoutMs: 15_000, what: 'default deny' });
     expect(await get('stranger')).toContain('code 143');
     // Egress alone is not enough, since the server's ingress is still closed.
     await apply(policy('out', { podSelector: {}, policyTypes: ['Egress'], egress: [toServer] }));
     expect(await get('client')).toContain('code 143');
     const ingress = [{ from: [{ podSelector: { matchLabels: { allowed: 'yes' } } }], ports: [{ port: 8080 }] }];
     await apply(policy('in', { podSelector: { matchLabels: { app: 'server' } }, policyTypes: ['Ingress'], ingress }));
-    await until(async () => (await get('client')) === 'hello', { timeoutMs: 15_000, what: 'the allowed way' });
+    await poll(async () => (await get('client')) === 'hello', { timeoutMs: 15_000, what: 'the allowed way' });
     expect(await get('stranger')).toContain('code 143');
   });
 
@@ -286,7 +286,7 @@ describe.skipIf(localObstacle())('a local cluster', () => {
         spec: { policyName: 'no-exec', validationActions: ['Deny'] },
       },
     );
-    await until(async () => (await exec('client', 'echo', 'in')).includes('exec is off'), {
+    await poll(async () => (await exec('client', 'echo', 'in')).includes('exec is off'), {
       timeoutMs: 15_000,
       what: 'the admission policy',
     });

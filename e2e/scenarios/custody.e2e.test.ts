@@ -2,8 +2,9 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { rollOutBlocks } from '@quorum-operator/operator/domain/rollout/pace.ts';
 import { type Images, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
@@ -44,7 +45,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
         organizationNamespace(organization),
         `${organization}-validator-0`,
         'eth_getBlockByNumber',
-        [typeof number === 'number' ? `0x${number.toString(16)}` : number, false],
+        [typeof number === 'number' ? hex(number) : number, false],
       );
 
     beforeAll(async () => {
@@ -106,7 +107,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       const created = volume.create('alpha-cold', 500, {
         chainData: { nodeRef: { name: MEMBER }, method: 'ColdCopy' },
       });
-      const stopped = until(async () => (await podOf(MEMBER)) === undefined, {
+      const stopped = poll(async () => (await podOf(MEMBER)) === undefined, {
         timeoutMs: 240_000,
         what: `pod ${MEMBER}-0 to be stopped`,
       }).then(async () => ({ holder: await lockHolder(), validators: await validatorsReady() }));

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { CHAIN_ID, LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -185,7 +185,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
         await cluster.kubectl(['patch', 'quorumnode', 'one', '-n', namespaceOf(network), '--type=merge', '-p', patch]);
       }
       let [mostDown, waited] = [0, false];
-      await until(
+      await poll(
         async () => {
           const pods = await Promise.all([west, east].map((network) => podOf(cluster, network, 'one')));
           mostDown = Math.max(mostDown, pods.filter(({ ready }) => !ready).length);
@@ -229,6 +229,6 @@ async function waitForField(cluster: Cluster, network: SmallNetwork, object: str
     text = (await cluster.kubectl(get)).stdout;
     return text !== '';
   };
-  await until(arrived, { timeoutMs: 120_000, everyMs: 1_000, what: `${object} to have ${path}` });
+  await poll(arrived, { timeoutMs: 120_000, everyMs: 1_000, what: `${object} to have ${path}` });
   return text;
 }

@@ -1,5 +1,6 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, type Images, namespace as namespaceManifest } from '@quorum-operator/tools/demo/install.ts';
@@ -189,7 +190,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
     const last = { method: 'eth_getTransactionReceipt', params: [sent.at(-1)] };
     await expect.poll(async () => (await old.ask([last]))[0], { timeout: 120_000, interval: 1_000 }).not.toBeNull();
 
-    const numbers = Array.from({ length: (await old.head()) + 1 }, (_, number) => `0x${number.toString(16)}`);
+    const numbers = Array.from({ length: (await old.head()) + 1 }, (_, number) => hex(number));
     const calls = numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [number, false] }));
     const blocks = await old.ask<Block>(calls);
     const moved = async () =>

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, type Images } from '@quorum-operator/tools/demo/install.ts';
 import {
@@ -115,8 +116,7 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
 
 const call = <T>(at: Cluster, method: string, params: unknown[]) =>
   callGeth<T>(at, organizationNamespace('delta'), 'delta-validator-0', method, params);
-const block = (at: Cluster, number: number) =>
-  call<{ hash: string }>(at, 'eth_getBlockByNumber', [`0x${number.toString(16)}`, false]);
+const block = (at: Cluster, number: number) => call<{ hash: string }>(at, 'eth_getBlockByNumber', [hex(number), false]);
 
 interface Node {
   metadata: { name: string };

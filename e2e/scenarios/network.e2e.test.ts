@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { BlockLine } from '@quorum-operator/cli/export/chain.ts';
 import type { Manifest } from '@quorum-operator/cli/export/folder.ts';
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { curlCommand, proxyCommand, workstationFiles } from '@quorum-operator/tools/demo/commands.ts';
 import { deployToken } from '@quorum-operator/tools/demo/contracts.ts';
@@ -157,7 +158,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
         const address = signer.toLowerCase();
         const signed = blocks.flatMap(({ block }) => block.transactions).filter(({ from }) => from === address);
         expect(signed.length).toBeGreaterThanOrEqual(10);
-        const nonce = `0x${signed.length.toString(16)}`;
+        const nonce = hex(signed.length);
         expect(await workstationCli.lines('accounts.jsonl')).toContainEqual(
           expect.objectContaining({ address, nonce }),
         );

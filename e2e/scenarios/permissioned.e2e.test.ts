@@ -1,5 +1,6 @@
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -159,7 +160,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum() || !goQuoru
         })),
       ];
       for (const { name } of nodes) {
-        const expected = [{ hash: head.hash }, `0x${sent.length.toString(16)}`, '0x0'];
+        const expected = [{ hash: head.hash }, hex(sent.length), '0x0'];
         await expect.poll(() => callGethBatch(cluster, namespace, `${name}-0`, calls), POLL).toMatchObject(expected);
       }
       expect(old.member.log).not.toContain('BAD BLOCK');

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { layout } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { SnapshotDriver } from '@quorum-operator/tools/cluster/local/snapshots.ts';
@@ -96,9 +97,6 @@ describe.skipIf(!possible)(
     }, 1_500_000);
 
     const block = (node: string, number: number) =>
-      callGeth<{ hash: string }>(cluster, NAMESPACE, `${node}-0`, 'eth_getBlockByNumber', [
-        `0x${number.toString(16)}`,
-        false,
-      ]);
+      callGeth<{ hash: string }>(cluster, NAMESPACE, `${node}-0`, 'eth_getBlockByNumber', [hex(number), false]);
   },
 );

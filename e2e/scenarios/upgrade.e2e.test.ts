@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
 import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
@@ -36,8 +37,8 @@ import { PROGRAM, quorum } from '../src/scenario/kubectl-quorum.ts';
 import { identityOf } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { buildRelease, type Release } from '../src/scenario/release.ts';
-import { PAID, type StoredPayments, storePayments, WAITING } from '../src/scenario/stored-payments.ts';
 import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
+import { PAID, type StoredPayments, storePayments, WAITING } from '../src/scenario/stored-payments.ts';
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;
@@ -201,7 +202,9 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
       const { as, waitingId } = payments!;
       const pending = { id: waitingId, state: 'pending', reference: WAITING, amount: '75000000' };
       expect(await as('approver', PROGRAM, 'approvals', 'show', waitingId)).toMatchObject(pending);
-      expect(await as('approver', PROGRAM, 'approvals', 'approve', waitingId, '--yes')).toMatchObject({ state: 'mined' });
+      expect(await as('approver', PROGRAM, 'approvals', 'approve', waitingId, '--yes')).toMatchObject({
+        state: 'mined',
+      });
       expect(await as('payer', PROGRAM, 'payments')).toMatchObject({
         payments: [
           { reference: WAITING, amount: '75000000', outcome: 'moved' },
@@ -232,7 +235,7 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
       for (let first = 0; first <= head; first += 50) {
         const calls = Array.from({ length: Math.min(50, head - first + 1) }, (_, offset) => ({
           method: 'eth_getBlockByNumber',
-          params: [`0x${(first + offset).toString(16)}`, true],
+          params: [hex(first + offset), true],
         }));
         const blocks = await callGethBatch<{ transactions: Transaction[] }>(cluster, NAMESPACE, `${MEMBER}-0`, calls);
         mined.push(...blocks.flatMap(({ transactions }) => transactions).filter(({ input }) => input.length === 18));

@@ -113,8 +113,6 @@ export async function killProcess(identity: ProcessIdentity): Promise<void> {
   await poll(() => !isAlive(identity), { timeoutMs: 10_000, everyMs: 20, what: `end of process ${identity.pid}` });
 }
 
-export { poll as until };
-
 /** Returns PATH plus the sbin and Go directories, which a user's PATH often lacks. */
 export function searchPath(environment: NodeJS.ProcessEnv = process.env): string {
   const parts = (environment.PATH ?? '').split(delimiter).filter(Boolean);

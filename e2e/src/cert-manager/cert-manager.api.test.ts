@@ -7,10 +7,10 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, CUSTOMRESOURCEDEFINITIONS, NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { isEstablished } from '@quorum-operator/common/test/established-crds.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { findCertManager } from '@quorum-operator/common/test/programs/cert-manager.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import { CERTIFICATES } from '@quorum-operator/operator/domain/pki/cert-manager/issuer.ts';
 import { certificatesOf, inspect, issuedBy } from '@quorum-operator/operator/domain/pki/inspect.ts';
@@ -69,7 +69,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
   async function installCrds(): Promise<void> {
     if ('missing' in certManager) return;
     for (const text of certManager.crds) await client.create(CUSTOMRESOURCEDEFINITIONS, parse(text));
-    await eventually(async () => {
+    await until(async () => {
       const { items } = await client.list(CUSTOMRESOURCEDEFINITIONS);
       const certManagerCrds = items.filter(({ spec }) => spec!.group === 'cert-manager.io');
       return certManagerCrds.length === 4 && certManagerCrds.every(isEstablished);
@@ -107,7 +107,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     const consortium = testConsortium(name);
     consortium.spec.issuerRef = { name: 'organization' };
     await client.create(CONSORTIUMS, consortium);
-    await eventually(async () => (await certificatesValid())?.reason === 'IssuerNotReady', 'the reason is reported');
+    await until(async () => (await certificatesValid())?.reason === 'IssuerNotReady', 'the reason is reported');
     expect((await certificatesValid())?.message).toMatch(/cert-manager.*installed/);
     for (const organization of organizations)
       expect(await get(SECRETS, namespaceOf(organization), 'organization-ca')).toBeUndefined();
@@ -122,13 +122,13 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
     // The operator requeues every 30 s while it waits for an object that it does not watch.
     for (const organization of organizations) {
       const complete = async () => (await bundle(organization, 'members-ca')).length === 2;
-      await eventually(complete, `the bundle of ${organization} is published`, 90_000);
+      await until(complete, `the bundle of ${organization} is published`, 90_000);
       const own = cas.get(organization)!.certificatePem;
       expect(await bundle(organization, 'organization-ca')).toEqual([own]);
       expect(await bundle(organization, 'members-ca')).toContain(own);
       expect(await get(SECRETS, namespaceOf(organization), 'organization-ca')).toBeUndefined();
     }
-    await eventually(
+    await until(
       async () => (await certificatesValid())?.reason === 'CertificatesValid',
       'the certificates are valid',
       60_000,
@@ -138,11 +138,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
   it('issues a node certificate with the right names, and reports its expiry', async () => {
     await client.create(QUORUMNODES, testMember(name, 'QuorumNode', 'alpha-validator', { role: 'Validator' }));
     const secret = async () => get(SECRETS, namespaceOf('alpha'), 'alpha-validator-tls');
-    await eventually(
-      async () => secretText(await secret(), 'tls.crt') !== undefined,
-      'the certificate is issued',
-      60_000,
-    );
+    await until(async () => secretText(await secret(), 'tls.crt') !== undefined, 'the certificate is issued', 60_000);
     const held = (await secret())!;
     const own = cas.get('alpha')!.certificatePem;
     expect(issuedBy(secretText(held, 'tls.crt')!, own)).toBe(true);
@@ -158,7 +154,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
       `alpha-validator.${namespaceOf('alpha')}.svc`,
       `alpha-validator.${namespaceOf('alpha')}.svc.cluster.local`,
     ]);
-    await eventually(
+    await until(
       async () => {
         const node = await get(QUORUMNODES, namespaceOf('alpha'), 'alpha-validator');
         return node?.status?.certificates?.[0]?.name === 'alpha-validator-tls';
@@ -188,12 +184,12 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
       client.patch(QUORUMNODES, { namespace, name: 'alpha-validator' }, { spec: { rpc: { exposure } } });
     const served = async () => secretText(await get(SECRETS, namespace, 'alpha-validator-rpc-external-tls'), 'tls.crt');
     await expose({ type: 'NodePort', hosts: ['node.example.com'], sourceRanges: ['203.0.113.0/24'] });
-    const pem = await eventually(served, 'the certificate is served');
+    const pem = await until(served, 'the certificate is served');
     expect(issuedBy(pem, cas.get('alpha')!.certificatePem)).toBe(true);
     expect(inspect(pem)).toMatchObject({ dnsNames: ['node.example.com'], uris: [], usages: ['server'] });
     await expose(null);
     const issued = 'alpha-validator-rpc-issued-tls';
-    await eventually(
+    await until(
       async () =>
         !((await served()) ?? (await get(CERTIFICATES, namespace, issued)) ?? (await get(SECRETS, namespace, issued))),
       'the Certificate and both Secrets are deleted',
@@ -208,7 +204,7 @@ describe.skipIf(missing !== undefined)(`a real cert-manager${missing ? ` (skippe
       { namespace: namespaceOf('alpha'), name: 'alpha-validator' },
       { metadata: { annotations } },
     );
-    await eventually(
+    await until(
       async () => {
         const after = await get(SECRETS, namespaceOf('alpha'), 'alpha-validator-tls');
         return (

@@ -26,9 +26,9 @@ import {
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { ApiClient, type Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { type RunResult, run } from '@quorum-operator/common/test/programs/process.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { restoreTestName } from '@quorum-operator/operator/controllers/backup/build/snapshot-restore-test.ts';
 import { quorumBackupController } from '@quorum-operator/operator/controllers/backup/controller.ts';
 import { backupName } from '@quorum-operator/operator/controllers/backup/decide.ts';
@@ -98,7 +98,7 @@ async function readiness(): Promise<string> {
 
 function child(type: ResourceType, prefix: string): Promise<Manifest> {
   const find = async () => (await list(type)).find(({ metadata }) => metadata.name.startsWith(prefix));
-  return eventually(find, `${type.kind} ${prefix}`).catch(async (cause) => {
+  return until(find, `${type.kind} ${prefix}`).catch(async (cause) => {
     throw new Error(await readiness(), { cause });
   });
 }
@@ -255,10 +255,7 @@ describe.skipIf(findHelm() === undefined)("kubectl on the operator's workloads, 
     const [policy, binding] = (await render()).filter(({ metadata }) => metadata.name === 'quorum-operator-workloads');
     policy.spec.matchConditions = [{ name: 'user', expression: 'request.userInfo.username == "alice"' }];
     for (const manifest of [policy, binding]) expect(await api.create(manifest)).toMatchObject({ status: 201 });
-    await eventually(
-      () => refusal('scale', `sts/${validator}`, '--replicas=0', '--dry-run=server'),
-      'the policy applies',
-    );
+    await until(() => refusal('scale', `sts/${validator}`, '--replicas=0', '--dry-run=server'), 'the policy applies');
   });
 
   test.each([

@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { ApiClient, type Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { hsmSignerController } from '@quorum-operator/operator/controllers/hsm-signer/controller.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import { tesseraNodeController } from '@quorum-operator/operator/controllers/tessera-node/controller.ts';
@@ -96,13 +96,13 @@ describe.skipIf(findHelm() === undefined)('openshift.enabled, with helm', () => 
       endpoints: [{ addresses: ['192.0.2.1'] }],
       ports: [{ name: 'https', port: 6443 }],
     });
-    await eventually(async () => (await api.create(testConsortium('net'))).status === 201, 'the CRDs are served');
+    await until(async () => (await api.create(testConsortium('net'))).status === 201, 'the CRDs are served');
     const controllers = [quorumNodeController, tesseraNodeController, hsmSignerController];
     operator = await startOperator(await operatorKubeconfig(), SYSTEM, controllers, undefined, { OPENSHIFT: 'true' });
-    await eventually(() => read(`/api/v1/namespaces/${NAMESPACE}`), 'the namespace exists', 60_000);
+    await until(() => read(`/api/v1/namespaces/${NAMESPACE}`), 'the namespace exists', 60_000);
     for (const member of members) await created(member);
     const complete = async () => (await read(STATEFULSETS)).items.length === 3 && (await read(JOBS)).items.length === 1;
-    await eventually(complete, 'the workloads exist', 90_000);
+    await until(complete, 'the workloads exist', 90_000);
   }, 240_000);
 
   afterAll(async () => {
@@ -184,14 +184,14 @@ describe.skipIf(findHelm() === undefined)('openshift.enabled, with helm', () => 
     'an orphaned %s is adopted again',
     async (_, collection) => {
       const path = `${collection}/alpha-validator`;
-      await eventually(() => read(path), 'it exists', 30_000);
+      await until(() => read(path), 'it exists', 30_000);
       const orphaned = await api.request('PATCH', path, {
         as: { user: 'system:serviceaccount:kube-system:generic-garbage-collector' },
         body: { metadata: { ownerReferences: null } },
         contentType: 'application/merge-patch+json',
       });
       expect(orphaned.status, orphaned.text).toBe(200);
-      await eventually(async () => (await read(path)).metadata.ownerReferences, 'it has an owner', 45_000);
+      await until(async () => (await read(path)).metadata.ownerReferences, 'it has an owner', 45_000);
     },
     90_000,
   );

@@ -1,7 +1,7 @@
 import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient, type Manifest, type Reply } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { KNOWN_ARGUMENT, unknownArguments } from '@quorum-operator/operator/controllers/quorum-node/extra-args.ts';
 import { normalizeCidr } from '@quorum-operator/operator/domain/workload/networking/cidr.ts';
 import {
@@ -48,7 +48,7 @@ describe.skipIf(findHelm() === undefined)('typos, with helm', () => {
     policy = (await render()).filter(({ metadata }) => metadata.name === 'quorum-operator-typos');
     for (const manifest of policy) expect((await api.create(manifest)).text).not.toContain('Failure');
     const typo = { role: 'Member', extraArgs: ['--cahce=1'] };
-    await eventually(async () => (await warnings('QuorumNode', typo)).length > 0, 'the policy is in force');
+    await until(async () => (await warnings('QuorumNode', typo)).length > 0, 'the policy is in force');
   });
   afterAll(async () => {
     api?.close();

@@ -1,7 +1,9 @@
 /** Tests unmodified Ethereum tools against `kubectl quorum proxy` and, for comparison, directly against GoQuorum. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { findProgram, run } from '@quorum-operator/common/test/programs/process.ts';
 import { CHAIN_ID } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { getAddress, JsonRpcProvider, toBeHex } from 'ethers';
@@ -75,7 +77,7 @@ async function expectPrivateCounter(report: Report): Promise<void> {
   const secret = toBeHex(PRIVATE_START).slice(2);
   const payloads = new Map<string, string>();
   for (let number = Number(await node.send('eth_blockNumber', [])); number > 0; number -= 1) {
-    const { transactions } = await node.send('eth_getBlockByNumber', [`0x${number.toString(16)}`, true]);
+    const { transactions } = await node.send('eth_getBlockByNumber', [hex(number), true]);
     expect(JSON.stringify(transactions)).not.toContain(secret);
     for (const { hash, input } of transactions) {
       const { contractAddress } = await node.send('eth_getTransactionReceipt', [hash]);

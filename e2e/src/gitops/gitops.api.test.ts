@@ -6,9 +6,9 @@ import { PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
 import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/audit.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { type RunResult, run } from '@quorum-operator/common/test/programs/process.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { hsmSignerController } from '@quorum-operator/operator/controllers/hsm-signer/controller.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import { tesseraNodeController } from '@quorum-operator/operator/controllers/tessera-node/controller.ts';
@@ -84,7 +84,7 @@ async function expectHealth(object: KubeObject, kstatus: Kstatus['status'], argo
 
 /** Simulates the StatefulSet controller and the kubelet for one pod. */
 async function runPod(name: string): Promise<void> {
-  const statefulSet = await eventually(() => client.get(STATEFULSETS, { namespace, name }), `${name} exists`);
+  const statefulSet = await until(() => client.get(STATEFULSETS, { namespace, name }), `${name} exists`);
   const pod = podOf(statefulSet);
   pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': 'one' };
   pod.spec.automountServiceAccountToken = false;

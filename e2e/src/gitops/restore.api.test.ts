@@ -8,9 +8,9 @@ import { PERSISTENTVOLUMECLAIMS, SECRETS, STATEFULSETS } from '@quorum-operator/
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { hsmSignerController } from '@quorum-operator/operator/controllers/hsm-signer/controller.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import { tesseraNodeController } from '@quorum-operator/operator/controllers/tessera-node/controller.ts';
@@ -144,7 +144,7 @@ test.for<[claim: string, ResourceType<Manifest>, name: string, spec: object, lab
 ])('creates no workload or key for the empty restored claim %s', async ([claim, type, name, spec, labels]) => {
   await restoreEmptyClaim(claim, labels);
   if (labels && type === QUORUMNODES)
-    await eventually(() => operator.deps.informers.persistentVolumeClaims.get({ namespace, name: claim }), 'the cache');
+    await until(() => operator.deps.informers.persistentVolumeClaims.get({ namespace, name: claim }), 'the cache');
   await client.create(type, testMember(consortium, type.kind, name, spec));
   await reasonIs(type, name, /^VolumeNotRestored$/);
   const resource = await client.get(type, { namespace, name });
@@ -174,7 +174,7 @@ test("starts a validator, even a deleted one, only when the user removes Velero'
   }, 60_000);
   expect(await statefulSet('alpha-validator')).toBeUndefined();
   await kubectl(['label', 'pvc', 'data-alpha-validator-0', '-n', namespace, 'velero.io/restore-name-']);
-  await eventually(() => statefulSet('alpha-validator'), 'the StatefulSet');
+  await until(() => statefulSet('alpha-validator'), 'the StatefulSet');
 });
 
 test('stalls a signer with an embedded database until the restored claim of its node is accepted', async () => {
@@ -192,7 +192,7 @@ test('keeps a node that already runs on a restored claim, and recreates its Stat
   const { name, uid } = (await restoreEmptyClaim('data-reader-0', nodeLabels('reader'))).metadata;
   const isRecorded = async (): Promise<boolean> =>
     (await client.get(PERSISTENTVOLUMECLAIMS, { namespace, name }))?.metadata.annotations?.[STARTED_ANNOTATION] === uid;
-  await eventually(isRecorded, 'the annotation');
+  await until(isRecorded, 'the annotation');
   await kubectl(['delete', 'statefulset', 'reader', '-n', namespace]);
-  await eventually(() => statefulSet('reader'), 'the StatefulSet');
+  await until(() => statefulSet('reader'), 'the StatefulSet');
 });

@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { JsonObject } from '@quorum-operator/common/ethereum/json-members.ts';
 import type { DataReport } from '@quorum-operator/operator/domain/chain-data/report.ts';
 import { vi } from 'vitest';
@@ -64,7 +65,7 @@ async function runUntilSettled(node: PlainNode): Promise<void> {
 async function describeSealing(node: PlainNode, genesis: string): Promise<Sealing> {
   const [zero, ...sealed] = await Promise.all(
     [0, 1, SEALED_BLOCK].map((number) =>
-      node.call<{ extraData: string; gasLimit: string }>('eth_getBlockByNumber', `0x${number.toString(16)}`, false),
+      node.call<{ extraData: string; gasLimit: string }>('eth_getBlockByNumber', hex(number), false),
     ),
   );
   const snapshot = await node.call<{ epoch: number; validators: string[] }>('istanbul_getSnapshot', '0x0');

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { SNAPSHOT_SCRIPT } from '@quorum-operator/operator/controllers/backup/build/snapshot-restore-test.ts';
 import { evaluateSnapshot } from '@quorum-operator/operator/controllers/backup/snapshot-restore-test.ts';
@@ -69,7 +70,7 @@ async function afterKill(gcMode: 'Archive' | 'Full', check: (killed: Killed) => 
       await until(isReachable);
     };
     const stateOf = (block: number) =>
-      network.call(node, 'eth_getProof', [`0x${'0'.repeat(40)}`, [], `0x${block.toString(16)}`]).then(
+      network.call(node, 'eth_getProof', [`0x${'0'.repeat(40)}`, [], hex(block)]).then(
         () => 'there',
         (error: Error) => error.message,
       );

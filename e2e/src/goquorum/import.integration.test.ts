@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { evaluateAdoption } from '@quorum-operator/operator/controllers/quorum-node/adoption/decide.ts';
 import { parseReport } from '@quorum-operator/operator/domain/chain-data/report.ts';
 import { ADOPTION_SCRIPT } from '@quorum-operator/operator/domain/chain-data/script.ts';
@@ -134,10 +135,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): adoption of
     await network.until('new blocks', 180, async () => (await network.blockNumber(network.nodes[0]!)) >= last + 3);
     for (const node of network.nodes) {
       const { number, hash, enode } = heads.get(node)!;
-      const block = await network.call<{ hash: string }>(node, 'eth_getBlockByNumber', [
-        `0x${number.toString(16)}`,
-        false,
-      ]);
+      const block = await network.call<{ hash: string }>(node, 'eth_getBlockByNumber', [hex(number), false]);
       expect(block.hash).toBe(hash);
       expect((await identity(node)).enode).toBe(enode);
     }

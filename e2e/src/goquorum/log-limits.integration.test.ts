@@ -1,6 +1,7 @@
 /** Compares log queries and subscriptions through a gateway with GoQuorum's own, and measures GoQuorum's memory. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import {
   makeIssuer,
@@ -9,7 +10,6 @@ import {
   rpc,
   TestPki,
   testConfig,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { CHAIN_ID, LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { concat, getCreateAddress, toBeHex, Wallet, ZeroAddress, ZeroHash } from 'ethers';

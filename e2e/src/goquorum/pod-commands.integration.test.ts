@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
 import { parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
@@ -51,7 +52,7 @@ describe.skipIf(!binary)("the commands of a node's pod, with real GoQuorum (GOQU
     await expect.poll(() => node.head(), POLL_OPTIONS).toBeGreaterThan(3);
     expect(await node.call('net_version')).toBe('10');
     expect(await node.call('eth_getBlockByNumber', 'latest', false)).toMatchObject({
-      gasLimit: `0x${(4_698_000).toString(16)}`,
+      gasLimit: hex(4_698_000),
     });
     // This code returns the remaining gas.
     expect(Number(await node.call('eth_call', { data: '0x5a60005260206000f3' }, 'latest'))).toBeLessThan(60_000);

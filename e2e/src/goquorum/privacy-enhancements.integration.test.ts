@@ -1,5 +1,6 @@
 /** Two members have a Tessera stand-in each. The validator has no Tessera. */
 
+import { until } from '@quorum-operator/common/test/until.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
@@ -10,7 +11,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Interface, toBeHex } from 'ethers';
@@ -84,7 +84,11 @@ describe.skipIf(binary === undefined)('privacy enhancements with real GoQuorum (
     });
     gateway = await startGateway(config, log, { hsm, store });
     const probe = { from: address, to: address, gas: '0x5208', nonce: '0x0' };
-    await until(async () => (await callGateway('eth_signTransaction', [probe])).result !== undefined, 60_000);
+    await until(
+      async () => (await callGateway('eth_signTransaction', [probe])).result !== undefined,
+      undefined,
+      60_000,
+    );
   }, 300_000);
 
   afterAll(async () => {

@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { outcomeOf } from '@quorum-operator/signer-sidecar/adapters/geth/outcome.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
@@ -16,7 +17,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { encryptKeystoreJsonSync, Transaction, Wallet } from 'ethers';
@@ -79,7 +79,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
       signer: testSigner({ name: 'default', address, keyId: hsm.account.keyId }),
     });
     gateway = await startGateway(config, log, { hsm, store });
-    await until(async () => (await callGateway('eth_accounts')).result !== undefined, 30_000);
+    await until(async () => (await callGateway('eth_accounts')).result !== undefined);
     await until(
       async () => (await callGateway('eth_signTransaction', [{ ...call('0x01'), nonce: '0x0' }])).result !== undefined,
     );
@@ -282,7 +282,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
       );
       return Buffer.from(kept.payload, 'base64').toString();
     };
-    await until(async () => (await send('to bravo, until its key is known')).result !== undefined, 30_000);
+    await until(async () => (await send('to bravo, until its key is known')).result !== undefined);
     const first = (await send('to bravo')).result;
     expect(await received((await mined(first)).input)).toBe('to bravo');
     recipient.stop();
@@ -298,7 +298,7 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
     await until(async () => {
       after = (await send('back again')).result;
       return after !== undefined;
-    }, 30_000);
+    });
     const { input, nonce } = await mined(after!);
     expect(await received(input)).toBe('back again');
     expect(nonce).toBe(before);

@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import { isProposerOrderStable } from '@quorum-operator/common/ethereum/proposer-order.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
@@ -32,7 +33,7 @@ describe.skipIf(binary === undefined)(
           const block = await network.call<{ miner: string; timestamp: string }>(
             network.nodes[0]!,
             'eth_getBlockByNumber',
-            [`0x${number.toString(16)}`, false],
+            [hex(number), false],
           );
           return { proposer: block.miner.toLowerCase(), time: Number(block.timestamp) };
         }),

@@ -1,3 +1,4 @@
+import { until } from '@quorum-operator/common/test/until.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm, noCheckpoints } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
@@ -10,7 +11,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Interface, Wallet } from 'ethers';
@@ -47,7 +47,7 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
     });
     gateway = await startGateway(config, log, { hsm, store, checkpoints: noCheckpoints });
     await store.whenReady();
-    await until(async () => (await send({ amount: '0' })).status === 400, 60_000);
+    await until(async () => (await send({ amount: '0' })).status === 400, undefined, 60_000);
   }, 180_000);
   afterAll(async () => {
     await gateway?.stop();
@@ -68,7 +68,7 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
     await until(async () => {
       receipt = await network.call<typeof receipt>(node, 'eth_getTransactionReceipt', [hash]);
       return receipt !== null;
-    }, 30_000);
+    });
     return receipt!.contractAddress;
   }
   const newToken = async (supply: bigint) =>

@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { configurationDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
 import { type Fork, withForks } from '@quorum-operator/operator/domain/consensus/forks.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
@@ -110,7 +111,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): migration f
     );
     expect(await network.blockNumber(late)).toBe(at - 1);
     const block = (number: number) =>
-      network.call<{ extraData: string }>(first, 'eth_getBlockByNumber', [`0x${number.toString(16)}`, false]);
+      network.call<{ extraData: string }>(first, 'eth_getBlockByNumber', [hex(number), false]);
     // IBFT's extraData begins with 32 vanity bytes. QBFT's is an RLP list.
     expect((await block(at - 1)).extraData).toMatch(/^0x[0-9a-e]/);
     expect((await block(at)).extraData).toMatch(/^0xf9/);
@@ -121,7 +122,7 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): migration f
     const head = await network.blockNumber(first);
     await network.until('the stuck node to catch up', 120, async () => (await network.blockNumber(late)) >= head);
     const hash = async (node: LocalNode) =>
-      (await network.call<{ hash: string }>(node, 'eth_getBlockByNumber', [`0x${head.toString(16)}`, false])).hash;
+      (await network.call<{ hash: string }>(node, 'eth_getBlockByNumber', [hex(head), false])).hash;
     expect(await hash(late)).toBe(await hash(first));
   }, 180_000);
 });

@@ -4,8 +4,8 @@ import { generateNodeKey, type NodeKey, nodeIdentity } from '@quorum-operator/co
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import { nodeKeySecret } from '@quorum-operator/operator/domain/directory/node-key-secret.ts';
 import { secretText } from '@quorum-operator/operator/domain/pki/secrets.ts';
@@ -108,7 +108,7 @@ describe('two halves of a network, each with its own Consortium', () => {
       remoteValidator('bravo', address, publicKey, `192.0.2.${index + 1}`),
     );
     await client.create(CONSORTIUMS, consortium(west, { create: {} }, remoteValidators));
-    await eventually(() => genesisOf(west), 'the genesis is created');
+    await until(() => genesisOf(west), 'the genesis is created');
     await declareNodes(west);
   });
 
@@ -118,12 +118,12 @@ describe('two halves of a network, each with its own Consortium', () => {
       remoteValidator('alpha', address, publicKey, `192.0.2.${index + 101}`),
     );
     await client.create(CONSORTIUMS, consortium(east, { import: { genesis } }, remoteValidators));
-    await eventually(() => client.get(NAMESPACES, { name: east.namespace }), 'the namespace is created');
+    await until(() => client.get(NAMESPACES, { name: east.namespace }), 'the namespace is created');
     for (const [node, key] of eastKeys) {
       await client.create(SECRETS, nodeKeySecret({ ...ownerOf(east), node }, key));
     }
     await declareNodes(east);
-    const other = await eventually(() => genesisOf(east), 'the genesis is stored', 60_000);
+    const other = await until(() => genesisOf(east), 'the genesis is stored', 60_000);
     expect(other).toMatchObject({ 'genesis.json': genesis, configHash: (await genesisOf(west))!.configHash });
   }, 120_000);
 
@@ -131,7 +131,7 @@ describe('two halves of a network, each with its own Consortium', () => {
     const all = [...(await keysOf(west)), ...(await keysOf(east))].map(({ publicKey }) => publicKey).sort();
     for (const ownHalf of [west, east]) {
       for (const node of nodes) {
-        await eventually(
+        await until(
           async () => (await data(ownHalf, `${node}-peers`)) !== undefined,
           `${ownHalf.name} has peers of ${node}`,
           60_000,

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { validatorSelectionOf } from '@quorum-operator/common/ethereum/genesis-validators.ts';
 import { type ImportedGenesis, parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
@@ -34,7 +35,7 @@ async function start(nodes: number, shape: ContractGenesis, gcMode: 'Archive' | 
   const proposes = async ({ key }: LocalNode) => {
     const from = await network.blockNumber(first);
     await network.until(`a block of ${key.address}`, 120, async () => {
-      const range = [from + 1, await network.blockNumber(first)].map((number) => `0x${number.toString(16)}`);
+      const range = [from + 1, await network.blockNumber(first)].map((number) => hex(number));
       const status = await network.call<{ sealerActivity: Record<string, number> }>(first, 'istanbul_status', range);
       return status.sealerActivity[key.address]! > 0;
     });

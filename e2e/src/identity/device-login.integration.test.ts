@@ -2,14 +2,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { ProxyProcess, sendRequest } from '@quorum-operator/cli/test/proxy/clients.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
-import {
-  AUDIENCE,
-  rpc,
-  TestPki,
-  testConfig,
-  until,
-} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { AUDIENCE, rpc, TestPki, testConfig } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { exportJWK, generateKeyPair } from 'jose';
 import Provider from 'oidc-provider';
 import { pino } from 'pino';

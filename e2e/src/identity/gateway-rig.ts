@@ -15,8 +15,8 @@ import type { Container, Volume } from '@quorum-operator/common/kube/manifests.t
 import { CONFIGMAPS, PODS, SECRETS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { issuersControllers } from '@quorum-operator/operator/controllers/issuers/controller.ts';
 import { quorumNodeController } from '@quorum-operator/operator/controllers/quorum-node/controller.ts';
 import { GatewayClient, type GatewayTarget } from '@quorum-operator/operator/domain/gateway-client/client.ts';
@@ -81,7 +81,7 @@ export class GatewayRig {
   }
 
   existing<T extends KubeObject>(type: ResourceType<T>, name: string): Promise<T> {
-    return eventually(() => this.client.get(type, { namespace: this.namespace, name }), `${type.kind} ${name} exists`);
+    return until(() => this.client.get(type, { namespace: this.namespace, name }), `${type.kind} ${name} exists`);
   }
 
   async applyConfigMap(name: string, data: Record<string, string>): Promise<void> {
@@ -162,7 +162,7 @@ export class GatewayRig {
     });
     const servername = `${NODE}.${this.namespace}.svc`;
     this.#agent = new Agent({ ca: readFileSync(config.tls.organizationCaFile), servername, keepAlive: true });
-    await eventually(() => this.call('none').catch(() => undefined), 'the gateway listens');
+    await until(() => this.call('none').catch(() => undefined), 'the gateway listens');
   }
 
   /** Returns `ok` or the refusal reason. */

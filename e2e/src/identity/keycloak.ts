@@ -6,10 +6,10 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { callProvider, type ProviderCall, type ProviderTls } from './rotation.ts';
 
 const VERSION = '26.4.7';
@@ -77,7 +77,7 @@ export async function startKeycloak(tls: ProviderTls): Promise<Keycloak> {
   };
   const login = () => token('master', { grant_type: 'password', client_id: 'admin-cli', ...administrator });
   try {
-    await eventually(async () => !runs() || output.includes('Listening on'), 'Keycloak listens', 600_000);
+    await until(async () => !runs() || output.includes('Listening on'), 'Keycloak listens', 600_000);
     await login();
   } catch (cause) {
     await stop();

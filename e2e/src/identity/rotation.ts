@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { request } from 'node:https';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { decodeProtectedHeader } from 'jose';
 import type { GatewayRig } from './gateway-rig.ts';
 
@@ -69,9 +69,9 @@ export async function rotateUnderLoad(
   };
   const drive = async () => {
     const keysUsed = () => [...byKey.values()].filter((count) => count >= calls).length;
-    await eventually(async () => keysUsed() >= 1, 'calls with the first key', 120_000);
+    await until(async () => keysUsed() >= 1, 'calls with the first key', 120_000);
     await rotate();
-    await eventually(async () => keysUsed() >= 2, 'calls with the second key', 120_000);
+    await until(async () => keysUsed() >= 2, 'calls with the second key', 120_000);
   };
   await Promise.all([...Array.from({ length: CLIENTS }, client), drive().finally(() => (running = false))]);
   return counts;

@@ -10,6 +10,7 @@ import { tokenRulesOf } from '@quorum-operator/common/api/token-rules.ts';
 import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { clusterCommands } from '@quorum-operator/common/test/programs/cluster-commands.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import {
@@ -23,7 +24,6 @@ import {
   type TokenMaker,
   testConfig,
   tokenSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';

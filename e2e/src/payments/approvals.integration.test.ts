@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { ISSUER, until } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
+import { ISSUER } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import pg from 'pg';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';

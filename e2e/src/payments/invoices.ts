@@ -1,7 +1,8 @@
 /** Invoices that users try to pay many times, with odd tokens, while keys, users and policies change. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { ODD_TOKENS, oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
-import { type Reply, until } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { Interface, toBeHex } from 'ethers';
 import fc from 'fast-check';
 import { erc20, ROTATION, type Treasury, type User } from './treasury.ts';

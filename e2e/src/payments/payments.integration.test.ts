@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
-import { CHAIN_ID, ISSUER, rpc, until } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { CHAIN_ID, ISSUER, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';

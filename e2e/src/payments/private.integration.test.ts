@@ -2,8 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { type PolicySettings, policiesDocument, policiesHash } from '@quorum-operator/common/policies/document.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
-import { post, rpc, testSigner, until } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { post, rpc, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { noonZone } from '@quorum-operator/signer-sidecar/test/gateway/noon-zone.ts';
 import { hashMessage, hexlify } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

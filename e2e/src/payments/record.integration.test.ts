@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { type OddToken, oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
-import { CHAIN_ID, until } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { CHAIN_ID } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { keccak256, toQuantity, Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -51,7 +52,7 @@ describe.skipIf(!postgresBinaries())(`the record of payments on ${CHAIN} (Postgr
 
   async function inState(id: string, state = 'mined') {
     const read = async () => (await treasury.call('alice', `/v1/transactions/${id}`)).body;
-    await until(async () => (await read()).state === state, 60_000);
+    await until(async () => (await read()).state === state, undefined, 60_000);
     return read();
   }
 

@@ -1,6 +1,8 @@
 /** One account goes through two rotations. Each test continues from the keys that the previous one left. */
+
+import { until } from '@quorum-operator/common/test/until.ts';
 import { namedTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/named-token.ts';
-import { type Reply, until } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type CallOptions, CHAIN, erc20, type KeyName, ROTATION, Treasury } from './treasury.ts';

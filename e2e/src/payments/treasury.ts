@@ -11,6 +11,7 @@ import {
   policiesDocument,
   policiesHash,
 } from '@quorum-operator/common/policies/document.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
@@ -25,7 +26,6 @@ import {
   TestPki,
   testConfig,
   tokenSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { noonZone } from '@quorum-operator/signer-sidecar/test/gateway/noon-zone.ts';
 import { TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fixture.ts';

@@ -2,7 +2,7 @@ import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
@@ -83,7 +83,7 @@ export class BackupVolume {
       const ready = last?.conditions?.find(({ type }) => type === 'Ready');
       return last?.lastFailure !== undefined || /passed the restore test/.test(ready?.message ?? '');
     };
-    await until(isSettled, { timeoutMs: timeoutSeconds * 1000, everyMs: 1_000, what: `a verified backup of ${name}` });
+    await poll(isSettled, { timeoutMs: timeoutSeconds * 1000, everyMs: 1_000, what: `a verified backup of ${name}` });
     if (last?.lastFailure) throw new Error(`backup ${name} failed: ${last.lastFailure.message}`);
     return last!.lastBackup!;
   }

@@ -1,5 +1,6 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
+import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 
@@ -36,13 +37,13 @@ export async function containerLogs(cluster: Cluster, consortium: string): Promi
 
 async function logsOf(cluster: Cluster, selection: readonly string[]): Promise<ContainerLog[]> {
   const { stdout } = await cluster.kubectl(['get', 'pods', ...selection, '-o', 'json']);
-  const running = (JSON.parse(stdout) as { items: Pod[] }).items.filter(
+  const running = (JSON.parse(stdout) as { items: Namespaced<Pod>[] }).items.filter(
     ({ metadata, status }) => status?.phase === 'Running' && !metadata.deletionTimestamp,
   );
   const logs: ContainerLog[] = [];
   for (const { metadata, spec } of running) {
     for (const { name } of [...(spec.initContainers ?? []), ...spec.containers]) {
-      const log = await cluster.kubectl(['logs', metadata.name, '-n', metadata.namespace!, '-c', name]);
+      const log = await cluster.kubectl(['logs', metadata.name, '-n', metadata.namespace, '-c', name]);
       logs.push({ pod: metadata.name, container: name, lines: log.stdout.split('\n') });
     }
   }

@@ -1,5 +1,5 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { processesOf } from './evidence.ts';
 import { isLocal } from './shared-cluster.ts';
 
@@ -38,7 +38,7 @@ export async function killUntilReplaced(cluster: Cluster, namespace: string, nam
   const before = await getPod(cluster, namespace, name);
   const killed = performance.now();
   await killPod(cluster, namespace, name);
-  await until(async () => isReplaced(await getPod(cluster, namespace, name), before), {
+  await poll(async () => isReplaced(await getPod(cluster, namespace, name), before), {
     timeoutMs: 300_000,
     everyMs: 500,
     what: `the successor of ${name}`,
@@ -56,7 +56,7 @@ export async function killAllUntilReplaced(cluster: Cluster, namespace: string, 
   const killed = performance.now();
   await Promise.all(before.map(({ metadata }) => killPod(cluster, namespace, metadata.name)));
   const isNew = (pod: Pod) => before.every((old) => isReplaced(pod, old));
-  await until(async () => (await labelled()).filter(isNew).length >= before.length, {
+  await poll(async () => (await labelled()).filter(isNew).length >= before.length, {
     timeoutMs: 300_000,
     everyMs: 500,
     what: `the successors of ${before.map(({ metadata }) => metadata.name).join(', ')}`,

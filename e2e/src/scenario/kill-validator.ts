@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
@@ -46,7 +46,7 @@ export async function killValidatorUnderLoad(
     { user: 'steady', node: 'alpha-member', count, everyMs: 1000, timeoutSeconds: 300 },
   ]);
   // The load's pod starts only after its user is enrolled.
-  await until(() => loadRuns(cluster), { timeoutMs: 120_000, what: 'the load' });
+  await poll(() => loadRuns(cluster), { timeoutMs: 120_000, what: 'the load' });
   await sleep(5_000); // No observable event marks the middle of the load.
   let podCameBack = true;
   let blocksWhileDown = 0;

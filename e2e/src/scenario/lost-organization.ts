@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { type Images, imageOf, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { organizationCa, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { RESPONDER } from './break-glass.ts';
@@ -24,7 +24,7 @@ export async function loseNamespace(cluster: Cluster, namespace: string, validat
     await cluster.kubectl(['annotate', 'quorumnode', validator, '-n', namespace, annotation]);
   }
   const again = async () => !['', before].includes(await uid());
-  await until(again, { timeoutMs: 300_000, everyMs: 1_000, what: `another namespace ${namespace}` });
+  await poll(again, { timeoutMs: 300_000, everyMs: 1_000, what: `another namespace ${namespace}` });
 }
 
 /** Names of the PersistentVolumes that are or were bound to PVCs of a namespace. */

@@ -1,5 +1,6 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { identify, isAlive, run, until } from '@quorum-operator/common/test/programs/process.ts';
+import { identify, isAlive, run } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { processesIn } from './evidence.ts';
 import { killPod, signal } from './kill-pod.ts';
@@ -52,7 +53,7 @@ export async function wakeFormerLeader(cluster: Cluster): Promise<number> {
   }
   const woken = performance.now();
   const ended = () => frozen === undefined || !isAlive(frozen);
-  await until(ended, { timeoutMs: 60_000, what: 'the former leader to end' });
+  await poll(ended, { timeoutMs: 60_000, what: 'the former leader to end' });
   return (performance.now() - woken) / 1000;
 }
 
@@ -63,7 +64,7 @@ export async function stopOperator(cluster: Cluster): Promise<() => Promise<void
   const before = await leader(cluster);
   await cluster.kubectl(['scale', ...deployment, '--replicas=0']);
   const ended = async () => (await operatorPods(cluster)).length === 0;
-  await until(ended, { timeoutMs: 120_000, everyMs: 500, what: 'the operator to end' });
+  await poll(ended, { timeoutMs: 120_000, everyMs: 500, what: 'the operator to end' });
   return async () => {
     await cluster.kubectl(['scale', ...deployment, `--replicas=${replicas}`]);
     await waitForNewLeader(cluster, before, performance.now());
@@ -91,7 +92,7 @@ async function leader(cluster: Cluster): Promise<string> {
 }
 
 async function waitForNewLeader(cluster: Cluster, before: string, since: number): Promise<number> {
-  await until(async () => !['', before].includes(await leader(cluster)), {
+  await poll(async () => !['', before].includes(await leader(cluster)), {
     timeoutMs: 180_000,
     everyMs: 500,
     what: 'another process of the operator to lead',

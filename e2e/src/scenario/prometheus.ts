@@ -5,8 +5,9 @@ import { delimiter, dirname, join } from 'node:path';
 import type { ConfigMap, Pod, ServiceAccount } from '@quorum-operator/common/kube/manifests.ts';
 import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
 import type { Cluster, ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
-import { run, until } from '@quorum-operator/common/test/programs/process.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { ensurePrograms, VERSIONS } from '@quorum-operator/common/test/programs/tools.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { writeImageArchive } from '@quorum-operator/tools/cluster/image-archive.ts';
 import { applyManifests, installChart, namespace, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -67,7 +68,7 @@ async function copyCertificates(cluster: Cluster): Promise<void> {
   const objects = ['configmap/quorum-operator-monitoring-ca', 'secret/quorum-operator-monitoring-tls'];
   const exist = async (): Promise<boolean> =>
     (await cluster.kubectl(['get', ...objects, '-n', 'quorum-system'], { allowFailure: true })).code === 0;
-  await until(exist, { timeoutMs: 180_000, everyMs: 1_000, what: objects.join(' and ') });
+  await poll(exist, { timeoutMs: 180_000, everyMs: 1_000, what: objects.join(' and ') });
   const { kubectl } = await ensurePrograms(['kubectl'], consoleOutput().line);
   await shell(commandsUnder('logging.md', 'Prometheus without its operator'), {
     PATH: `${dirname(kubectl)}${delimiter}${process.env.PATH}`,

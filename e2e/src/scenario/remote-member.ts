@@ -1,6 +1,6 @@
 import { createCa, type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { OUTSIDE } from './outside.ts';
 
@@ -128,7 +128,7 @@ async function waitForField(cluster: Cluster, kind: string, name: string, path: 
     text = result.stdout;
     return text.endsWith(end);
   };
-  await until(arrived, { timeoutMs: 240_000, everyMs: 1_000, what: `${kind} ${name} to have ${end} in ${path}` });
+  await poll(arrived, { timeoutMs: 240_000, everyMs: 1_000, what: `${kind} ${name} to have ${end} in ${path}` });
   return text;
 }
 
@@ -167,7 +167,7 @@ export async function joinWithTessera(cluster: Cluster): Promise<{ port: number;
     exposure: { type: 'NodePort', address: TESSERA_HOST },
   });
   const isKnown = async () => (await tesseraUrl(cluster)).startsWith(`https://${TESSERA_HOST}:`);
-  await until(isKnown, { timeoutMs: 120_000, everyMs: 1_000, what: `${TESSERA.name} to be known as ${TESSERA_HOST}` });
+  await poll(isKnown, { timeoutMs: 120_000, everyMs: 1_000, what: `${TESSERA.name} to be known as ${TESSERA_HOST}` });
   return { port: Number(new URL(await tesseraUrl(cluster)).port), certificate };
 }
 
@@ -175,7 +175,7 @@ export async function joinWithTessera(cluster: Cluster): Promise<{ port: number;
 export async function leaveWithTessera(cluster: Cluster): Promise<void> {
   await applyBoth(cluster, [], {});
   const isBack = async () => !(await tesseraUrl(cluster)).includes(TESSERA_HOST);
-  await until(isBack, { timeoutMs: 120_000, everyMs: 1_000, what: `${TESSERA.name} to be hidden again` });
+  await poll(isBack, { timeoutMs: 120_000, everyMs: 1_000, what: `${TESSERA.name} to be hidden again` });
 }
 
 async function tesseraUrl(cluster: Cluster): Promise<string> {

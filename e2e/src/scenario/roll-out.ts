@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
@@ -158,7 +159,7 @@ export async function longestGapBetween(
       organizationNamespace(organization),
       `${organization}-member-0`,
       'eth_getBlockByNumber',
-      [`0x${number.toString(16)}`, false],
+      [hex(number), false],
     );
     times.push(Number(block.timestamp));
   }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { until } from '@quorum-operator/common/test/programs/process.ts';
+import { poll } from '@quorum-operator/common/test/until.ts';
 import { applyManifests, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { type ClientJob, jobManifests, jsonLines, removeJobs } from '@quorum-operator/tools/demo/jobs.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
@@ -90,7 +90,7 @@ async function onlyOwnPods(cluster: Cluster, node: string, namespace: string): P
   const slices = ['get', 'endpointslices', '-n', namespace, '-l', `kubernetes.io/service-name=${node}`, '-o'];
   const names = async () =>
     (await cluster.kubectl([...slices, 'jsonpath={.items[*].endpoints[*].targetRef.name}'])).stdout;
-  await until(async () => (await names()) === `${node}-0`, {
+  await poll(async () => (await names()) === `${node}-0`, {
     timeoutMs: 60_000,
     everyMs: 500,
     what: `Service ${node} without the pod that had its labels`,

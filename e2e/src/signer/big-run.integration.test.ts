@@ -9,8 +9,10 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import {
   makeIssuer,
@@ -21,7 +23,6 @@ import {
   TestChain,
   TestPki,
   testConfig,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { type TestUser, TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fixture.ts';
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
@@ -164,6 +165,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
     const accepted = performance.now() - started;
     await until(
       async () => Number(await chain.rpc('eth_getTransactionCount', [address, 'latest'])) >= TRANSACTIONS,
+      undefined,
       120_000,
     );
     const mined = performance.now() - started;
@@ -201,7 +203,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
     const killing = async () => {
       for (await restart(1); kills < KILLS; kills += 1) {
         const enough = hashes.length + Math.random() * 100;
-        await until(() => hashes.length >= enough, 120_000);
+        await until(() => hashes.length >= enough, undefined, 120_000);
         await restart(Math.random() < 0.5 ? 0 : 1);
       }
     };
@@ -229,7 +231,11 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
       store.query<{ status: string; purpose: string; count: string }>(
         'SELECT status, purpose, count(*) AS count FROM transactions GROUP BY status, purpose',
       );
-    await until(async () => (await states()).every(({ status }) => status !== 'signed' && status !== 'sent'), 60_000);
+    await until(
+      async () => (await states()).every(({ status }) => status !== 'signed' && status !== 'sent'),
+      undefined,
+      60_000,
+    );
     const rows = await store.query<{
       hash: string;
       nonce: string;
@@ -255,7 +261,7 @@ describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one a
     const head = Number(await chain.rpc('eth_blockNumber'));
     const occurrences = new Map<string, number>();
     for (let number = 0; number <= head; number += 1) {
-      const block = (await chain.rpc('eth_getBlockByNumber', [`0x${number.toString(16)}`, false])) as {
+      const block = (await chain.rpc('eth_getBlockByNumber', [hex(number), false])) as {
         transactions: string[];
       };
       for (const hash of block.transactions) occurrences.set(hash, (occurrences.get(hash) ?? 0) + 1);

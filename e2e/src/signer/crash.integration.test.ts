@@ -2,12 +2,14 @@
  * Kills a signer at random steps. Every accepted request must be mined exactly once, and every signature must have an
  * audit entry.
  */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
@@ -192,7 +194,7 @@ describe.skipIf(postgresBinaries() === undefined)(
       const found: { hash: string; nonce: number; payload: string }[] = [];
       for (let number = 0; number <= head; number += 1) {
         const { result } = await callRpc<{ transactions: Record<string, string>[] }>(node, 'eth_getBlockByNumber', [
-          `0x${number.toString(16)}`,
+          hex(number),
           true,
         ]);
         for (const { hash, nonce, from, input, v } of result!.transactions) {

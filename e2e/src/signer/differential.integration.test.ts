@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { isDeepStrictEqual } from 'node:util';
 import { GETH_PATH } from '@quorum-operator/common/contracts/gateway-paths.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
@@ -16,7 +17,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { DIFFERENCES, type DifferenceId } from '@quorum-operator/tools/generate/method-differences.ts';
 import { OFFERED_METHODS } from '@quorum-operator/tools/generate/methods.ts';

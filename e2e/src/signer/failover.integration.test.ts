@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import {
   makeIssuer,
   OPERATOR_URI,
@@ -18,7 +19,6 @@ import {
   TestChain,
   TestPki,
   testConfig,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { type TestUser, TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fixture.ts';
 import { TestEndpoint } from '@quorum-operator/signer-sidecar/test/store/endpoint-fixture.ts';
@@ -176,7 +176,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       const first = requests;
       const served = (gateway: number) =>
         [...servedBy].filter(([number, by]) => number >= first && by === gateway).length;
-      await until(() => Math.min(served(0), served(1)) >= PHASE, TIMEOUT_MS);
+      await until(() => Math.min(served(0), served(1)) >= PHASE, undefined, TIMEOUT_MS);
     }
 
     async function setStandbys(names: string): Promise<void> {
@@ -206,7 +206,11 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       const numbers = [...acknowledged.keys()].sort((a, b) => a - b);
       for (const number of numbers.slice(from)) expect(await send(number, number + 1)).toBe(acknowledged.get(number));
       const count = async (block: string) => Number(await chain.send('eth_getTransactionCount', [address(), block]));
-      await until(async () => (await count('latest')) >= Math.max(await count('pending'), numbers.length), TIMEOUT_MS);
+      await until(
+        async () => (await count('latest')) >= Math.max(await count('pending'), numbers.length),
+        undefined,
+        TIMEOUT_MS,
+      );
       const mined: [number, string][] = [];
       for (let block = Number(await chain.send('eth_blockNumber', [])); block > 0; block -= 1) {
         const { transactions } = await chain.send('eth_getBlockByNumber', [toQuantity(block), true]);
@@ -266,7 +270,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
         endpoint.target = replica.config.port;
         const [number, hash] = lost.findLast(([number]) => servedBy.get(number) === 1)!;
         const checked = `SELECT 1 FROM gateways WHERE checked_at > pg_postmaster_start_time() AND name = 'alpha-member'`;
-        await until(async () => (await replica.sql(checked, 'managed')).length > 0, TIMEOUT_MS);
+        await until(async () => (await replica.sql(checked, 'managed')).length > 0, undefined, TIMEOUT_MS);
         const early = await sendOnce(number, 0).finally(() => gateways[1]!.process.kill('SIGCONT'));
         expect(early?.result ?? early?.error?.data.reason).toBeOneOf([hash, 'database_unavailable']);
         await morePass();

@@ -3,13 +3,14 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { query } from '@quorum-operator/cli/query/command.ts';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import {
   LEDGER_QUERIES,
   type LedgerQueryName,
   type LedgerQueryResult,
 } from '@quorum-operator/common/contracts/ledger-queries.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { hexOf } from '@quorum-operator/signer-sidecar/domain/ledger/reader.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {
@@ -17,7 +18,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { type Network, sendKnownLoad } from '@quorum-operator/signer-sidecar/test/ledger/known-load-fixture.ts';
 import { silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
@@ -101,17 +101,17 @@ describe.each(Object.entries(networks))('%s: ledger queries on a known load', (n
   async function load(node: Network['nodes'][0]): Promise<void> {
     await sendKnownLoad(network, { alice, bob, carol });
     const countEvents = (event: string) => texts.filter((text) => text.includes(`"${event}"`)).length;
-    await until(() => countEvents('peer_connected') >= 4, 120_000);
+    await until(() => countEvents('peer_connected') >= 4, undefined, 120_000);
     await network.stop(network.nodes[4]!, 'SIGTERM');
-    await until(() => countEvents('peer_lost') > 0, 120_000);
+    await until(() => countEvents('peer_lost') > 0, undefined, 120_000);
     // End the range in the past, so that it does not change between two queries.
     const end = (await network.blockNumber(node)) + 3;
     const observed = async () =>
       Number((await gateway.metrics.registry.getSingleMetric('quorum_ledger_block')!.get()).values[0]?.value);
-    await until(async () => (await observed()) > end, 180_000);
+    await until(async () => (await observed()) > end, undefined, 180_000);
     const timeOf = async (block: number) => {
       const { timestamp } = await network.call<{ timestamp: string }>(node, 'eth_getBlockByNumber', [
-        hexOf(block),
+        hex(block),
         false,
       ]);
       return Number(timestamp) * 1000;

@@ -1,6 +1,6 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { type RpcHeader, readSealing } from '@quorum-operator/signer-sidecar/domain/ledger/header.ts';
-import { hexOf } from '@quorum-operator/signer-sidecar/domain/ledger/reader.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
@@ -24,7 +24,7 @@ describe.skipIf(binary === undefined).each(['QBFT', 'IBFT'] as const)(
     });
 
     const header = async (number: number) =>
-      (await chain.call('eth_getBlockByNumber', [hexOf(number), false])) as RpcHeader;
+      (await chain.call('eth_getBlockByNumber', [hex(number), false])) as RpcHeader;
 
     test('give the same proposer and committers as istanbul_getSignersFromBlock', async () => {
       for (let number = 0; number <= 6; number += 1) {
@@ -35,7 +35,7 @@ describe.skipIf(binary === undefined).each(['QBFT', 'IBFT'] as const)(
           network.nodes.map(({ key }) => key.address.toLowerCase()).sort(),
         );
         if (number === 0) continue;
-        const reported = (await chain.call('istanbul_getSignersFromBlock', [hexOf(number)])) as {
+        const reported = (await chain.call('istanbul_getSignersFromBlock', [hex(number)])) as {
           Author: string;
           Committers: string[];
         };

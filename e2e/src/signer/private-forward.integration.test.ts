@@ -1,5 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
@@ -10,7 +11,6 @@ import {
   TestPki,
   testConfig,
   testSigner,
-  until,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -83,7 +83,6 @@ describe("private transactions through an organization's gateways", () => {
     for (const gateway of [validatorGateway, signerGateway]) {
       await until(
         async () => (await callWithTransaction(gateway, 'eth_signTransaction', { data: '0x01', nonce: '0x0' })).result,
-        30_000,
       );
     }
   });
@@ -111,7 +110,7 @@ describe("private transactions through an organization's gateways", () => {
       );
       input = result?.input;
       return typeof result?.blockNumber === 'string';
-    }, 30_000);
+    });
     return input!;
   }
 

@@ -2,8 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
-import { post, rpc, testSigner, until } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { post, rpc, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { getCreateAddress, toBeHex } from 'ethers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { quorum } from '../scenario/kubectl-quorum.ts';

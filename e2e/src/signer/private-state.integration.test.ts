@@ -1,14 +1,9 @@
 /** Every gateway of an organization must show the same private state. */
 import { once } from 'node:events';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { tokenCreation, tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
-import {
-  CHAIN_ID,
-  post,
-  type Reply,
-  rpc,
-  until,
-} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { CHAIN_ID, post, type Reply, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { Interface, Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';

@@ -1,15 +1,10 @@
 /** Tests requests in the forms that Ethereum tools send. */
 import { once } from 'node:events';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { evmVersionOf } from '@quorum-operator/signer-sidecar/adapters/geth/evm-version.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { tokenCreation, tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
-import {
-  CHAIN_ID,
-  post,
-  type Reply,
-  rpc,
-  until,
-} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { CHAIN_ID, post, type Reply, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Interface, toBeHex, toQuantity, Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -47,7 +42,11 @@ for (const [name, program] of [
 
     async function receiptOf({ result: hash, error }: Reply['body']) {
       expect(error).toBeUndefined();
-      await until(async () => Boolean((await callGateway('member', 'eth_getTransactionReceipt', hash)).result), 60_000);
+      await until(
+        async () => Boolean((await callGateway('member', 'eth_getTransactionReceipt', hash)).result),
+        undefined,
+        60_000,
+      );
       return (await callGateway('member', 'eth_getTransactionReceipt', hash)).result;
     }
 
@@ -85,6 +84,7 @@ for (const [name, program] of [
       for (const gateway of GATEWAYS) {
         await until(
           async () => (await callGateway(gateway, 'eth_signTransaction', { from, to, nonce: '0x0' })).result,
+          undefined,
           60_000,
         );
       }
@@ -333,7 +333,7 @@ for (const [name, program] of [
       const unpaid = await pay();
       const poll = async ({ id }: { id: string }) =>
         (await http('deployment', '', { method: 'GET', path: `/v1/transactions/${id}` })).body;
-      await until(async () => (await poll(unpaid)).receipt, 60_000);
+      await until(async () => (await poll(unpaid)).receipt, undefined, 60_000);
       expect(await poll(paid)).toMatchObject({ receipt: { status: 'success' }, outcome: 'moved' });
       expect(await poll(unpaid)).toMatchObject({ receipt: { status: 'success' }, outcome: 'unconfirmed' });
     });

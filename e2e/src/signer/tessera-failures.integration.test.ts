@@ -3,16 +3,11 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:https';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { peerTessera } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/http-client.ts';
 import { q2tRelay } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/q2t-relay.ts';
-import {
-  CHAIN_ID,
-  post,
-  type Reply,
-  rpc,
-  until,
-} from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { CHAIN_ID, post, type Reply, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { LocalTessera } from '../goquorum/local-tessera.ts';
@@ -197,7 +192,7 @@ for (const [name, program] of [
       await relayed(tessera, [tessera.publicKey]);
       expect((await as(tessera)).status).toBe(404);
       expect((await callGateway('eth_getQuorumPayload', digest)).error.data.reason).toBe('payload_unreadable');
-      await expect(as(organization.tesseras[1])).rejects.toThrow();
+      await expect(as(organization.tesseras[1])).rejects.toMatchObject({ code: 'ECONNRESET' });
       tessera.stop();
       await expect(as(tessera)).rejects.toMatchObject({ code: 'ECONNRESET' });
     });

@@ -1,7 +1,7 @@
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { KubeMetrics } from '@quorum-operator/common/kube/metrics.ts';
 import { type Key, type KubeObject, keyString } from '@quorum-operator/common/kube/types.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -103,7 +103,7 @@ describe('Controller', () => {
     primary.put(thing('a'));
     primary.put(thing('a'));
     primary.put(thing('b'));
-    await eventually(() => reconciled.length >= 2, 'reconciles');
+    await until(() => reconciled.length >= 2, 'reconciles');
     expect(reconciled).toEqual(['n/a', 'n/b']);
     expect(lines.find(({ msg }) => msg === 'looked')).toMatchObject({
       controller: 'thing',
@@ -133,7 +133,7 @@ describe('Controller', () => {
     await new Promise((resolve) => setTimeout(resolve, 50));
     expect(reconciled).toEqual([]);
     late.sync();
-    await eventually(() => reconciled.length === 2, 'reconciles');
+    await until(() => reconciled.length === 2, 'reconciles');
     expect(reconciled).toEqual(['new', 'old']);
   });
 
@@ -157,9 +157,9 @@ describe('Controller', () => {
       });
     void controller.run(stop.signal);
     children.put(owned('a'));
-    await eventually(() => reconciled.length === 1, 'the owner');
+    await until(() => reconciled.length === 1, 'the owner');
     children.put(owned('b'));
-    await eventually(() => reconciled.length === 3, 'both owners');
+    await until(() => reconciled.length === 3, 'both owners');
     expect(reconciled.sort()).toEqual(['n/a', 'n/a', 'n/b']);
   });
 
@@ -177,7 +177,7 @@ describe('Controller', () => {
     });
     void controller.run(stop.signal);
     primary.put(thing('a'));
-    await eventually(() => times.length === 5, 'the retries');
+    await until(() => times.length === 5, 'the retries');
     const gaps = times.slice(1).map((time, index) => time - times[index]!);
     for (const [index, gap] of gaps.entries()) {
       expect(gap).toBeGreaterThanOrEqual(20 * 2 ** index - 1);
@@ -204,7 +204,7 @@ describe('Controller', () => {
     });
     void controller.run(stop.signal);
     primary.put(thing('a'));
-    await eventually(() => runs === 2, 'the retry');
+    await until(() => runs === 2, 'the retry');
     expect(await metric('controller_runtime_reconcile_panics_total')).toEqual({ '': 1 });
     expect(lines.some(({ msg }) => msg === 'Reconcile failed because of a programming error')).toBe(true);
   });
@@ -219,10 +219,10 @@ describe('Controller', () => {
     });
     void controller.run(stop.signal);
     primary.put(thing('a'));
-    await eventually(() => times.length === 2, 'the second reconcile');
+    await until(() => times.length === 2, 'the second reconcile');
     expect(times[1]! - times[0]!).toBeGreaterThanOrEqual(99);
     primary.put(thing('a'));
-    await eventually(() => times.length === 3, 'the reconcile after the change');
+    await until(() => times.length === 3, 'the reconcile after the change');
     expect(await metric('controller_runtime_reconcile_total')).toMatchObject({ requeue_after: 3, error: 0 });
   });
 
@@ -243,12 +243,12 @@ describe('Controller', () => {
     });
     void controller.run(stop.signal);
     for (const name of names) primary.put(thing(name));
-    await eventually(() => reconciled.length > names.length, 'the first requeue');
+    await until(() => reconciled.length > names.length, 'the first requeue');
     // Wait until the other requeues are due.
     await new Promise((resolve) => setTimeout(resolve, 100));
     primary.put(thing('changed'));
     release();
-    await eventually(() => reconciled.length > 2 * names.length, 'all reconciles');
+    await until(() => reconciled.length > 2 * names.length, 'all reconciles');
     expect(reconciled.slice(names.length)).toEqual(['idle-0', 'changed', 'idle-1', 'idle-2', 'idle-3']);
   });
 
@@ -264,7 +264,7 @@ describe('Controller', () => {
     });
     void controller.run(stop.signal);
     for (let index = 0; index < 100; index += 1) primary.put(thing(`idle-${index}`));
-    await eventually(() => reconciles === 100, 'all reconciles');
+    await until(() => reconciles === 100, 'all reconciles');
     expect(before).toBeLessThan(5);
   });
 
@@ -278,12 +278,12 @@ describe('Controller', () => {
     });
     void controller.run(stop.signal);
     primary.put(thing('a'));
-    await eventually(() => runs === 1, 'the first run');
+    await until(() => runs === 1, 'the first run');
     await new Promise((resolve) => setTimeout(resolve, 100));
     expect(runs).toBe(1);
     expect(await metric('controller_runtime_terminal_reconcile_errors_total')).toEqual({ '': 1 });
     primary.put(thing('a'));
-    await eventually(() => runs === 2, 'the second run');
+    await until(() => runs === 2, 'the second run');
   });
 
   it('resyncs existing resources periodically, but not deleted ones', async () => {
@@ -298,7 +298,7 @@ describe('Controller', () => {
     void controller.run(stop.signal);
     primary.put(thing('a'));
     controller.enqueue({ namespace: 'n', name: 'gone' });
-    await eventually(() => reconciled.filter((name) => name === 'a').length >= 3, 'resyncs');
+    await until(() => reconciled.filter((name) => name === 'a').length >= 3, 'resyncs');
     expect(reconciled.filter((name) => name === 'gone')).toHaveLength(1);
   });
 
@@ -328,7 +328,7 @@ describe('Controller', () => {
     for (const name of ['a', 'b', 'c', 'd', 'e', 'a', 'b']) {
       primary.put(thing(name));
     }
-    await eventually(() => active === 3, 'three workers');
+    await until(() => active === 3, 'three workers');
     primary.put(thing('a'));
     const text = await metrics.registry.metrics();
     expect(text).toContain('controller_runtime_active_workers{controller="thing"} 3');
@@ -336,7 +336,7 @@ describe('Controller', () => {
     expect(text).toContain('workqueue_depth{name="thing",controller="thing",priority="0"} 2');
     expect(text).toContain('workqueue_depth{name="thing",controller="thing",priority="-100"} 0');
     release();
-    await eventually(() => done === 6, 'all keys are reconciled, and the changed key twice');
+    await until(() => done === 6, 'all keys are reconciled, and the changed key twice');
     expect(most).toBe(3);
   });
 
@@ -351,7 +351,7 @@ describe('Controller', () => {
     });
     void controller.run(stop.signal);
     primary.put(thing('a'));
-    await eventually(() => lines.some(({ level }) => level === 40), 'the warning');
+    await until(() => lines.some(({ level }) => level === 40), 'the warning');
     expect(await metric('controller_runtime_reconcile_timeouts_total')).toEqual({ '': 1 });
     release();
   });
@@ -371,7 +371,7 @@ describe('Controller', () => {
     const running = controller.run(stop.signal);
     primary.put(thing('a'));
     primary.put(thing('b'));
-    await eventually(() => reconciled.length === 1, 'the first reconcile');
+    await until(() => reconciled.length === 1, 'the first reconcile');
     stop.abort();
     await running;
     expect(ended).toBe(true);
@@ -406,16 +406,16 @@ describe('debouncing with debounceMs', () => {
     primary.store.set(thing('a'));
     const changedAt = performance.now();
     watched.put(thing('child-1'));
-    await eventually(() => at.length === 1, 'the first change is reconciled');
+    await until(() => at.length === 1, 'the first change is reconciled');
     expect(at[0]! - changedAt).toBeLessThan(3_900);
     for (let index = 0; index < 20; index += 1) {
       watched.put(thing(`child-${index}`, { resourceVersion: String(index) }));
       await new Promise((resolve) => setTimeout(resolve, 2));
     }
-    await eventually(() => at.length === 2, 'the burst is reconciled');
+    await until(() => at.length === 2, 'the burst is reconciled');
     expect(at[1]! - at[0]!).toBeGreaterThan(3_990);
     primary.put(thing('a', { generation: 2 }));
-    await eventually(() => at.length === 3, 'a change of the resource itself is reconciled');
+    await until(() => at.length === 3, 'a change of the resource itself is reconciled');
     expect(at[2]! - at[1]!).toBeLessThan(3_900);
   });
 });

@@ -3,8 +3,9 @@ import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
 import { FaultProxy } from '@quorum-operator/common/test/fault-proxy.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type ChangeEvent, Informer, type InformerOptions } from './informer.ts';
 
@@ -36,7 +37,7 @@ async function setup(options: InformerOptions<ConfigMap> = {}) {
   const start = async () => {
     void informer.start(stop.signal);
     await informer.synced;
-    await eventually(() => proxy.openWatches === 1, 'the first watch');
+    await until(() => proxy.openWatches === 1, 'the first watch');
   };
   const relists = async () => {
     const { values } = await client.metrics.relists.get();
@@ -63,7 +64,7 @@ describe('Informer', () => {
 
     await put('a', '2');
     await remove('b');
-    await eventually(() => value('a') === '2' && value('b') === undefined, 'the changes');
+    await until(() => value('a') === '2' && value('b') === undefined, 'the changes');
     expect(summarize(events).slice(5)).toEqual(['updated a', 'deleted b']);
     expect(events[5]!.old?.data?.value).toBe('1');
     expect(events.slice(0, 5).every(({ initial }) => initial)).toBe(true);
@@ -73,13 +74,13 @@ describe('Informer', () => {
     const { proxy, put, value, start, relists } = await setup();
     await start();
     await put('a');
-    await eventually(() => value('a'), 'the first object');
+    await until(() => value('a'), 'the first object');
     proxy.fault = ({ isWatch }) => (isWatch ? { kind: 'reset' } : undefined);
     proxy.cutWatches();
     await put('a', 'while away');
     await put('b');
     proxy.fault = () => undefined;
-    await eventually(() => value('a') === 'while away' && value('b'), 'the changes made during the outage');
+    await until(() => value('a') === 'while away' && value('b'), 'the changes made during the outage');
     expect(await relists()).toEqual({ first: 1 });
   });
 
@@ -100,12 +101,12 @@ describe('Informer', () => {
       } else {
         proxy.cutWatches();
         await remove('b');
-        await eventually(async () => ((await relists()).expired ?? 0) > 0, 'a new list');
+        await until(async () => ((await relists()).expired ?? 0) > 0, 'a new list');
         gone = false;
       }
       await remove('b');
       await put('c');
-      await eventually(() => value('c') && value('b') === undefined, 'the state after the gap');
+      await until(() => value('c') && value('b') === undefined, 'the state after the gap');
       expect((await relists()).expired).toBeGreaterThan(0);
       expect(proxy.lists.length).toBeGreaterThan(1);
       expect(summarize(events)).toContain('deleted b');
@@ -148,7 +149,7 @@ describe('Informer', () => {
       isWatch && refusals++ < 3 ? { kind: 'answer', status: 429, reason: 'TooManyRequests' } : undefined;
     proxy.cutWatches();
     await put('a');
-    await eventually(() => value('a'), 'the object');
+    await until(() => value('a'), 'the object');
     expect(refusals).toBe(4);
     expect(await relists()).toEqual({ first: 1 });
   });
@@ -158,7 +159,7 @@ describe('Informer', () => {
     await start();
     proxy.silenceWatches();
     await put('a');
-    await eventually(() => value('a'), 'the object');
+    await until(() => value('a'), 'the object');
     expect(proxy.watches.length).toBeGreaterThan(1);
     expect(await relists()).toEqual({ first: 1 });
   });
@@ -170,7 +171,7 @@ describe('Informer', () => {
       await put('a', `round ${round}`);
       await new Promise((resolve) => setTimeout(resolve, 500));
     }
-    await eventually(() => value('a') === 'round 19', 'the last round');
+    await until(() => value('a') === 'round 19', 'the last round');
     expect(proxy.watches).toHaveLength(1);
   });
 
@@ -193,7 +194,7 @@ describe('Informer', () => {
       expired = expired && !isWatch;
       return fail ? { kind: 'answer', status: 410, reason: 'Expired' } : undefined;
     };
-    await eventually(() => value('a') === 'new', 'the new object');
+    await until(() => value('a') === 'new', 'the new object');
     expect(summarize(events)).toEqual(['added a initial', 'deleted a', 'added a']);
     expect(events[1]!.object.metadata.uid).toBe(events[0]!.object.metadata.uid);
     expect(events[2]!.object.metadata.uid).not.toBe(events[0]!.object.metadata.uid);
@@ -220,7 +221,7 @@ describe('Informer', () => {
     await put('a');
     await start();
     await put('a', '2');
-    await eventually(() => value('a') === '2', 'the update');
+    await until(() => value('a') === '2', 'the update');
     expect(summarize(events)).toEqual(['added a initial', 'updated a']);
     expect(after).toEqual(['a', 'a']);
     const errors = (await client.metrics.handlerErrors.get()).values[0]?.value;
@@ -235,7 +236,7 @@ describe('Informer', () => {
     const noise = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name: 'noise' } };
     await direct.create(CONFIGMAPS, noise);
     // The server sends a bookmark with the current resource version shortly before a watch ends.
-    await eventually(
+    await until(
       () => proxy.watches.some(({ query }) => Number(query.get('resourceVersion')) > listed),
       'a watch from a later version',
     );
@@ -257,12 +258,12 @@ describe('Informer', () => {
     await start();
     proxy.fault = () => ({ kind: 'answer', status: 503, reason: 'ServiceUnavailable' });
     proxy.cutWatches();
-    await eventually(() => informer.lastError !== undefined, 'a failure');
+    await until(() => informer.lastError !== undefined, 'a failure');
     expect(value('a')).toBe('1');
     proxy.fault = () => undefined;
     informer.kick();
     await put('a', '2');
-    await eventually(() => value('a') === '2', 'the update');
+    await until(() => value('a') === '2', 'the update');
   });
 
   it('closes all watches on stop, also when stopped during the list', async () => {
@@ -274,7 +275,7 @@ describe('Informer', () => {
     early.abort();
     await ended;
     stop.abort();
-    await eventually(() => proxy.openWatches === 0, 'the end of all watches');
+    await until(() => proxy.openWatches === 0, 'the end of all watches');
     const seen = proxy.watches.length;
     await new Promise((resolve) => setTimeout(resolve, 200));
     expect(proxy.watches.length).toBe(seen);
@@ -311,7 +312,7 @@ describe('Informer', () => {
     const truth = await direct.listAll(CONFIGMAPS, { namespace, labelSelector: 'test=yes' });
     const versions = (list: KubeObject[]) =>
       list.map(({ metadata }) => `${metadata.name} ${metadata.uid} ${metadata.resourceVersion}`).sort();
-    await eventually(
+    await until(
       () => JSON.stringify(versions(informer.list())) === JSON.stringify(versions(truth.items)),
       'the cache to equal the API server',
     );

@@ -1,8 +1,9 @@
 import { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { LEASES } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
 import { FaultProxy } from '@quorum-operator/common/test/fault-proxy.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { expect, it, onTestFinished } from 'vitest';
 import { LeaderElector, type LeaseOptions } from './lease.ts';
 
@@ -119,7 +120,7 @@ it('steps down immediately when another process takes the lease', async () => {
   await a.acquire();
   const key = { namespace, name: 'operator' };
   await direct.patch(LEASES, key, { spec: { holderIdentity: 'thief', leaseDurationSeconds: 60 } });
-  await eventually(() => a.lost.length > 0, 'the leader steps down before the lease expires');
+  await until(() => a.lost.length > 0, 'the leader steps down before the lease expires');
   expect(a.elector.isLeader).toBe(false);
 });
 
@@ -128,7 +129,7 @@ it('recreates a deleted lease and stays leader', async () => {
   const a = elector('a', undefined, LONG_TIMES);
   await a.acquire();
   await direct.delete(LEASES, { namespace, name: 'operator' });
-  await eventually(async () => (await lease())?.spec?.holderIdentity === 'a', 'the lease is recreated');
+  await until(async () => (await lease())?.spec?.holderIdentity === 'a', 'the lease is recreated');
   expect(a.lost).toEqual([]);
 });
 

@@ -6,8 +6,9 @@ import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { testNamespace } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { testMember } from '../../test/workload/operator-testing.ts';
 
@@ -145,14 +146,14 @@ it('an object stored before the rule existed can be updated, corrected and delet
   const accepts = async () => (await dryRun(QUORUMNODES, { resources: INVERTED })) === 'accepted';
   try {
     await api.apply(withoutRule);
-    await eventually(accepts, 'the CRD without the rule is served');
+    await until(accepts, 'the CRD without the rule is served');
     const typos = { limits: { cpu: '2Gi', memory: '512m' }, requests: { cpu: '500M', memory: '2Gi' } };
     await client.create(QUORUMNODES, manifest(QUORUMNODES, 'kept', { resources: typos, storage: { size: 0 } }));
     await client.create(QUORUMNODES, manifest(QUORUMNODES, 'corrected', { resources: INVERTED }));
   } finally {
     await installCrds(api);
   }
-  await eventually(async () => !(await accepts()), 'the CRD with the rule is served');
+  await until(async () => !(await accepts()), 'the CRD with the rule is served');
 
   const key = { namespace, name: 'kept' };
   await client.patch(QUORUMNODES, key, { status: { observedGeneration: 1 } }, { subresource: 'status' });

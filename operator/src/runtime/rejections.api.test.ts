@@ -23,8 +23,8 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import type { Condition, Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { eventually } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { deny } from '../../test/kube/policy-testing.ts';
 import { shortenRequeues } from '../../test/kube/requeues.ts';
@@ -64,7 +64,7 @@ let operator: TestOperator;
 
 const keyOf = (type: ResourceType, name: string): Key => (type.namespaced ? { namespace, name } : { name });
 const exists = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
-  eventually(() => client.get(type, keyOf(type, name)), name);
+  until(() => client.get(type, keyOf(type, name)), name);
 const setStatus = (type: ResourceType, name: string, status: object) =>
   client.patch(type, keyOf(type, name), { status }, { subresource: 'status' });
 const condition = (object: UntypedObject, type: string) => getCondition(object.status?.conditions as Condition[], type);
@@ -73,24 +73,24 @@ const condition = (object: UntypedObject, type: string) => getCondition(object.s
 const touch = (type: ResourceType, name: string) =>
   client.patch(type, keyOf(type, name), { metadata: { annotations: { touched: String(performance.now()) } } });
 
-function until(
+function untilCondition(
   type: ResourceType,
   name: string,
   conditionType: string,
   holds: (found?: Condition) => boolean | undefined,
 ) {
-  return eventually(async () => {
+  return until(async () => {
     const object = (await client.get(type, keyOf(type, name)))!;
     return holds(condition(object, conditionType)) ? object : undefined;
   }, `${type.kind} ${name}: condition ${conditionType} with ${holds}`);
 }
 
 async function expectRejected(type: ResourceType, name: string, reason: string, text: RegExp): Promise<UntypedObject> {
-  const object = await until(type, name, 'Applied', (found) => text.test(found?.message ?? ''));
+  const object = await untilCondition(type, name, 'Applied', (found) => text.test(found?.message ?? ''));
   expect(condition(object, 'Applied')).toMatchObject({ status: 'False', reason });
   expect(condition(object, 'Ready')).toMatchObject({ status: 'False', message: expect.stringMatching(text) });
   const fieldSelector = `involvedObject.uid=${object.metadata.uid},type=Warning,reason=${reason}`;
-  await eventually(async () => {
+  await until(async () => {
     const { items } = await client.list(CORE_EVENTS, { fieldSelector });
     return items.some(({ message }) => text.test(message!));
   }, 'a Warning event');
@@ -99,7 +99,7 @@ async function expectRejected(type: ResourceType, name: string, reason: string, 
 
 async function expectCleared(type: ResourceType, name: string): Promise<void> {
   await touch(type, name);
-  await until(type, name, 'Applied', (found) => found === undefined);
+  await untilCondition(type, name, 'Applied', (found) => found === undefined);
 }
 
 /** Creates the event that kube-controller-manager records when it tries to create a pod. */
@@ -128,7 +128,7 @@ beforeAll(async () => {
     new TestGateways({ credentials: () => undefined }),
   );
   await client.create(CONSORTIUMS, testConsortium(consortium));
-  await until(CONSORTIUMS, consortium, 'GenesisReady', (found) => found?.status === 'True');
+  await untilCondition(CONSORTIUMS, consortium, 'GenesisReady', (found) => found?.status === 'True');
   const metadata = { namespace, name: 'default' };
   await client.create(SERVICEACCOUNTS, { apiVersion: 'v1', kind: 'ServiceAccount', metadata });
 });
@@ -158,7 +158,7 @@ describe('a serving QuorumNode', () => {
     await recordCreation(statefulSet, 'SuccessfulCreate');
     await observe('one');
     await setStatus(PODS, `${name}-0`, servingPodStatus);
-    const node = await until(QUORUMNODES, name, 'Ready', (found) => found?.status === 'True');
+    const node = await untilCondition(QUORUMNODES, name, 'Ready', (found) => found?.status === 'True');
     expect(condition(node, 'Applied')).toBeUndefined();
   });
 
@@ -173,12 +173,12 @@ describe('a serving QuorumNode', () => {
 
     const unschedulable = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no room' };
     await setStatus(PODS, `${name}-0`, { conditions: [unschedulable] });
-    await until(QUORUMNODES, name, 'Ready', (found) => found?.reason === 'PodUnschedulable');
+    await untilCondition(QUORUMNODES, name, 'Ready', (found) => found?.reason === 'PodUnschedulable');
     await setStatus(PODS, `${name}-0`, servingPodStatus);
-    await until(QUORUMNODES, name, 'Ready', (found) => found?.reason === 'WriteRejected');
+    await untilCondition(QUORUMNODES, name, 'Ready', (found) => found?.reason === 'WriteRejected');
 
     await allow();
-    await until(QUORUMNODES, name, 'Applied', (found) => found === undefined);
+    await untilCondition(QUORUMNODES, name, 'Applied', (found) => found === undefined);
     const { containers } = (await exists(STATEFULSETS, name)).spec.template.spec;
     expect(containers[0]?.resources?.limits?.memory).toBe('1073741824');
   });
@@ -187,7 +187,7 @@ describe('a serving QuorumNode', () => {
     const allow = await deny(client, namespace, PODS, 'DELETE');
     await observe('two');
     await expectRejected(QUORUMNODES, name, 'WriteRejected', /delete Pod \S+\/member-0/);
-    await eventually(async () => {
+    await until(async () => {
       const lease = await client.get(LEASES, { namespace: operatorNamespace, name: leaseName(consortium) });
       return lease?.spec?.holderIdentity === '';
     }, 'the lock is free');
@@ -243,7 +243,7 @@ it('a QuorumBackup reports a rejected Job, and then its rejected pod', async () 
 
 describe('a Consortium', () => {
   const summarizes = (text: string) =>
-    eventually(async () => (await exists(CONSORTIUMS, consortium)).status!.summary!.includes(text), text);
+    until(async () => (await exists(CONSORTIUMS, consortium)).status!.summary!.includes(text), text);
 
   it('reports a rejected member directory and keeps counting its nodes', async () => {
     const allow = await deny(client, namespace, CONFIGMAPS);
@@ -265,12 +265,12 @@ describe('a Consortium', () => {
     await setStatus(CONSORTIUMS, consortium, { observedGeneration: 1 });
     const allow = await deny(client, consortium, CHECKLISTREPORTS);
     await reconcileChecklist();
-    const found = await until(CONSORTIUMS, consortium, 'ChecklistApplied', (one) => one?.status === 'False');
+    const found = await untilCondition(CONSORTIUMS, consortium, 'ChecklistApplied', (one) => one?.status === 'False');
     expect(condition(found, 'ChecklistApplied')?.message).toMatch(/checklistreports .*not on a Friday/);
     expect(condition(found, 'Secure')).toBeDefined();
     await allow();
     await reconcileChecklist();
-    await until(CONSORTIUMS, consortium, 'ChecklistApplied', (one) => one === undefined);
+    await untilCondition(CONSORTIUMS, consortium, 'ChecklistApplied', (one) => one === undefined);
   });
 
   it('reports the rejected Namespace of a new organization and keeps its records', async () => {

@@ -2,8 +2,9 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CUSTOMRESOURCEDEFINITIONS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
-import { countRequests, eventually, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { countRequests, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { expect, it } from 'vitest';
 import { ignoring, StatusWriter } from './status.ts';
 
@@ -70,10 +71,7 @@ async function setup() {
     { fieldManager: 'test' },
   );
   const namespace = await testNamespace(client);
-  const widget = await eventually(
-    () => create(client, namespace).catch(() => undefined),
-    'the new resource to be served',
-  );
+  const widget = await until(() => create(client, namespace).catch(() => undefined), 'the new resource to be served');
   return { client, namespace, widget, writer: new StatusWriter(client, { fieldManager: 'test-status' }) };
 }
 

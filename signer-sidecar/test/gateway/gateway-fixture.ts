@@ -287,11 +287,3 @@ export async function bootstrapAndOpenSession(port: number, pki: TestPki, token:
 }
 
 export const rpc = (method: string, params: unknown = [], id: unknown = 1) => ({ jsonrpc: '2.0', id, method, params });
-
-export async function until(check: () => boolean | Promise<boolean>, timeoutMs = 50_000): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  while (!(await check())) {
-    if (performance.now() > deadline) throw new Error('waited too long');
-    await sleep(20);
-  }
-}

@@ -6,8 +6,6 @@ import { type FullBlock, MalformedBlockError, type RpcBlock, type RpcReceipt } f
 
 const RECEIPTS_AT_ONCE = 500;
 
-export { hex as hexOf };
-
 export class BlockReader {
   readonly #chain: ChainClient;
 

@@ -6,6 +6,7 @@
  * - `observer` runs the real observer with Postgres and a log
  */
 import { createWriteStream } from 'node:fs';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
@@ -13,7 +14,7 @@ import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/po
 import { Members } from '@quorum-operator/signer-sidecar/domain/ledger/members.ts';
 import { LedgerMetrics } from '@quorum-operator/signer-sidecar/domain/ledger/metrics.ts';
 import { Observer } from '@quorum-operator/signer-sidecar/domain/ledger/observer.ts';
-import { BlockReader, hexOf } from '@quorum-operator/signer-sidecar/domain/ledger/reader.ts';
+import { BlockReader } from '@quorum-operator/signer-sidecar/domain/ledger/reader.ts';
 import { LedgerStore } from '@quorum-operator/signer-sidecar/domain/ledger/store.ts';
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
@@ -54,7 +55,7 @@ async function blocksOnly(top: number): Promise<{ blocks: number; transactions: 
   while (blocks <= top) {
     const numbers = Array.from({ length: Math.min(4, top - blocks + 1) }, (_, index) => blocks + index);
     const responses = await chain.batch(
-      numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [hexOf(number), true] })),
+      numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [hex(number), true] })),
     );
     for (const response of responses)
       transactions += (response as { result: { transactions: unknown[] } }).result.transactions.length;
