@@ -34,7 +34,7 @@ export const RELEASES: readonly Release[] = [
     logLines: 32,
   },
   {
-    name: '7fc8aea',
+    name: '0.2.0',
     migration: 21,
     backup: 'nightly-20261226230000',
     backupRows: { users: 2, sessions: 2, transactions: 4, credential_failures: 2, token_replacements: 1, filters: 4 },
@@ -43,7 +43,7 @@ export const RELEASES: readonly Release[] = [
     filteredBlock: 22,
   },
   {
-    name: '2e132f04',
+    name: '0.3.0',
     migration: 23,
     backup: 'nightly-20261229180000',
     backupRows: { users: 4, sessions: 4, transactions: 6, payments: 2, approvals: 4, approval_votes: 3, freezes: 1 },

@@ -18,7 +18,7 @@ const INTEGER_KEYWORDS = [INT_OR_STRING, 'type', 'minimum', 'maximum', 'allOf'];
  * never started. `validators` was required, so no stored Consortium lacks it. See docs/compatibility.md.
  */
 const NEW_DEFAULTS: Record<string, string[]> = {
-  '7fc8aea': ['v1alpha1/Consortium.spec.validators default: undefined -> []'],
+  '0.2.0': ['v1alpha1/Consortium.spec.validators default: undefined -> []'],
   '0.1.0': [
     'v1alpha1/Consortium.spec.validators default: undefined -> []',
     'values.images.postgres default: "" -> "docker.io/library/postgres:15-bookworm"',
