@@ -38,7 +38,12 @@ export async function buildRelease(repository: string, version: keyof typeof REL
     if (!image || !file) throw new Error(`the release's build reported no image ${name}:\n${stdout}`);
     return { name, image, file };
   });
-  return { chart: join(checkout, 'charts', 'quorum-operator'), examples: join(checkout, 'examples'), plugin: join(checkout, 'cli', 'src', 'main.ts'), images };
+  return {
+    chart: join(checkout, 'charts', 'quorum-operator'),
+    examples: join(checkout, 'examples'),
+    plugin: join(checkout, 'cli', 'src', 'main.ts'),
+    images,
+  };
 }
 
 async function extract(repository: string, commit: string, checkout: string): Promise<void> {

@@ -713,7 +713,7 @@ spec:
         app.kubernetes.io/component: operator
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: quorum-operator
-        app.kubernetes.io/version: 0.1.0
+        app.kubernetes.io/version: 0.4.0
         helm.sh/chart: quorum-operator-0.4.0
         istio.io/dataplane-mode: none
         kuma.io/sidecar-injection: disabled
