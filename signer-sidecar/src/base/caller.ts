@@ -22,7 +22,7 @@ export interface Caller {
   stopWaiting?: AbortSignal | undefined;
 }
 
-const MAX_PASSWORD_BYTES = 1024;
+export const MAX_PASSWORD_BYTES = 1024;
 
 /**
  * Reads the proof from the header `Quorum-Session` or `Quorum-Password` (percent-encoded UTF-8), or from the WebSocket
@@ -30,7 +30,7 @@ const MAX_PASSWORD_BYTES = 1024;
  * @throws RpcError 400 when both are given or one is malformed
  */
 export function accessProof(request: IncomingMessage): AccessProof | undefined {
-  const session = single(request, 'quorum-session') ?? sessionOfProtocol(request);
+  const session = single(request, 'quorum-session') ?? offeredProtocol(request, 'session.');
   const password = single(request, 'quorum-password');
   if (session !== undefined && password !== undefined) {
     throw invalidRequest('send Quorum-Session or Quorum-Password, not both');
@@ -59,8 +59,9 @@ function decoded(value: string): string {
   throw invalidRequest(`Quorum-Password must be 1 to ${MAX_PASSWORD_BYTES} bytes of percent-encoded UTF-8`);
 }
 
-function sessionOfProtocol(request: IncomingMessage): string | undefined {
+/** Returns the rest of the first WebSocket subprotocol that begins with `prefix`. */
+export function offeredProtocol(request: IncomingMessage, prefix: string): string | undefined {
   if (!isWebSocketHandshake(request)) return undefined;
   const offered = request.headers['sec-websocket-protocol']?.split(',').map((name) => name.trim()) ?? [];
-  return offered.find((name) => name.startsWith('session.'))?.slice('session.'.length);
+  return offered.find((name) => name.startsWith(prefix))?.slice(prefix.length);
 }

@@ -238,7 +238,7 @@ const rows: Row[] = [
 test('covers every exported error function', () => {
   const exported = [errors, credentials].flatMap((module) =>
     Object.entries(module).flatMap(([name, value]) =>
-      typeof value === 'function' && value !== RpcError ? [name] : [],
+      typeof value === 'function' && value !== RpcError && value !== errors.throwDatabaseError ? [name] : [],
     ),
   );
   expect(exported.length).toBeGreaterThan(40);

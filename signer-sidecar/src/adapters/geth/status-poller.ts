@@ -130,7 +130,7 @@ function describe(response: (name: Name) => unknown): Described {
   });
 }
 
-function nodeId(enode: string | undefined): string | undefined {
+export function nodeId(enode: string | undefined): string | undefined {
   return /^enode:\/\/([0-9a-fA-F]{128})@/.exec(enode ?? '')?.[1]?.toLowerCase();
 }
 

@@ -88,6 +88,10 @@ export const databaseError = (error: unknown): RpcError => {
   return name === 'StoreUnavailableError' || code === '57014' ? databaseUnavailable(error) : internalError(error);
 };
 
+export function throwDatabaseError(error: unknown): never {
+  throw databaseError(error);
+}
+
 /** Not -32603 and not a 5xx: clients retry those by themselves, and a blind retry could send twice. */
 export const outcomeUnknown = (transactionId: string, cause: unknown) =>
   new RpcError(

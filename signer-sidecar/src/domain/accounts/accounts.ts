@@ -2,7 +2,7 @@ import { successionOf } from '@quorum-operator/common/api/key-succession.ts';
 import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { joinLineages, type RotatedKey, readRotatedKeys } from '../../adapters/store/lineages.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
-import { databaseError, invalidParams } from '../../base/errors.ts';
+import { invalidParams, throwDatabaseError } from '../../base/errors.ts';
 
 export interface Account {
   name: string;
@@ -77,9 +77,7 @@ export class Accounts {
   async find(queries: Queries, address: string): Promise<Account | undefined> {
     const lookUp = (): Account | undefined => this.known().find((key) => key.address === address);
     if (lookUp() === undefined) {
-      await this.readLineages(queries).catch((error: unknown) => {
-        throw databaseError(error);
-      });
+      await this.readLineages(queries).catch(throwDatabaseError);
     }
     return lookUp();
   }

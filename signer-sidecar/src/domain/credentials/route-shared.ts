@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { MAX_PASSWORD_BYTES } from '../../base/caller.ts';
 import { invalidParams } from '../../base/errors.ts';
 import type { RestRequest } from '../../base/rest-route.ts';
 import type { Requester } from './organization.ts';
@@ -11,7 +12,6 @@ export const ADMIN_SCOPE = 'signer:admin';
 export const PAYMENTS_SCOPE = 'signer:payments:read';
 
 export const DAY_SECONDS = 86_400;
-const MAX_PASSWORD_BYTES = 1024;
 
 export const password = z
   .string()

@@ -1,6 +1,6 @@
 /** Filters in the signer's database, which all gateways behind the signer's Service share. */
 import type { Queries, Store } from '../../adapters/store/store.ts';
-import { databaseError, tooManyFilters } from '../../base/errors.ts';
+import { throwDatabaseError, tooManyFilters } from '../../base/errors.ts';
 import {
   type Definition,
   exceededLimit,
@@ -20,10 +20,6 @@ interface Row {
   polled_ms: string | number;
 }
 
-function refuse(error: unknown): never {
-  throw databaseError(error);
-}
-
 export class DatabaseFilterStore implements FilterStore {
   readonly #store: Store;
   readonly #organization: string;
@@ -34,12 +30,14 @@ export class DatabaseFilterStore implements FilterStore {
   }
 
   #query<Result extends object>(sql: string, parameters: unknown[]): Promise<Result[]> {
-    return this.#store.query<Result>(sql, parameters).catch(refuse);
+    return this.#store.query<Result>(sql, parameters).catch(throwDatabaseError);
   }
 
   async add(filter: Filter): Promise<void> {
     await this.#query('DELETE FROM filters WHERE polled_ms <= $1', [filter.polledAt - FILTER_LIMITS.lifetimeMs]);
-    const exceeded = await this.#store.transaction((queries) => this.#insert(queries, filter)).catch(refuse);
+    const exceeded = await this.#store
+      .transaction((queries) => this.#insert(queries, filter))
+      .catch(throwDatabaseError);
     if (exceeded !== undefined) throw tooManyFilters('user', exceeded);
   }
 

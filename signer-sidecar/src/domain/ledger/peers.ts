@@ -1,6 +1,7 @@
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
 import { Gauge, type Registry } from 'prom-client';
+import { nodeId } from '../../adapters/geth/status-poller.ts';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { Repeater } from '../../base/repeater.ts';
 import { type LineContext, lineHead } from './events.ts';
@@ -71,7 +72,7 @@ export class PeerWatcher {
   async poll(): Promise<void> {
     const { chain, context, output, store, members } = this.#parts;
     const now = await readPeers(chain);
-    this.#own ??= idOf(((await chain.call('admin_nodeInfo', [])) as { enode?: string }).enode);
+    this.#own ??= nodeId(((await chain.call('admin_nodeInfo', [])) as { enode?: string }).enode);
     await this.#loadStoredPeers();
     const before = this.#peers;
     const events: ObservedEvent[] = [];
@@ -177,7 +178,7 @@ async function readPeers(chain: ChainClient): Promise<Map<string, Peer>> {
   }[];
   const peers = new Map<string, Peer>();
   for (const { enode, name, network } of response) {
-    const id = idOf(enode);
+    const id = nodeId(enode);
     if (id === undefined) continue;
     peers.set(id, {
       address: String(network?.remoteAddress ?? '').slice(0, 100),
@@ -186,8 +187,4 @@ async function readPeers(chain: ChainClient): Promise<Map<string, Peer>> {
     });
   }
   return peers;
-}
-
-function idOf(enode: string | undefined): string | undefined {
-  return /^enode:\/\/([0-9a-fA-F]{128})@/.exec(enode ?? '')?.[1]?.toLowerCase();
 }

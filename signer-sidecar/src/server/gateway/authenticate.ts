@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { offeredProtocol } from '../../base/caller.ts';
 import { type CertificateRole, identifyCertificate, type TrustedCas } from '../../base/certificates.ts';
 import { addressKey } from '../../base/client-address.ts';
 import { badTicket, missingToken, RpcError, rateLimited } from '../../base/errors.ts';
@@ -77,7 +78,8 @@ export class Authenticator {
 
   /** @throws RpcError 401 or 429 */
   async identify(request: IncomingMessage, address: string): Promise<Identity> {
-    const token = bearer(request.headers.authorization) ?? bearerOfProtocol(request);
+    // Browsers cannot set WebSocket headers, so they offer the subprotocol `bearer.<JWT>` next to `quorum-rpc`.
+    const token = bearer(request.headers.authorization) ?? offeredProtocol(request, 'bearer.');
     const presented: PresentedCredentials = { token, ticket: token === undefined ? ticketOf(request) : undefined };
     const known = this.#known(request, presented);
     if (known !== undefined) {
@@ -159,13 +161,6 @@ export class Authenticator {
 function hasVerifiedCertificate(request: IncomingMessage): boolean {
   const socket = request.socket as TLSSocket;
   return socket.authorized && socket.getPeerX509Certificate() !== undefined;
-}
-
-/** Browsers cannot set WebSocket headers, so they offer the subprotocol `bearer.<JWT>` next to `quorum-rpc`. */
-function bearerOfProtocol(request: IncomingMessage): string | undefined {
-  if (!isWebSocketHandshake(request)) return undefined;
-  const offered = request.headers['sec-websocket-protocol']?.split(',').map((name) => name.trim()) ?? [];
-  return offered.find((name) => name.startsWith('bearer.'))?.slice('bearer.'.length);
 }
 
 /** Tickets count only in WebSocket handshakes, whose clients may be able to set nothing but the URL. */

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
-import { badTicket, databaseError, missingToken, tooManyTickets } from '../../base/errors.ts';
+import { badTicket, missingToken, throwDatabaseError, tooManyTickets } from '../../base/errors.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
 import { Scopes } from '../../base/scopes.ts';
 import { sessionInvalid, userDisabled } from '../../domain/credentials/refusals.ts';
@@ -43,9 +43,7 @@ export class Tickets {
   constructor(store: Queries, organization: string) {
     this.#queries = {
       query: <Row extends object>(...args: Parameters<Queries['query']>) =>
-        store.query<Row>(...args).catch((error) => {
-          throw databaseError(error);
-        }),
+        store.query<Row>(...args).catch(throwDatabaseError),
     };
     this.#organization = organization;
   }

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { type TokenRules, tokenRulesOf } from '@quorum-operator/common/api/token-rules.ts';
+import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import {
   createLocalJWKSet,
@@ -58,12 +59,13 @@ export class TokenVerifier {
   readonly #verified = new Map<string, { identity: Identity; length: number }>();
   #cachedLength = 0;
   /** Users of verified tokens, ordered by their latest new token. */
-  readonly #users = new Set<string>();
+  readonly #users: BoundedMap<string, true>;
 
   /** @param options.now returns the Unix time in milliseconds */
   constructor(issuers: readonly TokenIssuer[], options: { now?: () => number; maxCached?: number } = {}) {
     this.#now = options.now ?? Date.now;
     this.#maxCached = options.maxCached ?? 4096;
+    this.#users = new BoundedMap(this.#maxCached);
     this.replaceIssuers(issuers);
   }
 
@@ -190,11 +192,7 @@ export class TokenVerifier {
       if (this.#verified.size <= this.#maxCached && this.#cachedLength <= MAX_CACHED_LENGTH) break;
       this.#forget(oldest);
     }
-    const user = identityKey(identity);
-    this.#users.delete(user);
-    this.#users.add(user);
-    const [oldest] = this.#users;
-    if (this.#users.size > this.#maxCached) this.#users.delete(oldest!);
+    this.#users.set(identityKey(identity), true);
   }
 
   #forget(key: string): void {

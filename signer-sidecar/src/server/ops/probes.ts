@@ -1,8 +1,9 @@
 /** The kubelet's probes. This is the only unauthenticated listener, so it returns nothing but a status code. */
 import { createServer, type Server } from 'node:http';
-import { type AddressInfo, connect } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { limitConnections, PROBE_SERVER_OPTIONS } from '@quorum-operator/common/base/connection-limits.ts';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { reach } from '../evidence/reach.ts';
 
 const CACHE_MS = 1_000;
 
@@ -27,19 +28,8 @@ export function nodeResponds(chain: ChainClient): () => Promise<boolean> {
 /** Checks only that geth's HTTP port is open. A halted chain or a busy node still passes. */
 export function nodeListens(url: string): () => Promise<boolean> {
   const { hostname, port } = new URL(url);
-  return cached(
-    () =>
-      new Promise((resolve) => {
-        const socket = connect({ host: hostname, port: Number(port || 80), timeout: 1_000 });
-        const end = (up: boolean) => {
-          socket.destroy();
-          resolve(up);
-        };
-        socket.once('connect', () => end(true));
-        socket.once('error', () => end(false));
-        socket.once('timeout', () => end(false));
-      }),
-  );
+  const targets = [{ address: hostname, port: Number(port || 80) }];
+  return cached(async () => (await reach(targets, 1_000))[0]?.outcome === 'open');
 }
 
 /** Returns a check that stays true once `isReady` has been true, or `limitMs` has passed. */

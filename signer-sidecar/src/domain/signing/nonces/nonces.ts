@@ -18,7 +18,7 @@ import {
   type NewTransaction,
   setNextNonce,
 } from '../../../adapters/store/transactions.ts';
-import { databaseError, databaseUnavailable, outcomeUnknown } from '../../../base/errors.ts';
+import { databaseError, databaseUnavailable, outcomeUnknown, throwDatabaseError } from '../../../base/errors.ts';
 import type { SignedTransaction } from '../../accounts/sign.ts';
 import type { AuditLog } from '../../audit/log.ts';
 import { claimKeys, releaseKeys } from './claim-keys.ts';
@@ -117,9 +117,7 @@ export class NonceAllocator {
     await this.#queue(address).last?.catch(() => undefined);
     const [row] = await this.#store
       .query<{ next: string | number }>('SELECT next FROM nonces WHERE address = $1', [address])
-      .catch((error) => {
-        throw databaseError(error);
-      });
+      .catch(throwDatabaseError);
     return Math.max(Number(row?.next ?? 0), await chainNonce(this.#chain, address));
   }
 

@@ -2,9 +2,9 @@ import { ENHANCEMENTS_DISABLED } from '../../../adapters/geth/outcome.ts';
 import type { Queries } from '../../../adapters/store/store.ts';
 import { endTransaction } from '../../../adapters/store/transactions.ts';
 import {
-  databaseError,
   privacyEnhancementsDisabled,
   recipientUnavailable,
+  throwDatabaseError,
   transactionRejected,
 } from '../../../base/errors.ts';
 import type { Account } from '../../accounts/accounts.ts';
@@ -84,11 +84,7 @@ async function isReplaced(
   log.error(fields, 'another sender used this nonce of the account');
   onForeign(address, 1);
   allocator.forgetFloor(address);
-  try {
-    return await store.transaction((queries) => endReplaced(queries, id, reason));
-  } catch (error) {
-    throw databaseError(error);
-  }
+  return store.transaction((queries) => endReplaced(queries, id, reason)).catch(throwDatabaseError);
 }
 
 /** Another gateway may have closed the transaction already. Returns false if it is recorded as mined. */

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { awaitAccountLock, type Freeze, readFreezes } from '../../../adapters/store/freezes.ts';
 import type { Queries, Store } from '../../../adapters/store/store.ts';
-import { accountFrozen, databaseError } from '../../../base/errors.ts';
+import { accountFrozen, throwDatabaseError } from '../../../base/errors.ts';
 import type { Account } from '../../accounts/accounts.ts';
 
 const LEASE_MS = 250;
@@ -41,9 +41,7 @@ export class Freezes {
   }
 
   async #readShared(): Promise<ReadonlyMap<string, Freeze>> {
-    const read = this.#read(this.#store).catch((error: unknown) => {
-      throw databaseError(error);
-    });
+    const read = this.#read(this.#store).catch(throwDatabaseError);
     this.#sharedRead = read;
     try {
       return await read;

@@ -12,11 +12,11 @@ import {
 } from '../../../adapters/store/transactions.ts';
 import type { Caller } from '../../../base/caller.ts';
 import {
-  databaseError,
   databaseUnavailable,
   earlierNotSettled,
   idempotencyConflict,
   repetitionNotCompared,
+  throwDatabaseError,
 } from '../../../base/errors.ts';
 import type { Identity } from '../../../base/identity.ts';
 import type { Account } from '../../accounts/accounts.ts';
@@ -68,14 +68,10 @@ export async function sentEarlier(
       [identity.issuer, identity.subject, idempotencyKey, requestHash],
       'transactions-earlier',
     )
-    .catch((error) => {
-      throw databaseError(error);
-    });
+    .catch(throwDatabaseError);
   const live = rows.find(({ status }) => status !== 'failed' && status !== 'replaced');
   if (live?.status === 'signed') {
-    const confirmed = await confirmStored(store, live.id).catch((error) => {
-      throw databaseError(error);
-    });
+    const confirmed = await confirmStored(store, live.id).catch(throwDatabaseError);
     if (!confirmed) throw databaseUnavailable(new Error('the database server changed during the request'));
   }
   if (live !== undefined) return storedEarlier(live);
@@ -106,9 +102,7 @@ export async function accountOfKey(
        WHERE k.issuer = $1 AND k.subject = $2 AND k.key = $3 AND t.status NOT IN ('failed', 'replaced')`,
       [identity.issuer, identity.subject, idempotencyKey],
     )
-    .catch((error) => {
-      throw databaseError(error);
-    });
+    .catch(throwDatabaseError);
   return accounts.known().find(({ address }) => address === row?.address);
 }
 
@@ -140,9 +134,7 @@ export async function useOfKey(
       [identity.issuer, identity.subject, idempotencyKey, account.address],
       'transactions-key-use',
     )
-    .catch((error) => {
-      throw databaseError(error);
-    });
+    .catch(throwDatabaseError);
   return row;
 }
 

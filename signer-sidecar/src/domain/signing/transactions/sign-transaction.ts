@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { insertSignedTransfer } from '../../../adapters/store/signed-transfers.ts';
 import type { Caller } from '../../../base/caller.ts';
-import { databaseError, invalidParams } from '../../../base/errors.ts';
+import { invalidParams, throwDatabaseError } from '../../../base/errors.ts';
 import type { Intent } from '../../../base/intent.ts';
 import type { Account } from '../../accounts/accounts.ts';
 import { signUnsigned, unsignedTransaction } from '../../accounts/sign.ts';
@@ -57,9 +57,7 @@ export async function signTransactionOnly(context: SignerContext, params: unknow
     const signer = { address: account.address, node: context.node, issuer, subject };
     const transfer = { id: randomUUID(), nonce, hash, privateSend, payment, policyVersion: granted?.policyVersion };
     // The bytes leave the gateway only once the payment is recorded.
-    await insertSignedTransfer(context.store, { ...signer, ...transfer }).catch((error) => {
-      throw databaseError(error);
-    });
+    await insertSignedTransfer(context.store, { ...signer, ...transfer }).catch(throwDatabaseError);
     return raw;
   });
 }

@@ -8,7 +8,7 @@ import {
   type Participant,
   type Requirement,
 } from '../../../adapters/store/approvals.ts';
-import { databaseError, noSuchApproval, type RpcError } from '../../../base/errors.ts';
+import { noSuchApproval, type RpcError, throwDatabaseError } from '../../../base/errors.ts';
 import { identityKey } from '../../../base/identity.ts';
 import { policiesOf } from '../../policies/check.ts';
 import { currentRequirement } from '../../policies/requirement.ts';
@@ -63,9 +63,7 @@ export function requestedTransfer(context: SignerContext, approval: Approval): T
 
 /** @throws RpcError not_found */
 export async function findApproval(context: SignerContext, id: string): Promise<CurrentApproval> {
-  const approval = await approvalById(context.store, id).catch((error) => {
-    throw databaseError(error);
-  });
+  const approval = await approvalById(context.store, id).catch(throwDatabaseError);
   if (approval === undefined || !(await context.accounts.find(context.store, approval.address))) throw noSuchApproval();
   // For the audit entry of a decision.
   await context.units.read(approval.token);
@@ -113,9 +111,9 @@ export async function underCurrentPolicies(
   const approvers = votes.filter(({ valid }) => valid);
   const intent = { ...transferIntent(transfer), unit: context.units.known(transfer.token) };
   const waiting = { requester, account, intent, required: declared, approvers };
-  const { required, blocked } = await currentRequirement(context.policies?.engine, spending, waiting).catch((error) => {
-    throw databaseError(error);
-  });
+  const { required, blocked } = await currentRequirement(context.policies?.engine, spending, waiting).catch(
+    throwDatabaseError,
+  );
   return { ...approval, required, approverRoles: required.roles, refusal: blocked };
 }
 

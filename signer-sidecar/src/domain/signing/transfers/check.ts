@@ -5,7 +5,7 @@ import { UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
 import { storeOutcome } from '../../../adapters/store/payment-outcomes.ts';
 import { paymentWithReference } from '../../../adapters/store/references.ts';
 import { transactionById } from '../../../adapters/store/transaction-views.ts';
-import { databaseError, invalidParams, wouldRevert } from '../../../base/errors.ts';
+import { invalidParams, throwDatabaseError, wouldRevert } from '../../../base/errors.ts';
 import type { TransactionIntent } from '../../../base/intent.ts';
 import { Funds } from '../nonces/funds.ts';
 import type { SignerContext } from '../transactions/context.ts';
@@ -17,9 +17,7 @@ import { revertOf, revertText } from './revert.ts';
 
 /** Refuses a transfer that would fail, before gas is estimated. Funds are checked again under the account's lock. */
 export async function checkTransfer(context: SignerContext, transfer: Transfer): Promise<void> {
-  await freeUnpaidReference(context, transfer).catch((error) => {
-    throw databaseError(error);
-  });
+  await freeUnpaidReference(context, transfer).catch(throwDatabaseError);
   await checkExecution({ ...context, chain: chainOf(context, transfer.privacy) }, transfer).catch((error) =>
     rethrowWithEvmVersion(context.chain, error),
   );

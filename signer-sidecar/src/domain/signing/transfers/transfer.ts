@@ -5,7 +5,7 @@
 
 import { approvalOfKey } from '../../../adapters/store/approvals.ts';
 import type { Caller } from '../../../base/caller.ts';
-import { databaseError, invalidRequest } from '../../../base/errors.ts';
+import { invalidRequest, throwDatabaseError } from '../../../base/errors.ts';
 import { authenticate } from '../transactions/authorize.ts';
 import type { SignerContext } from '../transactions/context.ts';
 import { accountOfKey } from '../transactions/idempotency.ts';
@@ -32,9 +32,7 @@ export async function transfer(
   const earlier =
     idempotencyKey === undefined
       ? undefined
-      : await approvalOfKey(context.store, identity, idempotencyKey).catch((error) => {
-          throw databaseError(error);
-        });
+      : await approvalOfKey(context.store, identity, idempotencyKey).catch(throwDatabaseError);
   const repeating = earlier && (await context.accounts.find(context.store, earlier.address));
   const requested = await transferOf(context, body, repeating ?? (await accountOfKey(context, caller)));
   if (earlier !== undefined) {
