@@ -107,6 +107,19 @@ export class TestCredentialServices {
     return new TestCredentialServices(hsm, organization, logged);
   }
 
+  /** Runs `work` once, when the HSM process has answered `op` and the result is not stored yet. */
+  afterHsm(op: Parameters<Organization['requestHsm']>[0]['op'], work: () => Promise<unknown>): void {
+    const { organization } = this;
+    const requestHsm = organization.requestHsm.bind(organization);
+    organization.requestHsm = (async (request: Parameters<typeof requestHsm>[0]) => {
+      const result = await requestHsm(request);
+      if (request.op !== op) return result;
+      organization.requestHsm = requestHsm;
+      await work();
+      return result;
+    }) as typeof requestHsm;
+  }
+
   logins(): number {
     return this.logged.filter((line) => line.includes('logging in to token')).length;
   }

@@ -6,6 +6,7 @@ import { Agent, request } from 'node:https';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type GatewayConfig,
@@ -245,9 +246,7 @@ export function post(port: number, pki: TestPki, body: unknown, send: Send = {})
   return new Promise((resolve, reject) => {
     const outgoing = request(options, async (response) => {
       try {
-        const chunks: Buffer[] = [];
-        for await (const chunk of response) chunks.push(chunk as Buffer);
-        const responseText = Buffer.concat(chunks).toString();
+        const responseText = (await buffer(response)).toString();
         const isJson = /^application\/(problem\+)?json$/.test(response.headers['content-type'] ?? '');
         resolve({
           status: response.statusCode!,

@@ -10,6 +10,7 @@ import pg from 'pg';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
+import { readySigner, user } from '../../../test/signing/signer-fixture.ts';
 import { failCommits } from '../../../test/store/failing-commit-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken } from '../../../test/token/softhsm-fixture.ts';
@@ -20,11 +21,9 @@ import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { sql as firstVersion } from '../../adapters/store/migrations/0001-signer.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import type { Store } from '../../adapters/store/store.ts';
-import type { Identity } from '../../base/identity.ts';
 import type { LocalMethod } from '../../base/methods.ts';
-import { Scopes } from '../../base/scopes.ts';
 import { fillGaps } from '../signing/transactions/nonce-gaps.ts';
-import { Signer } from '../signing/transactions/signer.ts';
+import type { Signer } from '../signing/transactions/signer.ts';
 import { accountCheckpointKey, Checkpointer } from './checkpoints.ts';
 import { auditEntry, ownOrigin } from './entry.ts';
 import { exportAudit } from './export.ts';
@@ -33,7 +32,6 @@ import { AuditLog } from './log.ts';
 const log = pino({ level: 'silent' });
 const CHAIN_ID = 83210;
 const receiver = `0x${'22'.repeat(20)}`;
-const repair = { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 };
 const typed = {
   types: { Order: [{ name: 'amount', type: 'uint256' }] },
   primaryType: 'Order',
@@ -47,14 +45,6 @@ const chain: ChainClient = {
   batch: async (calls): Promise<UpstreamResponse[]> => calls.map(() => ({ result: null })),
 };
 
-const user = (subject: string): Identity => ({
-  kind: 'token',
-  issuer: 'https://login.alpha.example',
-  subject,
-  scopes: new Scopes([]),
-  expiresAt: 1e15,
-});
-
 interface Sidecar {
   signer: Signer;
   request(method: LocalMethod, params: unknown, subject?: string): Promise<unknown>;
@@ -64,23 +54,7 @@ interface Sidecar {
 type Keyed = HsmClient & { account: { name: string; address: string; keyId: string } };
 
 async function sidecar(store: Store, hsm: Keyed, node: string): Promise<Sidecar> {
-  const config = { accounts: [hsm.account] } as never;
-  const chainConfig = { chainId: CHAIN_ID, genesisSha256: 'a', configHash: 'b' };
-  const parts = {
-    config,
-    chainConfig,
-    node,
-    organization: 'alpha',
-    hsm,
-    store,
-    chain,
-    log,
-    repair,
-    checkpoints: noCheckpoints,
-  };
-  const signer = new Signer(parts);
-  signer.start();
-  await until(() => signer.status().databaseReady);
+  const signer = await readySigner(hsm.account, { node, hsm, store, chain, checkpoints: noCheckpoints });
   const request: Sidecar['request'] = (method, params, subject = 'alice') =>
     signer.handle(method, params, { identity: user(subject), rules: ['scope rpc://eth_*'] });
   const transaction = { from: hsm.account.address, to: receiver, data: '0xa9059cbb00', gas: '0xffff', value: '0x0' };

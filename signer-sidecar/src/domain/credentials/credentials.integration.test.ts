@@ -34,6 +34,17 @@ const byPassword = (subject: string, password: string) => ({
   remoteAddress: '192.0.2.7',
 });
 
+function wrongBootstrap() {
+  const user = {
+    organization: 'alpha',
+    id: randomUUID(),
+    issuer: ISSUER,
+    subject: 'x',
+    role: 'administrator' as const,
+  };
+  return { op: 'bootstrap' as const, user, pin: '99999999', password: PASSWORD, keyVersion: 1, version: 1 };
+}
+
 interface Kind {
   name: string;
   open?: () => Promise<{ store: Store; close(): Promise<void> }>;
@@ -280,14 +291,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it('refuses a different PIN while logged in, without an HSM login attempt', async () => {
     await openSession('admin');
     const logins = sidecar.logins();
-    const user = {
-      organization: 'alpha',
-      id: randomUUID(),
-      issuer: ISSUER,
-      subject: 'x',
-      role: 'administrator' as const,
-    };
-    const wrong = { op: 'bootstrap' as const, user, pin: '99999999', password: PASSWORD, keyVersion: 1, version: 1 };
+    const wrong = wrongBootstrap();
     await expect(sidecar.organization.requestHsm(wrong)).rejects.toMatchObject({ code: 'PIN_MISMATCH' });
     expect(sidecar.logins()).toBe(logins);
     await sign(sidecar);
@@ -295,14 +299,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
 
   it('never retries a PIN that the token refused, even after the HSM process restarts', async () => {
     const other = await startGateway('alpha-refused');
-    const user = {
-      organization: 'alpha',
-      id: randomUUID(),
-      issuer: ISSUER,
-      subject: 'x',
-      role: 'administrator' as const,
-    };
-    const wrong = { op: 'bootstrap' as const, user, pin: '99999999', password: PASSWORD, keyVersion: 1, version: 1 };
+    const wrong = wrongBootstrap();
     for (let attempt = 0; attempt < 3; attempt += 1) {
       await expect(other.organization.requestHsm(wrong)).rejects.toMatchObject({ code: 'PIN_REFUSED' });
     }
@@ -347,25 +344,24 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     await sidecar.users.remove(requester('admin'), mona.user.id, false);
   });
 
+  it('lets only an active administrator disable or delete a user', async () => {
+    const { id } = (await enrol('ulla')).user;
+    await invite('ivan', 'administrator');
+    const refusal = { data: { reason: 'administrator_required' } };
+    for (const actor of ['ulla', 'ivan', 'unknown'].map((subject) => requester(subject))) {
+      await expect(sidecar.users.setState(actor, id, 'disable', true)).rejects.toMatchObject(refusal);
+      await expect(sidecar.users.remove(actor, id, true)).rejects.toMatchObject(refusal);
+    }
+  });
+
   it('keeps a user disabled who is disabled while redeeming an invitation', async () => {
     const code = await invite('nils');
     const nils = async () => (await sidecar.users.list()).find(({ user }) => user.subject === 'nils')!;
     const { id } = (await nils()).user;
-    const { organization } = sidecar;
-    const requestHsm = organization.requestHsm.bind(organization);
-    organization.requestHsm = (async (request: Parameters<typeof requestHsm>[0]) => {
-      const result = await requestHsm(request);
-      // The password-wrapped key exists but is not stored yet.
-      if (request.op === 'redeem') await sidecar.users.setState(requester('admin'), id, 'disable', false);
-      return result;
-    }) as typeof organization.requestHsm;
-    try {
-      await expect(sidecar.users.enrol(requester('nils'), code, passwordOf('nils'))).rejects.toMatchObject({
-        data: { reason: 'invitation_invalid' },
-      });
-    } finally {
-      organization.requestHsm = requestHsm;
-    }
+    sidecar.afterHsm('redeem', () => sidecar.users.setState(requester('admin'), id, 'disable', false));
+    await expect(sidecar.users.enrol(requester('nils'), code, passwordOf('nils'))).rejects.toMatchObject({
+      data: { reason: 'invitation_invalid' },
+    });
     expect(await nils()).toMatchObject({ state: 'disabled', enrolled: false });
   });
 
@@ -388,23 +384,10 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
 
   it('refuses a session whose password changed while it was being opened', async () => {
     await enrol('paul');
-    const { organization } = sidecar;
-    const requestHsm = organization.requestHsm.bind(organization);
-    let change: Promise<unknown> | undefined;
-    organization.requestHsm = (async (request: Parameters<typeof requestHsm>[0]) => {
-      const result = await requestHsm(request);
-      // The session exists but is not stored yet.
-      if (request.op === 'create-session') {
-        change ??= sidecar.users.changePassword(requester('paul'), passwordOf('paul'), 'another password');
-        await change;
-      }
-      return result;
-    }) as typeof organization.requestHsm;
-    try {
-      await expect(openSession('paul')).rejects.toMatchObject({ data: { reason: 'password_changed' } });
-    } finally {
-      organization.requestHsm = requestHsm;
-    }
+    sidecar.afterHsm('create-session', () =>
+      sidecar.users.changePassword(requester('paul'), passwordOf('paul'), 'another password'),
+    );
+    await expect(openSession('paul')).rejects.toMatchObject({ data: { reason: 'password_changed' } });
     await sidecar.sessions.open(requester('paul'), 'another password');
   });
 
@@ -492,20 +475,9 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
   it("refuses a password change that races with the user's re-enrollment", async () => {
     await enrol('ida');
     const code = await invite('ida');
-    const { organization } = sidecar;
-    const requestHsm = organization.requestHsm.bind(organization);
-    organization.requestHsm = (async (request: Parameters<typeof requestHsm>[0]) => {
-      const result = await requestHsm(request);
-      // The thief's wrapped key exists but is not stored yet.
-      if (request.op === 'change-password') await sidecar.users.enrol(requester('ida'), code, 'her new password');
-      return result;
-    }) as typeof organization.requestHsm;
-    try {
-      const change = sidecar.users.changePassword(requester('ida'), passwordOf('ida'), 'the password of a thief');
-      await expect(change).rejects.toMatchObject({ data: { reason: 'password_changed' } });
-    } finally {
-      organization.requestHsm = requestHsm;
-    }
+    sidecar.afterHsm('change-password', () => sidecar.users.enrol(requester('ida'), code, 'her new password'));
+    const change = sidecar.users.changePassword(requester('ida'), passwordOf('ida'), 'the password of a thief');
+    await expect(change).rejects.toMatchObject({ data: { reason: 'password_changed' } });
     await expect(sidecar.sessions.open(requester('ida'), 'the password of a thief')).rejects.toMatchObject({
       httpStatus: 401,
     });

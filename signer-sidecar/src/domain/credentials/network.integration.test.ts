@@ -14,13 +14,10 @@ import { credentialRows, putCredential } from './rows.ts';
 const TOKEN = { label: 'partition 7', serial: '0042', pin: 'crypto-user:correct horse' };
 const PASSWORD = 'correct horse battery';
 let device: NetworkHsm;
-let store: EmbeddedStore;
+const store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
 const sidecars: TestCredentialServices[] = [];
 
-beforeAll(async () => {
-  store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
-  await store.whenReady();
-});
+beforeAll(() => store.whenReady());
 afterAll(() => store.close());
 beforeEach(async () => {
   device = await NetworkHsm.create([TOKEN]);
@@ -43,6 +40,21 @@ async function bootstrapped(): Promise<{ one: TestCredentialServices; secret: st
   await one.users.bootstrap(requester('admin'), TOKEN.pin, PASSWORD);
   const { secret } = await one.sessions.open(requester('admin'), PASSWORD);
   return { one, secret };
+}
+
+async function interruptPinChange(
+  one: TestCredentialServices,
+  secret: string,
+  when: 'before the token' | 'after the token',
+): Promise<void> {
+  const [active] = await credentialRows(store, 'alpha');
+  const proof = await one.organization.sessionProof(identity('admin'), secret);
+  const prepared = { op: 'prepare-pin' as const, proof, credentials: [active!], version: 2 };
+  const { credential } = await one.organization.requestHsm(prepared);
+  await putCredential(store, 'alpha', 'pending', credential);
+  if (when === 'before the token') return;
+  const apply = { op: 'apply-pin' as const, proof, credentials: [active!, credential], sessions: [] };
+  await one.organization.requestHsm({ ...apply, changedAtToken: false });
 }
 
 const hsmLogCount = (event: 'login' | 'refused' | 'logout') =>
@@ -110,10 +122,7 @@ it("changes the token's PIN, keeps existing logins and uses the new PIN for new 
 
 it('keeps the old PIN and allows a retry if a change is interrupted before reaching the token', async () => {
   const { one, secret } = await bootstrapped();
-  const [active] = await credentialRows(store, 'alpha');
-  const proof = await one.organization.sessionProof(identity('admin'), secret);
-  const prepared = { op: 'prepare-pin' as const, proof, credentials: [active!], version: 2 };
-  await putCredential(store, 'alpha', 'pending', (await one.organization.requestHsm(prepared)).credential);
+  await interruptPinChange(one, secret, 'before the token');
   const two = await start('two');
   await two.sessions.open(requester('admin'), PASSWORD);
   expect(hsmLogCount('refused')).toBe(0);
@@ -126,13 +135,7 @@ it('keeps the old PIN and allows a retry if a change is interrupted before reach
 
 it('activates the new PIN on the next password login if a change is interrupted after reaching the token', async () => {
   const { one, secret } = await bootstrapped();
-  const [active] = await credentialRows(store, 'alpha');
-  const proof = await one.organization.sessionProof(identity('admin'), secret);
-  const prepared = { op: 'prepare-pin' as const, proof, credentials: [active!], version: 2 };
-  const { credential } = await one.organization.requestHsm(prepared);
-  await putCredential(store, 'alpha', 'pending', credential);
-  const apply = { op: 'apply-pin' as const, proof, credentials: [active!, credential], sessions: [] };
-  await one.organization.requestHsm({ ...apply, changedAtToken: false });
+  await interruptPinChange(one, secret, 'after the token');
   expect(pin()).not.toBe(TOKEN.pin);
   const two = await start('two');
   const opened = await two.sessions.open(requester('admin'), PASSWORD);
@@ -146,13 +149,7 @@ it('activates the new PIN on the next password login if a change is interrupted 
 
 it('resumes with a session a PIN change that was interrupted after reaching the token', async () => {
   const { one, secret } = await bootstrapped();
-  const [active] = await credentialRows(store, 'alpha');
-  const proof = await one.organization.sessionProof(identity('admin'), secret);
-  const prepared = { op: 'prepare-pin' as const, proof, credentials: [active!], version: 2 };
-  const { credential } = await one.organization.requestHsm(prepared);
-  await putCredential(store, 'alpha', 'pending', credential);
-  const apply = { op: 'apply-pin' as const, proof, credentials: [active!, credential], sessions: [] };
-  await one.organization.requestHsm({ ...apply, changedAtToken: false });
+  await interruptPinChange(one, secret, 'after the token');
   const changed = pin();
   const two = await start('two');
   await changePin(two.organization, requester('admin'), access(secret), { changedAtToken: false });
@@ -258,13 +255,7 @@ it('bootstraps again after the last administrator is deleted, and invalidates th
 
 it('does not overwrite a pending PIN that the token may already have', async () => {
   const { one, secret } = await bootstrapped();
-  const [active] = await credentialRows(store, 'alpha');
-  const proof = await one.organization.sessionProof(identity('admin'), secret);
-  const prepared = { op: 'prepare-pin' as const, proof, credentials: [active!], version: 2 };
-  const { credential } = await one.organization.requestHsm(prepared);
-  await putCredential(store, 'alpha', 'pending', credential);
-  const apply = { op: 'apply-pin' as const, proof, credentials: [active!, credential], sessions: [] };
-  await one.organization.requestHsm({ ...apply, changedAtToken: false });
+  await interruptPinChange(one, secret, 'after the token');
   const lost = pin();
   const two = await start('two');
   // Supplying a wrong PIN keeps the pending credential.
@@ -294,4 +285,17 @@ it('leaves a usable PIN after concurrent PIN changes', async () => {
   await three.sessions.open(requester('admin'), PASSWORD);
   await sign(three);
   expect(pin()).not.toBe(TOKEN.pin);
+});
+
+it.each(['is pending', 'has finished'])('refuses a PIN change while a concurrent one %s', async (other) => {
+  const { one, secret } = await bootstrapped();
+  const change = () => changePin(one.organization, requester('admin'), access(secret), { changedAtToken: false });
+  const state = async () => [pin(), await credentialRows(store, 'alpha')];
+  let before: unknown;
+  one.afterHsm('prepare-pin', async () => {
+    await (other === 'is pending' ? interruptPinChange(one, secret, 'after the token') : change());
+    before = await state();
+  });
+  await expect(change()).rejects.toMatchObject({ data: { reason: 'pin_changed' } });
+  expect(await state()).toEqual(before);
 });

@@ -8,11 +8,8 @@ import { SharedPinMemory } from './shared-pin-memory.ts';
 
 const KEY = 'a key that is in no database';
 const PIN = pinFingerprint('0042', '48151623');
-let store: EmbeddedStore;
-beforeAll(async () => {
-  store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
-  await store.whenReady();
-});
+const store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
+beforeAll(() => store.whenReady());
 afterAll(() => store.close());
 beforeEach(() => store.query('TRUNCATE pin_logins'));
 

@@ -10,13 +10,10 @@ const options = {
   forgetSeconds: 3_600,
   forgiveSeconds: 36,
 };
-let store: EmbeddedStore;
+const store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
 let throttle: Throttle;
 
-beforeAll(async () => {
-  store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
-  await store.whenReady();
-});
+beforeAll(() => store.whenReady());
 beforeEach(() => store.query('DELETE FROM credential_failures'));
 beforeEach(() => {
   throttle = new Throttle(store, 'alpha', options);

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { KEY, restore, TestLog } from '../../../test/audit/audit-fixture.ts';
 import { metricOf, silent } from '../../../test/ledger/ledger-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import type { Store } from '../../adapters/store/store.ts';
 import { AuditCheck } from './audit-check.ts';
 
 async function openStore(): Promise<EmbeddedStore> {
@@ -12,11 +13,16 @@ async function openStore(): Promise<EmbeddedStore> {
   return store;
 }
 
+function checkOf(store: Store, clock: { now?: () => number } = {}): { check: AuditCheck; registry: Registry } {
+  const registry = new Registry();
+  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent, ...clock });
+  return { check, registry };
+}
+
 test('reports no faults for a growing log, and a fault for a changed entry until it is restored', async () => {
   const store = await openStore();
   const log = new TestLog();
-  const registry = new Registry();
-  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
+  const { check, registry } = checkOf(store);
   // A log without any signature counts as verified.
   expect(await check.verifyTail()).toBe(0);
   expect(await metricOf(registry, 'quorum_signer_audit_faults', {})).toBe(0);
@@ -59,8 +65,7 @@ test('sets the verified timestamp only after a full pass through the history', a
     log.checkpoint();
   }
   await restore(store, log.lines);
-  const registry = new Registry();
-  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
+  const { check, registry } = checkOf(store);
   const whole = () => metricOf(registry, 'quorum_signer_audit_verified_timestamp_seconds', {});
   expect(await check.verifyTail()).toBe(0);
   expect(await whole()).toBeUndefined();
@@ -76,15 +81,8 @@ test('drops the fault metric while the log cannot be verified, unless a fault wa
   log.entry('n1', '1');
   log.checkpoint();
   await restore(store, log.lines);
-  const registry = new Registry();
   let now = 0;
-  const check = new AuditCheck({
-    store,
-    publicKeys: () => [KEY.publicKey],
-    registry,
-    log: silent,
-    now: () => now,
-  });
+  const { check, registry } = checkOf(store, { now: () => now });
   const faultMetric = () => metricOf(registry, 'quorum_signer_audit_faults', {});
   expect(await check.verifyTail()).toBe(0);
   await store.query('ALTER TABLE audit_checkpoints RENAME TO elsewhere');
@@ -134,7 +132,7 @@ async function storeWithLongLog(): Promise<EmbeddedStore> {
 
 test('pauses longer while the event loop is busy', async () => {
   const store = await storeWithLongLog();
-  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent });
+  const { check } = checkOf(store);
   const others = setInterval(() => {
     for (const until = performance.now() + 3; performance.now() < until; );
   }, 1);
@@ -147,8 +145,7 @@ test('pauses longer while the event loop is busy', async () => {
 
 test('stops without finishing a running verification', async () => {
   const store = await storeWithLongLog();
-  const registry = new Registry();
-  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
+  const { check, registry } = checkOf(store);
   check.start();
   await new Promise((resolve) => setTimeout(resolve, 50));
   await check.stop();
@@ -158,7 +155,7 @@ test('stops without finishing a running verification', async () => {
 
 test('yields to the event loop during verification', async () => {
   const store = await storeWithLongLog();
-  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry: new Registry(), log: silent });
+  const { check } = checkOf(store);
   let turns = 0;
   const others = setInterval(() => (turns += 1), 1);
   expect(await check.verifyTail()).toBe(0);
@@ -206,8 +203,7 @@ const waitOptions = { timeout: 40_000, interval: 100 };
 describe('continuous verification', () => {
   const store = new EmbeddedStore('memory://', silent);
   const log = new TestLog();
-  const registry = new Registry();
-  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
+  const { check, registry } = checkOf(store);
   const faultMetric = () => metricOf(registry, 'quorum_signer_audit_faults', {});
   const run = async (sql: string) => {
     for (const statement of sql.split('; ')) await store.query(statement);
@@ -249,8 +245,7 @@ test('reports a missing checkpoint that is followed by later ones', async () => 
     log.entry('n1');
     log.checkpoint();
   }
-  const registry = new Registry();
-  const check = new AuditCheck({ store, publicKeys: () => [KEY.publicKey], registry, log: silent });
+  const { check } = checkOf(store);
   await restore(store, log.lines);
   expect(await check.verifyTail()).toBe(0);
   const before = log.lines.length;

@@ -1,29 +1,35 @@
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
+import { toBeHex } from 'ethers';
 import { pino } from 'pino';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { z } from 'zod';
 import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
+import { launchSigner, user } from '../../../test/signing/signer-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import type { Store } from '../../adapters/store/store.ts';
+import type { Caller } from '../../base/caller.ts';
 import type { RpcError } from '../../base/errors.ts';
 import type { LocalMethod } from '../../base/methods.ts';
-import { Scopes } from '../../base/scopes.ts';
-import { Signer } from '../signing/transactions/signer.ts';
+import type { Signer } from '../signing/transactions/signer.ts';
+import { approve, close } from '../signing/transfers/approvals.ts';
+import { transferBody } from '../signing/transfers/request.ts';
+import { transfer } from '../signing/transfers/transfer.ts';
 import { PolicyEngine } from './engine.ts';
 
 const log = pino({ level: 'silent' });
 const CONTRACT = `0x${'c0'.repeat(20)}`;
-const noRepair = { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 };
 
 /** Stand-in node that accepts everything, with free gas. */
 const chain: ChainClient = {
   call: async (method) => {
     if (method === 'eth_getBlockByNumber') return { gasLimit: '0x3938700' };
+    if (method === 'eth_estimateGas') return '0xffff';
+    if (method === 'eth_call') return toBeHex(1_000_000, 32);
     return method === 'eth_getBalance' ? '0xffffffffffffffffffffffff' : '0x0';
   },
   batch: async (calls): Promise<UpstreamResponse[]> => calls.map(() => ({ result: null })),
@@ -42,40 +48,27 @@ class TestGateway {
 
   constructor(store: Store, hsm: MemoryHsm, node: string) {
     this.hsm = hsm;
-    this.signer = new Signer({
-      config: { accounts: [hsm.account] } as never,
-      chainConfig: { chainId: 83210, genesisSha256: 'a', configHash: 'b' },
+    this.signer = launchSigner(hsm.account, {
       node,
-      organization: 'alpha',
       hsm,
       store,
       chain,
-      log,
       policies: new PolicyEngine(
         () => snapshot,
         () => now,
       ),
       onRefusal: (rule) => this.refusals.push(rule),
-      repair: noRepair,
       checkpoints: noCheckpoints,
     });
   }
 
   async start(): Promise<this> {
-    this.signer.start();
     await until(() => this.signer.status().databaseReady, undefined, 60_000);
     return this;
   }
 
   request(method: LocalMethod, params: unknown[], subject = 'alice'): Promise<unknown> {
-    const identity = {
-      kind: 'token' as const,
-      issuer: 'https://login.alpha.example',
-      subject,
-      scopes: new Scopes([]),
-      expiresAt: 1e15,
-    };
-    return this.signer.handle(method, params, { identity, rules: ['scope rpc://eth_*'] });
+    return this.signer.handle(method, params, { identity: user(subject), rules: ['scope rpc://eth_*'] });
   }
 
   transaction(value: bigint, changes: object = {}) {
@@ -300,6 +293,62 @@ describe('one gateway', () => {
       data: { reason: 'policies_not_loaded', retryable: true },
     });
     expect(sidecar.hsm.signed).toBe(signed);
+  });
+
+  describe('a transfer that needs approval', () => {
+    const as = (subject: string, idempotencyKey?: string): Caller => ({
+      identity: { ...user(subject), roles: ['approver'] },
+      rules: [],
+      idempotencyKey,
+    });
+    const pay = async (amount: string, caller: Caller): Promise<string> => {
+      const body = transferBody.parse({ token: CONTRACT, receiver: `0x${'0e'.repeat(20)}`, amount, wait: 0 });
+      return ((await transfer(sidecar.signer.context, body, caller)) as { id: string }).id;
+    };
+    /** The freeze check follows the vote and the lookup of the key, and precedes the account's lock. */
+    const beforeLock = (work: () => Promise<unknown>) =>
+      vi.spyOn(sidecar.signer.context.freezes, 'check').mockImplementationOnce(async () => void (await work()));
+    beforeEach(() => {
+      const approval = { above: '50', count: 1, roles: ['approver'] };
+      use({ name: 'tokens', everyone: true, tokens: [{ address: CONTRACT, approval }] });
+    });
+
+    test.each<[string, string, (id: string) => Promise<unknown>]>([
+      [
+        'it is withdrawn',
+        'withdrawn',
+        (id) => close(sidecar.signer.context, 'withdraw', id, as('ann'), { isAdministrator: false, reason: undefined }),
+      ],
+      [
+        'a vote is lost',
+        'awaiting_approval',
+        (id) => store.query('DELETE FROM approval_votes WHERE approval_id = $1', [id]),
+      ],
+    ])('is not signed if %s after the last approval', async (_, state, change) => {
+      const id = await pay('100', as('ann'));
+      const { signed } = sidecar.hsm;
+      beforeLock(() => change(id));
+      expect(await approve(sidecar.signer.context, id, as('ben'), 0).catch((error) => error.data)).toMatchObject({
+        state,
+      });
+      expect(sidecar.hsm.signed).toBe(signed);
+    });
+
+    test('is refused if a concurrent payment has taken its idempotency key', async () => {
+      beforeLock(() => pay('1', as('ann', 'order-1')));
+      expect((await failed(pay('100', as('ann', 'order-1')))).data.reason).toBe('idempotency_conflict');
+    });
+
+    test('is refused if its user has 1,000 pending requests', async () => {
+      await store.query(
+        `INSERT INTO approvals SELECT (jsonb_populate_record(a, jsonb_build_object('id', gen_random_uuid()))).*
+         FROM approvals a, generate_series(1, 998) WHERE id = $1`,
+        [await pay('100', as('cleo'))],
+      );
+      await pay('100', as('cleo'));
+      expect((await failed(pay('100', as('cleo')))).data.reason).toBe('too_many_approvals');
+      await pay('100', as('ann'));
+    });
   });
 });
 

@@ -6,12 +6,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { PolicyHistory } from './history.ts';
 
-let store: EmbeddedStore;
+const store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
 
-beforeAll(async () => {
-  store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
-  await store.whenReady();
-});
+beforeAll(() => store.whenReady());
 afterAll(() => store.close());
 
 const named = (name: string) => compilePolicies([policy.parse({ name, everyone: true })]);

@@ -251,8 +251,14 @@ describe('the database password', () => {
       secrets.push(secret);
     }
     expect(new Set(secrets).size).toBe(2);
+    const refuses = (problem: RegExp) =>
+      expect(provideKeys(config([], { keys: [], credentials }), log)).rejects.toThrow(problem);
+    writeFileSync(credentials.templateFile, '{}');
+    await refuses(/^CredentialsMissing: .*template\.json/);
+    writeFileSync(credentials.passwordFile, '\n');
+    await refuses(/^CredentialsMissing: .*password is empty/);
     rmSync(credentials.passwordFile);
-    await expect(provideKeys(config([], { keys: [], credentials }), log)).rejects.toThrow(/^CredentialsMissing: /);
+    await refuses(/^CredentialsMissing: .*ENOENT/);
   });
 
   test('encryption is compatible with the output of the jasypt 1.9.2 command', () => {

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer as createHttp, type Server } from 'node:http';
 import { Agent } from 'node:https';
+import { buffer } from 'node:stream/consumers';
 import { type TLSSocket, connect as tlsConnect } from 'node:tls';
 import type { GatewayConfigInput } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
@@ -40,9 +41,7 @@ class RecordingNode {
       response.writeHead(200).end('chain_head_block 7\n');
       return;
     }
-    const chunks: Buffer[] = [];
-    for await (const chunk of request) chunks.push(chunk as Buffer);
-    const body = JSON.parse(Buffer.concat(chunks).toString());
+    const body = JSON.parse((await buffer(request)).toString());
     const rpcResponse = (call: { id: unknown; method: string; params: unknown }) => {
       this.calls.push({ method: call.method, params: call.params });
       return { jsonrpc: '2.0', id: call.id, ...this.answer(call.method) };

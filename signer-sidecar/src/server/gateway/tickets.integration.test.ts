@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { createPublicClient, webSocket } from 'viem';
@@ -113,9 +114,7 @@ async function refusal(url: string): Promise<{ status: number; text: string }> {
   const socket = new WebSocket(url);
   socket.on('error', () => undefined);
   const [, response] = (await once(socket, 'unexpected-response')) as [unknown, IncomingMessage];
-  const chunks: Buffer[] = [];
-  for await (const chunk of response) chunks.push(chunk as Buffer);
-  return { status: response.statusCode!, text: Buffer.concat(chunks).toString() };
+  return { status: response.statusCode!, text: (await buffer(response)).toString() };
 }
 
 class TcpProxy {

@@ -1,15 +1,15 @@
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
-import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
+import { readySigner } from '../../../../test/signing/signer-fixture.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import type { LocalMethod } from '../../../base/methods.ts';
 import { Scopes } from '../../../base/scopes.ts';
 import { PolicyEngine } from '../../policies/engine.ts';
-import { Signer } from '../transactions/signer.ts';
+import type { Signer } from '../transactions/signer.ts';
 
 const log = pino({ level: 'silent' });
 const hsm = new MemoryHsm(51);
@@ -30,23 +30,15 @@ let signer: Signer;
 
 beforeAll(async () => {
   store = new EmbeddedStore('memory://', log);
-  signer = new Signer({
-    config: { accounts: [hsm.account] } as never,
-    chainConfig: { chainId: 83210, genesisSha256: 'a', configHash: 'b' },
-    node: 'n1',
-    organization: 'alpha',
+  signer = await readySigner(hsm.account, {
     hsm,
     store,
     chain,
-    log,
     policies: new PolicyEngine(() => snapshot),
-    repair: { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 },
     onForeign: (_, count) => {
       foreign += count;
     },
   });
-  signer.start();
-  await until(() => signer.status().databaseReady);
 });
 afterAll(async () => {
   await signer.stop();

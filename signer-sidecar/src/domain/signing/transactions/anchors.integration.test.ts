@@ -10,28 +10,21 @@ import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
 import { TestLog } from '../../../../test/audit/audit-fixture.ts';
 import { TestChain } from '../../../../test/gateway/gateway-fixture.ts';
+import { readySigner, user } from '../../../../test/signing/signer-fixture.ts';
 import { makeTestToken } from '../../../../test/token/softhsm-fixture.ts';
 import { type ChainClient, Upstream } from '../../../adapters/geth/upstream.ts';
 import { startHsm } from '../../../adapters/hsm/client.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import type { Store } from '../../../adapters/store/store.ts';
 import { RpcError } from '../../../base/errors.ts';
-import type { Identity } from '../../../base/identity.ts';
-import { Scopes } from '../../../base/scopes.ts';
 import { type CheckpointKey, serviceCheckpointKey } from '../../audit/checkpoints.ts';
 import { exportAudit } from '../../audit/export.ts';
-import { Signer, type SignerParts } from './signer.ts';
+import type { Signer, SignerParts } from './signer.ts';
 
 const log = pino({ level: 'silent' });
 const never = 1e9;
 const repair = { intervalMs: never, graceSeconds: never, resendSeconds: never, giveUpSeconds: never };
-const alice: Identity = {
-  kind: 'token',
-  issuer: 'https://login.alpha.example',
-  subject: 'alice',
-  scopes: new Scopes([]),
-  expiresAt: 1e15,
-};
+const alice = user('alice');
 
 let store: Store;
 let directory: string;
@@ -63,21 +56,16 @@ async function startSigner(changes: Partial<SignerParts> = {}, config: object = 
   seed += 1;
   const hsm = new MemoryHsm(seed);
   const retired = { name: 'old', address: `0x${'0d'.repeat(19)}${seed}`, keyId: '02', retired: true };
-  const signer = new Signer({
+  const signer = await readySigner(hsm.account, {
     config: { accounts: [hsm.account, retired], ...config } as never,
-    chainConfig: { chainId: 83210, genesisSha256: 'a', configHash: 'b' },
     node: `n${seed}`,
-    organization: 'alpha',
     hsm,
     store,
     chain,
-    log,
     repair,
     checkpoints: { everyEntries: 1, everySeconds: 0, pollMs: 20 },
     ...changes,
   });
-  signer.start();
-  await until(() => signer.status().databaseReady);
   const ask = (method: Parameters<Signer['handle']>[0], params: unknown) =>
     signer.handle(method, params, { identity: alice, rules: ['scope rpc://eth_*'] });
   return { hsm, retired, signer, ask };

@@ -3,6 +3,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
 import { CHAIN_ID, TestChain } from '../../../../test/gateway/gateway-fixture.ts';
+import { launchSigner } from '../../../../test/signing/signer-fixture.ts';
 import { type ChainClient, Upstream, type UpstreamResponse } from '../../../adapters/geth/upstream.ts';
 import type { HsmClient } from '../../../adapters/hsm/types.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
@@ -10,12 +11,11 @@ import type { Identity } from '../../../base/identity.ts';
 import { Scopes } from '../../../base/scopes.ts';
 import { signTransaction } from '../../accounts/sign.ts';
 import { defaultRepair, type RepairReport } from './repair.ts';
-import { Signer, type SignerParts } from './signer.ts';
+import type { Signer, SignerParts } from './signer.ts';
 
 const log = pino({ level: 'silent' });
 const receiver = `0x${'22'.repeat(20)}`;
 const identity: Identity = { kind: 'token', issuer: 'i', subject: 's', scopes: new Scopes([]), expiresAt: 1e15 };
-const chainConfig = { chainId: CHAIN_ID, genesisSha256: 'a', configHash: 'b' };
 
 class FaultyChain implements ChainClient {
   readonly #upstream: Upstream;
@@ -93,23 +93,8 @@ const callbacks = {
 };
 
 const start = (changes: Partial<SignerParts> = {}) => {
-  const config = { accounts: [hsm.account] } as never;
   const repair = { intervalMs: 100, graceSeconds: 0.3, resendSeconds: 1, giveUpSeconds: 2 };
-  const started = new Signer({
-    config,
-    chainConfig,
-    node: 'n1',
-    organization: 'alpha',
-    hsm,
-    store,
-    chain,
-    log,
-    repair,
-    ...callbacks,
-    ...changes,
-  });
-  started.start();
-  return started;
+  return launchSigner(hsm.account, { hsm, store, chain, repair, ...callbacks, ...changes });
 };
 
 beforeEach(async () => {

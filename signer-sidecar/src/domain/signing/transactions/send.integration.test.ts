@@ -5,6 +5,7 @@ import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
 import { CHAIN_ID, TestChain } from '../../../../test/gateway/gateway-fixture.ts';
+import { readySigner } from '../../../../test/signing/signer-fixture.ts';
 import { type ChainClient, Upstream } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import { endTransaction, markFollowed } from '../../../adapters/store/transactions.ts';
@@ -12,12 +13,11 @@ import { privacyUnavailable, upstreamUnavailable } from '../../../base/errors.ts
 import { Scopes } from '../../../base/scopes.ts';
 import { signTransaction } from '../../accounts/sign.ts';
 import { KnownNode, Nodes } from '../../forward/nodes.ts';
-import { Signer, type SignerParts } from './signer.ts';
+import type { Signer, SignerParts } from './signer.ts';
 
 const log = pino({ level: 'silent' });
 const receiver = `0x${'33'.repeat(20)}`;
 const identity = { kind: 'token' as const, issuer: 'i', subject: 's', scopes: new Scopes([]), expiresAt: 1e15 };
-const calm = { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 };
 const busy = { intervalMs: 100, graceSeconds: 0.2, resendSeconds: 1, giveUpSeconds: 60 };
 
 let evm: TestChain;
@@ -69,24 +69,17 @@ afterEach(async () => {
 });
 
 async function start(node: string, parts: Partial<SignerParts> = {}): Promise<Signer> {
-  const signer = new Signer({
-    config: { accounts: [hsm.account] } as never,
-    chainConfig: { chainId: CHAIN_ID, genesisSha256: 'a', configHash: 'b' },
+  const signer = await readySigner(hsm.account, {
     node,
-    organization: 'alpha',
     hsm,
     store,
     chain: upstream,
-    log,
-    repair: calm,
     onForeign: (_, count) => {
       foreign += count;
     },
     ...parts,
   });
   signers.push(signer);
-  signer.start();
-  await until(() => signer.status().databaseReady);
   return signer;
 }
 

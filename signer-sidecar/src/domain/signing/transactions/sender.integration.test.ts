@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { type ChainClient, Upstream } from '../../../adapters/geth/upstream.ts';
 import { KnownNode } from '../../forward/nodes.ts';
@@ -25,9 +26,7 @@ let requests: number;
 
 beforeAll(async () => {
   server = createServer(async (request, response) => {
-    const chunks: Buffer[] = [];
-    for await (const chunk of request) chunks.push(chunk as Buffer);
-    const body = Buffer.concat(chunks);
+    const body = await buffer(request);
     requests += 1;
     if (body.length > limit) {
       response.writeHead(413).end('content length too large');

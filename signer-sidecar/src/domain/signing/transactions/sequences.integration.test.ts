@@ -5,6 +5,7 @@ import { Transaction, toQuantity } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { MemoryHsm, noCheckpoints } from '../../../../test/accounts/memory-hsm-fixture.ts';
+import { readySigner } from '../../../../test/signing/signer-fixture.ts';
 import { type ChainClient, UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import type { Caller } from '../../../base/caller.ts';
@@ -13,7 +14,7 @@ import { Scopes } from '../../../base/scopes.ts';
 import { PolicyEngine } from '../../policies/engine.ts';
 import { transferBody } from '../transfers/request.ts';
 import { transfer } from '../transfers/transfer.ts';
-import { Signer } from './signer.ts';
+import type { Signer } from './signer.ts';
 
 const log = pino({ level: 'silent' });
 const store = new EmbeddedStore('memory://', log);
@@ -49,20 +50,16 @@ async function setUp(gasPrice: bigint) {
     throw new RpcError(-32000, 'no session', { reason: 'session_invalid', action: 'Open a session.' });
   };
   async function start(accounts: object[]): Promise<Signer> {
-    const signer = new Signer({
-      ...{ node: `n${seed}-${accounts.length}`, organization: 'alpha', hsm, store, chain, log },
+    const signer = await readySigner(hsm.account, {
+      ...{ node: `n${seed}-${accounts.length}`, hsm, store, chain },
       config: { accounts } as never,
-      chainConfig: { chainId: 83210, genesisSha256: 'a', configHash: 'b' },
       policies: new PolicyEngine(() =>
         compilePolicies([policy.parse({ name: 'all', everyone: true, ...state.rules })]),
       ),
       authorizers: [{ authorize }],
-      repair: { intervalMs: 1e6, graceSeconds: 1e6, resendSeconds: 1e6, giveUpSeconds: 1e6 },
       checkpoints: noCheckpoints,
     });
     onTestFinished(() => signer.stop());
-    signer.start();
-    await until(() => signer.status().databaseReady, undefined, 60_000);
     return signer;
   }
   const identity = { kind: 'token' as const, issuer: 'https://login.alpha.example', subject: `user-${seed}` };

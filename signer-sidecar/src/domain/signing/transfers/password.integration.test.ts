@@ -1,13 +1,13 @@
-import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../../test/accounts/memory-hsm-fixture.ts';
+import { readySigner } from '../../../../test/signing/signer-fixture.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../../adapters/store/embedded.ts';
 import type { AccessProof, Caller } from '../../../base/caller.ts';
 import { invalidRequest } from '../../../base/errors.ts';
 import { Scopes } from '../../../base/scopes.ts';
-import { Signer } from '../transactions/signer.ts';
+import type { Signer } from '../transactions/signer.ts';
 import { transferBody } from './request.ts';
 import { transfer } from './transfer.ts';
 
@@ -20,15 +20,10 @@ let signer: Signer;
 
 beforeAll(async () => {
   store = new EmbeddedStore('memory://', log);
-  signer = new Signer({
-    config: { accounts: [hsm.account] } as never,
-    chainConfig: { chainId: 83210, genesisSha256: 'a', configHash: 'b' },
-    node: 'n1',
-    organization: 'alpha',
+  signer = await readySigner(hsm.account, {
     hsm,
     store,
     chain,
-    log,
     authorizers: [
       {
         authorize: ({ access }) => {
@@ -38,8 +33,6 @@ beforeAll(async () => {
       },
     ],
   });
-  signer.start();
-  await until(() => signer.status().databaseReady, undefined, 60_000);
 });
 afterAll(async () => {
   await signer.stop();
