@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { CHECK_DESTINATION_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/destination-checks.ts';
+import { getField, getIfExists, getItems, kubectlWithin, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -40,10 +41,8 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
   let emergency: string[] = [];
   let stored: string;
 
-  const get = async (kind: string, name: string): Promise<Live | undefined> => {
-    const { stdout } = await cluster.kubectl(['get', kind, name, '-n', NAMESPACE, '--ignore-not-found', '-o', 'json']);
-    return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as Live);
-  };
+  const get = async (kind: string, name: string): Promise<Live | undefined> =>
+    getIfExists<Live>(cluster, [kind, name, '-n', NAMESPACE]);
   const volumeOf = async (claim: string): Promise<string> => {
     const { volumeName } = (await get('pvc', claim))!.spec;
     const { spec } = (await get('pv', volumeName))!;
@@ -151,8 +150,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
       const [before] = await readdir(stored);
       const due = new Date(Date.now() + 60_000);
       const schedule = `${due.getUTCMinutes()} ${due.getUTCHours()} * * *`;
-      const patch = JSON.stringify({ spec: { schedule } });
-      await cluster.kubectl(['patch', 'quorumbackup', NAME, '-n', NAMESPACE, '--type=merge', '-p', patch]);
+      await mergePatch(cluster, ['quorumbackup', NAME, '-n', NAMESPACE], { spec: { schedule } });
       const last = async () => (await get('quorumbackup', NAME))!.status.lastBackup;
       await expect.poll(async () => (await last()).name, { timeout: 300_000, interval: 1_000 }).not.toBe(before);
       const { name, time, verified } = await last();
@@ -262,8 +260,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
       await applyManifests(cluster, [{ ...created, spec: { ...created.spec, ...chainData } }]);
       const label = `app.kubernetes.io/instance=${name}`;
       const running = async () => {
-        const { stdout } = await cluster.kubectl(['get', 'pods', '-n', NAMESPACE, '-l', label, '-o', 'json']);
-        const { items } = JSON.parse(stdout) as { items: Live[] };
+        const items = await getItems<Live>(cluster, ['pods', '-n', NAMESPACE, '-l', label]);
         return items.find(({ status }) => status.initContainerStatuses?.some(({ state }: Live) => state.running))
           ?.metadata.name;
       };
@@ -293,11 +290,11 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
     emergency = await declareEmergency(cluster, 'backups are copied out');
     const pod = ['pod/read-backups', '-n', NAMESPACE];
     onTestFinished(async () => void (await cluster.kubectl(['delete', ...pod, '--ignore-not-found'])));
-    const path = 'jsonpath={.spec.containers[?(@.name=="geth")].image}';
-    const { stdout: image } = await cluster.kubectl(['get', 'pod', `${NODE}-0`, '-n', NAMESPACE, '-o', path]);
+    const path = '{.spec.containers[?(@.name=="geth")].image}';
+    const image = await getField(cluster, ['pod', `${NODE}-0`, '-n', NAMESPACE], path);
     const example = await readFile(join(REPOSITORY, 'examples', 'read-backups.yaml'), 'utf8');
     await cluster.kubectl(['apply', '-f', '-', ...RESPONDER], { input: example.replaceAll('QUORUM_IMAGE', image) });
-    await cluster.kubectl(['wait', '--for=condition=Ready', ...pod, '--timeout=60s'], { timeoutMs: 90_000 });
+    await kubectlWithin(cluster, 60, ['wait', '--for=condition=Ready', ...pod]);
     const from = `${NAMESPACE}/read-backups:/backups/${CONSORTIUM}/alpha/${NAME}`;
     const copied = join(folder, 'copied');
     await cluster.kubectl(['cp', from, copied, ...RESPONDER], { timeoutMs: 90_000 });

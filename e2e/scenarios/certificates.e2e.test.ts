@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
 import { certificatesOf, issuedBy, shortFingerprint } from '@quorum-operator/operator/domain/pki/inspect.ts';
+import { getIfExists, getItems, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { type Images, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { KINDS, organizationCa, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -41,26 +42,15 @@ describe.skipIf(!runsSlowScenarios())(
     /** Expiry of the database's first five-minute certificate. */
     let firstShortExpiry = new Date(0);
 
-    const get = async (kind: string, name: string, namespace = alpha): Promise<Live | undefined> => {
-      const { stdout } = await cluster.kubectl([
-        'get',
-        kind,
-        name,
-        '-n',
-        namespace,
-        '--ignore-not-found',
-        '-o',
-        'json',
-      ]);
-      return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as Live);
-    };
+    const get = async (kind: string, name: string, namespace = alpha): Promise<Live | undefined> =>
+      getIfExists<Live>(cluster, [kind, name, '-n', namespace]);
     const leaf = async (secret: string) => textOf(await get('secret', secret), 'tls.crt');
     const annotate = (kind: string, name: string, ...words: string[]) =>
       cluster.kubectl(['annotate', kind, name, '-n', alpha, '--overwrite', ...words]);
     const setTrustSpread = async (seconds: number) => {
       const deployment = ['deployment/quorum-operator', '-n', OPERATOR_NAMESPACE];
       await cluster.kubectl(['set', 'env', ...deployment, `TRUST_SPREAD_SECONDS=${seconds}`]);
-      await cluster.kubectl(['rollout', 'status', ...deployment, '--timeout=120s'], { timeoutMs: 150_000 });
+      await kubectlWithin(cluster, 120, ['rollout', 'status', ...deployment]);
     };
     const uidAndRestarts = async (pod: string) => {
       const { metadata, status } = (await get('pod', pod))!;
@@ -260,8 +250,7 @@ describe.skipIf(!runsSlowScenarios())(
     }, 1_200_000);
 
     test('every resource reports valid certificates and their expiry dates', async () => {
-      const { stdout } = await cluster.kubectl(['get', KINDS, '-A', '-o', 'json']);
-      for (const { kind, metadata, spec, status } of (JSON.parse(stdout) as { items: Live[] }).items) {
+      for (const { kind, metadata, spec, status } of await getItems<Live>(cluster, [KINDS, '-A'])) {
         const name = `${kind} ${metadata.name}`;
         const valid = status.conditions.find(({ type }: Live) => type === 'CertificatesValid');
         expect(valid, name).toMatchObject({ status: 'True', reason: 'CertificatesValid' });

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { waitForCrds } from '@quorum-operator/common/test/established-crds.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { PROBE_REQUEST_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/ingress-probe.ts';
+import { getField, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images, imageOf, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -163,8 +164,7 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     directory = await mkdtemp(join(tmpdir(), 'checklist-'));
     const pod = ['get', 'pod', 'delta-validator-0', '-n', DELTA_NAMESPACE, '-o'];
     kubeNode = await kubectl(...pod, 'jsonpath={.spec.nodeName}');
-    const label = 'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/region}';
-    region = await kubectl('get', 'node', kubeNode, '-o', label);
+    region = await getField(cluster, ['node', kubeNode], '{.metadata.labels.topology\\.kubernetes\\.io/region}');
   }, 900_000);
 
   // Undo all faults so that they do not affect the next scenario.
@@ -230,7 +230,7 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     await patchJurisdictions('add', [region]);
     repairs.push(() => patchJurisdictions('remove'));
     const attest = (attestations: object[] | null) =>
-      kubectl('patch', 'consortium', CONSORTIUM, '--type=merge', '-p', JSON.stringify({ spec: { attestations } }));
+      mergePatch(cluster, ['consortium', CONSORTIUM], { spec: { attestations } });
     await attest([ALERTS_ATTESTATION]);
     repairs.push(() => attest(null));
     await applyManifests(cluster, [RULES_KIND]);
@@ -334,8 +334,8 @@ describe.skipIf(!hasCluster())("the example's checklist on a real cluster", () =
     'an HSM-signed report verifies with only the file and the public key, and fails after one changed byte',
     async () => {
       const file = (name: string) => join(directory, name);
-      const address = await kubectl('get', 'pod', 'alpha-validator-0', '-n', ALPHA, '-o', 'jsonpath={.status.podIP}');
-      const ca = await kubectl('get', 'cm', 'organization-ca', '-n', ALPHA, '-o', 'jsonpath={.data.ca\\.crt}');
+      const address = await getField(cluster, ['pod', 'alpha-validator-0', '-n', ALPHA], '{.status.podIP}');
+      const ca = await getField(cluster, ['cm', 'organization-ca', '-n', ALPHA], '{.data.ca\\.crt}');
       const token = await issuers.get('alpha')!.token('auditor', 'reports:sign');
       await writeFile(file('ca.crt'), ca);
       await writeFile(file('token'), token, { mode: 0o600 });

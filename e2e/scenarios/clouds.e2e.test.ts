@@ -1,4 +1,5 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -26,10 +27,7 @@ describe.skipIf(!runsSlowScenarios())(
       return applyManifests(cluster, [{ apiVersion: 'v1', kind: 'Secret', metadata, stringData }]);
     };
     /** Tessera reads its credentials only at startup. */
-    const restart = () =>
-      cluster.kubectl(['delete', 'pod', `${tessera.name}-0`, '-n', tessera.namespace, '--timeout=120s'], {
-        timeoutMs: 150_000,
-      });
+    const restart = () => kubectlWithin(cluster, 120, ['delete', 'pod', `${tessera.name}-0`, '-n', tessera.namespace]);
     const waitForKeysCondition = (message: RegExp) =>
       expect.poll(() => conditionOf(cluster, tessera, 'KeysAvailable'), POLL_OPTIONS).toMatch(message);
 
@@ -86,7 +84,7 @@ describe.skipIf(!runsSlowScenarios())(
       await login('azure');
       await restart();
       const ready = ['wait', `tesseranode/${tessera.name}`, '-n', tessera.namespace, '--for=condition=Ready'];
-      await cluster.kubectl([...ready, '--timeout=150s'], { timeoutMs: 180_000 });
+      await kubectlWithin(cluster, 150, ready);
       await waitForKeysCondition(/^True /);
       const { keys, publicKeys } = await statusOf(cluster, tessera);
       expect(publicKeys).toEqual(clouds.keys.map(({ vault }) => vault.publicKey));

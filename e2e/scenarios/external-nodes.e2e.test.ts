@@ -1,7 +1,9 @@
 import { basename } from 'node:path';
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
+import { getField, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { CHAIN_ID, LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -181,8 +183,9 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       // Each half has its own rollout lock. Trigger a validator restart in both at once.
       const first = await Promise.all([west, east].map((network) => podOf(cluster, network, 'one')));
       for (const network of [west, east]) {
-        const patch = JSON.stringify({ spec: { logging: { verbosity: 2 } } });
-        await cluster.kubectl(['patch', 'quorumnode', 'one', '-n', namespaceOf(network), '--type=merge', '-p', patch]);
+        await mergePatch(cluster, ['quorumnode', 'one', '-n', namespaceOf(network)], {
+          spec: { logging: { verbosity: 2 } },
+        });
       }
       let [mostDown, waited] = [0, false];
       await poll(
@@ -201,11 +204,9 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
   },
 );
 
-const hex = (number: number) => `0x${number.toString(16)}`;
-
 async function adopted(cluster: Cluster, network: SmallNetwork, node: string): Promise<object | undefined> {
-  const path = 'jsonpath={.status.conditions[?(@.type=="DataAdopted")]}';
-  const { stdout } = await cluster.kubectl(['get', 'quorumnode', node, '-n', namespaceOf(network), '-o', path]);
+  const path = '{.status.conditions[?(@.type=="DataAdopted")]}';
+  const stdout = await getField(cluster, ['quorumnode', node, '-n', namespaceOf(network)], path);
   return stdout === '' ? undefined : (JSON.parse(stdout) as object);
 }
 
@@ -225,8 +226,7 @@ async function podOf(cluster: Cluster, network: SmallNetwork, node: string) {
 async function waitForField(cluster: Cluster, network: SmallNetwork, object: string, path: string): Promise<string> {
   let text = '';
   const arrived = async () => {
-    const get = ['get', object, '-n', namespaceOf(network), '-o', `jsonpath=${path}`];
-    text = (await cluster.kubectl(get)).stdout;
+    text = await getField(cluster, [object, '-n', namespaceOf(network)], path);
     return text !== '';
   };
   await poll(arrived, { timeoutMs: 120_000, everyMs: 1_000, what: `${object} to have ${path}` });

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getIfExists, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, EXAMPLE, type Images } from '@quorum-operator/tools/demo/install.ts';
 import { waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -34,10 +35,8 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
   /** UID of the node's pod before the first manual addition. */
   let podSinceAdditions: string | undefined;
 
-  const get = async (kind: string, name: string, namespace = NAMESPACE): Promise<Live | undefined> => {
-    const { stdout } = await cluster.kubectl(['get', kind, name, '-n', namespace, '--ignore-not-found', '-o', 'json']);
-    return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as Live);
-  };
+  const get = async (kind: string, name: string, namespace = NAMESPACE): Promise<Live | undefined> =>
+    getIfExists<Live>(cluster, [kind, name, '-n', namespace]);
   const reasonOf = async (name: string, namespace = NAMESPACE) => {
     const node = await get('quorumnode', name, namespace);
     const ready = node?.status?.conditions?.find(({ type }: { type: string }) => type === 'Ready');
@@ -177,9 +176,7 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
 
   test('recreates a deleted StatefulSet and its pod on the same volume', async () => {
     const [volume, pod] = [await get('persistentvolumeclaim', `data-${NODE}-0`), await podUid()];
-    await cluster.kubectl(['delete', 'statefulset', NODE, '-n', NAMESPACE, '--wait=true', '--timeout=240s'], {
-      timeoutMs: 270_000,
-    });
+    await kubectlWithin(cluster, 240, ['delete', 'statefulset', NODE, '-n', NAMESPACE, '--wait=true']);
     await expect.poll(async () => (await podUid()) ?? pod, { timeout: 240_000, interval: 1_000 }).not.toBe(pod);
     await ready();
     expect((await get('persistentvolumeclaim', `data-${NODE}-0`))?.metadata.uid).toBe(volume!.metadata.uid);
@@ -354,9 +351,7 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
         const index = (consortium.spec.validators as { node: string }[]).findIndex(({ node }) => node === name);
         const patch = JSON.stringify([{ op: 'remove', path: `/spec/validators/${index}` }]);
         await cluster.kubectl(['patch', 'consortium', 'demo', '--type=json', '-p', patch]);
-        await cluster.kubectl(['delete', 'quorumnode', name, '-n', NAMESPACE, '--wait=true', '--timeout=120s'], {
-          timeoutMs: 150_000,
-        });
+        await kubectlWithin(cluster, 120, ['delete', 'quorumnode', name, '-n', NAMESPACE, '--wait=true']);
         expect(await validators()).toHaveLength(4);
         expect(await get('secret', `${name}-nodekey`)).toBeDefined();
         await ready();

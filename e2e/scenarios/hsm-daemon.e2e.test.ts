@@ -5,6 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { type CheckReport, HOLD_KEYS_ANNOTATION } from '@quorum-operator/common/contracts/signer-check.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, EXAMPLE, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { applyExample, CONSORTIUM, organizationCa } from '@quorum-operator/tools/demo/network.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
@@ -42,9 +43,7 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an HSM wit
   const check = (...flags: string[]) =>
     quorum(cluster, 'signer', 'check', '--signer', SIGNER, '-n', NAMESPACE, ...flags);
   const ready = (resource: string) =>
-    cluster.kubectl(['wait', resource, '-n', NAMESPACE, '--for=condition=Ready', '--timeout=420s'], {
-      timeoutMs: 450_000,
-    });
+    kubectlWithin(cluster, 420, ['wait', resource, '-n', NAMESPACE, '--for=condition=Ready']);
   const send = () => sendTransactions(cluster, images, issuer, [{ user: 'alice', node: NODE, count: 1 }]);
 
   beforeAll(async () => {

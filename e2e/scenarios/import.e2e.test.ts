@@ -1,8 +1,9 @@
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { extraData, ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField, kubectlWithin, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images, namespace as namespaceManifest } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, CONSORTIUM, jwksConfigMap } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -12,7 +13,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { deploymentSigner } from '../src/scenario/deployment-signer.ts';
 import { ExistingNetwork, type NetworkShape } from '../src/scenario/existing-network.ts';
 import { callGethBatch } from '../src/scenario/geth-rpc.ts';
-import { quorumInProcessNetwork } from '../src/scenario/kubectl-quorum.ts';
 import { createHostVolume } from '../src/scenario/old-node.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { type Outside, openOutside } from '../src/scenario/outside.ts';
@@ -76,9 +76,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
   const volumeOf = (name: string) => `${MOVED.name}-${name}`;
   const waitForReason = (node: string, reason: string) => {
     const ready = `--for=jsonpath={.status.conditions[?(@.type=="Ready")].reason}=${reason}`;
-    return cluster.kubectl(['wait', `quorumnode/${node}`, '-n', namespace, ready, '--timeout=180s'], {
-      timeoutMs: 210_000,
-    });
+    return kubectlWithin(cluster, 180, ['wait', `quorumnode/${node}`, '-n', namespace, ready]);
   };
   const blocksPass = async (count: number) => {
     const from = await old.head();
@@ -107,14 +105,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
 
   /** Adds a member while the block period is undeclared. It must report the cause, and sync once the field is back. */
   async function withoutBlockPeriod(declare: () => Promise<unknown>): Promise<void> {
-    await cluster.kubectl([
-      'patch',
-      'consortium',
-      MOVED.name,
-      '--type=merge',
-      '-p',
-      '{"spec":{"geth":{"blockPeriodSeconds":null}}}',
-    ]);
+    await mergePatch(cluster, ['consortium', MOVED.name], { spec: { geth: { blockPeriodSeconds: null } } });
     await applyManifests(cluster, [validator(MOVED, 'new-member', { role: 'Member' })]);
     await waitForReason('new-member', 'BlocksRejected');
     await declare();
@@ -139,14 +130,8 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
     await expect.poll(() => old.head(), { timeout: 60_000, interval: 1_000 }).toBeGreaterThanOrEqual(0);
     const stopLoad = old.load(shape.chainId);
     await blocksPass(12);
-    const [out, commandLine] = [join(old.folder, 'plan'), join(old.folder, 'cmdline')];
-    await writeFile(commandLine, ['geth', ...old.validators[0]!.args].join('\0'));
-    const planned = await quorumInProcessNetwork(
-      outside.pid,
-      ...['import', 'plan', ...old.validators.flatMap(({ url }) => ['--rpc', url])],
-      ...['--genesis', old.member.genesisFile, '--command-line', commandLine, '--out', out, '-o', 'json'],
-      ...['--name', MOVED.name, '--organization', MOVED.organization, '--environment', 'Development'],
-    );
+    const out = join(old.folder, 'plan');
+    const planned = await old.plan(MOVED, out);
     expect(planned.code, planned.stdout + planned.stderr).toBe(0);
     const plan = JSON.parse(planned.stdout);
     nodes = plan.nodes;
@@ -155,12 +140,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
     const apply = (file: string) => cluster.kubectl(['apply', '--server-side', '-f', file]);
     for (const file of (await readdir(out)).filter((name) => name.startsWith('00-')).sort())
       await apply(join(out, file));
-    await cluster.kubectl(
-      ['wait', `consortium/${MOVED.name}`, '--for=jsonpath={.status.genesis.sha256}', '--timeout=90s'],
-      {
-        timeoutMs: 120_000,
-      },
-    );
+    await kubectlWithin(cluster, 90, ['wait', `consortium/${MOVED.name}`, '--for=jsonpath={.status.genesis.sha256}']);
     expect(JSON.stringify(plan.steps)).toContain('miner_setRecommitInterval');
     for (const node of old.validators)
       await old.ask([{ method: 'miner_setRecommitInterval', params: [600_000] }], node);
@@ -222,14 +202,11 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
     // One signer name per network, because users are enrolled once per signer name.
     const name = `signer-${shape.chainId}`;
     await applyManifests(cluster, [{ ...deploymentSigner, metadata: { name, namespace } }]);
-    await cluster.kubectl(['wait', `hsmsigner/${name}`, '-n', namespace, '--for=condition=Ready', '--timeout=300s'], {
-      timeoutMs: 330_000,
-    });
+    await kubectlWithin(cluster, 300, ['wait', `hsmsigner/${name}`, '-n', namespace, '--for=condition=Ready']);
     const [receipt] = await sendTransactions(cluster, images, issuer, [
       { user: 'alice', node: name, signer: name, count: 1 },
     ]);
-    const path = 'jsonpath={.status.accounts[0].address}';
-    const { stdout: account } = await cluster.kubectl(['get', 'hsmsigner', name, '-n', namespace, '-o', path]);
+    const account = await getField(cluster, ['hsmsigner', name, '-n', namespace], '{.status.accounts[0].address}');
     const mined = async () => (await old.ask([{ method: 'eth_getTransactionReceipt', params: [receipt!.hash] }]))[0];
     await expect.poll(mined).toMatchObject({ status: '0x1', from: account.toLowerCase() });
   }, 600_000);

@@ -6,6 +6,7 @@ import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { kubectlWithin, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images, namespace as namespaceManifest } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, CONSORTIUM, jwksConfigMap } from '@quorum-operator/tools/demo/network.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
@@ -138,12 +139,9 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum())(
 
       const podUid = async () => (await get<{ metadata: { uid: string } }>('pod', 'member-0')).metadata.uid;
       const before = await podUid();
-      const patch = JSON.stringify({ spec: { logging: { verbosity: 2 } } });
-      await cluster.kubectl(['patch', 'quorumnode', 'member', '-n', namespace, '--type=merge', '-p', patch]);
+      await mergePatch(cluster, ['quorumnode', 'member', '-n', namespace], { spec: { logging: { verbosity: 2 } } });
       await expect.poll(() => podUid().catch(() => before), POLL).not.toBe(before);
-      await cluster.kubectl(['wait', 'pod/member-0', '-n', namespace, '--for=condition=Ready', '--timeout=180s'], {
-        timeoutMs: 210_000,
-      });
+      await kubectlWithin(cluster, 180, ['wait', 'pod/member-0', '-n', namespace, '--for=condition=Ready']);
       await waitForNodesReady(cluster, LONE, ['member']);
       const head = Number(await askBridge('eth_blockNumber'));
       await expect.poll(() => blockNumber(cluster, LONE, 'member'), POLL).toBeGreaterThan(head);

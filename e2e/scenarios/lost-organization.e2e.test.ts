@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, jwksConfigMap, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -79,8 +80,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     }, 1_200_000);
 
     async function consortiumReadyText(): Promise<string> {
-      const path = 'jsonpath={range .status.conditions[?(@.type=="Ready")]}{.reason} {.message}{end}';
-      return (await cluster.kubectl(['get', 'consortium', CONSORTIUM, '-o', path])).stdout;
+      const path = '{range .status.conditions[?(@.type=="Ready")]}{.reason} {.message}{end}';
+      return getField(cluster, ['consortium', CONSORTIUM], path);
     }
     async function lastProposer(): Promise<string> {
       const [pod, params] = ['bravo-validator-0', ['latest', false]];

@@ -1,6 +1,7 @@
 /** Ordinary kubectl commands that must not cost a network of one validator its chain. */
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
@@ -51,16 +52,11 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum())(
     const disappear = (...objects: string[]) =>
       expect.poll(() => kubectl('get', ...objects, '--ignore-not-found', '-o', 'name'), POLL).toBe('');
     const lease = async (path: string): Promise<string> =>
-      (
-        await cluster.kubectl([
-          'get',
-          'leases',
-          '-A',
-          `--field-selector=metadata.name=rollout-${NETWORK.name}`,
-          '-o',
-          `jsonpath={.items[*]${path}}`,
-        ])
-      ).stdout;
+      getField(
+        cluster,
+        ['leases', '-A', `--field-selector=metadata.name=rollout-${NETWORK.name}`],
+        `{.items[*]${path}}`,
+      );
     const firstBlock = async (name: string) =>
       (await callNode<{ hash: string }>(cluster, NETWORK, name, 'eth_getBlockByNumber', ['0x1', false])).hash;
 

@@ -7,6 +7,7 @@ import type { Manifest } from '@quorum-operator/cli/export/folder.ts';
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField, getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { curlCommand, proxyCommand, workstationFiles } from '@quorum-operator/tools/demo/commands.ts';
 import { deployToken } from '@quorum-operator/tools/demo/contracts.ts';
 import { EXAMPLE, type Images, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
@@ -35,21 +36,10 @@ import { writesSince } from '../src/scenario/writes.ts';
 const OPERATOR_USER = `system:serviceaccount:${OPERATOR_NAMESPACE}:quorum-operator`;
 
 async function podIdentities(cluster: Cluster): Promise<string[]> {
-  const { stdout } = await cluster.kubectl([
-    'get',
-    'pods',
-    '-A',
-    '-l',
-    'quorum-operator.io/consortium=demo',
-    '-o',
-    'json',
-  ]);
-  const { items } = JSON.parse(stdout) as {
-    items: {
-      metadata: { name: string; namespace: string; uid: string };
-      status: { containerStatuses?: { restartCount: number }[]; initContainerStatuses?: { restartCount: number }[] };
-    }[];
-  };
+  const items = await getItems<{
+    metadata: { name: string; namespace: string; uid: string };
+    status: { containerStatuses?: { restartCount: number }[]; initContainerStatuses?: { restartCount: number }[] };
+  }>(cluster, ['pods', '-A', '-l', 'quorum-operator.io/consortium=demo']);
   return items
     .map(({ metadata, status }) => {
       const restarts = [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
@@ -66,7 +56,7 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
 
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   const fieldOf = (object: string, namespace: string, path: string) =>
-    kubectl('get', object, '-n', namespace, '--ignore-not-found', '-o', `jsonpath=${path}`);
+    getField(cluster, [object, '-n', namespace, '--ignore-not-found'], path);
 
   beforeAll(async () => {
     ({ cluster, images } = await openSharedCluster());

@@ -2,6 +2,7 @@ import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { childLabels } from '@quorum-operator/operator/domain/workload/children/labels.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import {
   applyManifests,
   type Images,
@@ -114,12 +115,10 @@ describe.skipIf(!runsSlowScenarios())('network reachability (QUORUM_NIGHTLY=1, o
   let outside: Outside | undefined;
 
   const podAddress = async (ns: string, ...selection: string[]) =>
-    (await cluster.kubectl(['get', 'pod', '-n', ns, ...selection, '-o', 'jsonpath={..status.podIP}'])).stdout.trim();
+    (await getField(cluster, ['pod', '-n', ns, ...selection], '{..status.podIP}')).trim();
 
-  const kubeNodeAddress = async () => {
-    const path = 'jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}';
-    return (await cluster.kubectl(['get', 'nodes', '-o', path])).stdout;
-  };
+  const kubeNodeAddress = async () =>
+    getField(cluster, ['nodes'], '{.items[0].status.addresses[?(@.type=="InternalIP")].address}');
 
   beforeAll(async () => {
     let images: Images;

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { delimiter, dirname } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { EXAMPLE } from '@quorum-operator/tools/demo/install.ts';
 import { applyExample } from '@quorum-operator/tools/demo/network.ts';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -41,7 +42,7 @@ describe.skipIf(!runsSlowScenarios())(
       await shell(commandsUnder('organizations.md', heading), { ...process.env, PATH, KUBECONFIG: cluster.kubeconfig });
     };
     const field = async (object: string[], path: string) =>
-      (await cluster.kubectl(['get', ...object, '--ignore-not-found', '-o', `jsonpath={${path}}`])).stdout;
+      getField(cluster, [...object, '--ignore-not-found'], `{${path}}`);
     const ready = () => field(['consortium/demo'], '.status.conditions[?(@.type=="Ready")].status');
     const peerLists = () => field(['configmaps', '-n', 'demo-charlie'], '.items[*].data');
 

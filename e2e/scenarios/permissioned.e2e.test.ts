@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { goQuorumSource } from '@quorum-operator/tools/goquorum/source.ts';
 import { Wallet } from 'ethers';
@@ -17,7 +18,6 @@ import {
 } from '../src/permissioning/contracts.ts';
 import { ExistingNetwork } from '../src/scenario/existing-network.ts';
 import { callGethBatch } from '../src/scenario/geth-rpc.ts';
-import { quorumInProcessNetwork } from '../src/scenario/kubectl-quorum.ts';
 import { createHostVolume } from '../src/scenario/old-node.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { OUTSIDE, type Outside, openOutside } from '../src/scenario/outside.ts';
@@ -49,18 +49,8 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum() || !goQuoru
       await expect.poll(() => old.head(), POLL).toBeGreaterThan(from + count);
     };
 
-    async function plan(out: string) {
-      const commandLine = join(old.folder, 'cmdline');
-      const [first] = old.validators;
-      await writeFile(commandLine, ['geth', ...first!.args].join('\0'));
-      return quorumInProcessNetwork(
-        outside.pid,
-        ...['import', 'plan', ...old.validators.flatMap(({ url }) => ['--rpc', url])],
-        ...['--genesis', old.member.genesisFile, '--command-line', commandLine, '--out', out, '-o', 'json'],
-        ...['--disallowed-nodes', join(first!.dataDirectory, 'disallowed-nodes.json')],
-        ...['--name', MOVED.name, '--organization', MOVED.organization, '--environment', 'Development'],
-      );
-    }
+    const plan = (out: string) =>
+      old.plan(MOVED, out, '--disallowed-nodes', join(old.validators[0]!.dataDirectory, 'disallowed-nodes.json'));
 
     /** Waits until the node serves, refuses the unpermitted account and seals a block. */
     async function rejoins({ name, address }: (typeof nodes)[number]): Promise<void> {
@@ -124,8 +114,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum() || !goQuoru
 
       for (const file of (await readdir(out)).filter((name) => name.startsWith('00-')).sort())
         await apply(join(out, file));
-      const imported = ['wait', `consortium/${MOVED.name}`, '--for=jsonpath={.status.genesis.sha256}', '--timeout=90s'];
-      await cluster.kubectl(imported, { timeoutMs: 120_000 });
+      await kubectlWithin(cluster, 90, ['wait', `consortium/${MOVED.name}`, '--for=jsonpath={.status.genesis.sha256}']);
 
       const oldNode = (address: string) => old.validators.find(({ key }) => key.address === address)!;
       for (const planned of nodes) {

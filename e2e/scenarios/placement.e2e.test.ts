@@ -7,6 +7,7 @@ import { signer as signerCommand } from '@quorum-operator/cli/signer/command.ts'
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { policiesHash } from '@quorum-operator/common/policies/document.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { ADMINISTRATOR } from '@quorum-operator/tools/demo/enrolment.ts';
 import { applyManifests, type Images } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
@@ -180,8 +181,7 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
   const pollOptions = { timeout: 300_000, interval: 2_000 };
 
   async function secret(where: string, name: string, key: string): Promise<string> {
-    const path = `jsonpath={.data.${key}}`;
-    const { stdout } = await cluster.kubectl(['get', 'secret', name, '-n', where, '-o', path]);
+    const stdout = await getField(cluster, ['secret', name, '-n', where], `{.data.${key}}`);
     return Buffer.from(stdout, 'base64').toString('utf8');
   }
 

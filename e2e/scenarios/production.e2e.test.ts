@@ -9,6 +9,7 @@ import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { localObstacle } from '@quorum-operator/tools/cluster/local/cluster.ts';
 import { layout } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { applyManifests, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
@@ -81,7 +82,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
   }, 700_000);
 
   test("the collectors deliver the operator's and gateways' logs without gaps, even after being killed", async () => {
-    const keys = await kubectl('get', 'hsmsigners', '-A', '-o', 'jsonpath={.items[*].status.service.publicKey}');
+    const keys = await getField(cluster, ['hsmsigners', '-A'], '{.items[*].status.service.publicKey}');
     const lastLines = async () => {
       const gateways = ORGANIZATIONS.map((name) => [...podOf(`${name}-validator`, name), '-c', 'door']);
       const programs = [...gateways, ['deployment/quorum-operator', '-n', OPERATOR_NAMESPACE]];
@@ -123,7 +124,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     const { node, kubelet } = layout(cluster.name);
     const inNamespace = ['-n', SENSORS.namespace];
     const there = ['-l', SENSORS.selector, '--field-selector', `spec.nodeName=${node}`];
-    const pod = await kubectl('get', 'pods', ...inNamespace, ...there, '-o', 'jsonpath={.items[0].metadata.name}');
+    const pod = await getField(cluster, ['pods', ...inNamespace, ...there], '{.items[0].metadata.name}');
     const name = `e2e-${process.pid}.crt`;
     const sensorLines = async () => {
       const lines = (await kubectl('logs', pod, ...inNamespace)).split('\n');
@@ -145,7 +146,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
   }, 260_000);
 
   describe('faults that need several Kubernetes nodes or Production settings', () => {
-    const kubeNodeOf = (...pod: string[]) => kubectl('get', 'pod', ...pod, '-o', 'jsonpath={.spec.nodeName}');
+    const kubeNodeOf = (...pod: string[]) => getField(cluster, ['pod', ...pod], '{.spec.nodeName}');
 
     /** Deletes the organizations' pods, except one, from a tainted Kubernetes node. */
     const clear = async (kubeNode: string, except: string) => {
@@ -213,8 +214,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       ]);
     }, 300_000);
 
-    const kubeNodeNames = async () =>
-      (await kubectl('get', 'nodes', '-o', 'jsonpath={.items[*].metadata.name}')).split(' ');
+    const kubeNodeNames = async () => (await getField(cluster, ['nodes'], '{.items[*].metadata.name}')).split(' ');
     const taint = (kubeNodes: readonly string[]) => kubectl('taint', 'nodes', ...kubeNodes, 'e2e=closed:NoSchedule');
     const untaint = async (kubeNodes: readonly string[]) => {
       // Removing the taint fails on a node that does not have it.
@@ -318,14 +318,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       const containers = [{ name: 'postgres', image: 'registry.example/none:1', securityContext: restrictedContainer }];
       const nodeSelector = { 'kubernetes.io/hostname': await kubeNodeOf(...podOf(TESSERA, 'alpha')) };
       const schedulingMessage = () =>
-        kubectl(
-          'get',
-          'pod',
-          name,
-          ...inNamespace,
-          '-o',
-          'jsonpath={.status.conditions[?(@.type=="PodScheduled")].message}',
-        );
+        getField(cluster, ['pod', name, ...inNamespace], '{.status.conditions[?(@.type=="PodScheduled")].message}');
       try {
         await applyManifests(cluster, [
           {
@@ -345,13 +338,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
 
     test('tessera.immutable-upgrades fails for a pod changed in place, and recovers with a new pod', async () => {
       const pod = podOf(TESSERA, 'alpha');
-      const image = await kubectl(
-        'get',
-        'pod',
-        ...pod,
-        '-o',
-        'jsonpath={.spec.initContainers[?(@.name=="companion")].image}',
-      );
+      const image = await getField(cluster, ['pod', ...pod], '{.spec.initContainers[?(@.name=="companion")].image}');
       const container = ['-c', 'e2e-debugger', '--profile=restricted', `--image=${image}`];
       const emergency = await declareEmergency(cluster, 'a pod is changed in place, to see that it is seen');
       try {

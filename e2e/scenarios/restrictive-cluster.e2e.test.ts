@@ -15,6 +15,7 @@ import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { startRegistry, type TestRegistry } from '@quorum-operator/common/test/programs/registry.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
+import { getField, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { localObstacle } from '@quorum-operator/tools/cluster/local/cluster.ts';
 import {
   applyManifests,
@@ -178,9 +179,8 @@ describe.skipIf(!possible)('a release on a restrictive cluster (QUORUM_NIGHTLY=1
     issuers = await applyExample(cluster);
     await applyManifests(cluster, await pullSecrets(registry, ORGANIZATIONS.map(organizationNamespace)));
     const resources = ['quorumnode/alpha-validator', 'tesseranode/alpha-tessera', 'hsmsigner/alpha-signer'];
-    const path = 'jsonpath={range .items[*]}{.status.conditions[?(@.type=="DnsReachable")].message}{"\\n"}{end}';
-    const messages = async () =>
-      (await cluster.kubectl(['get', ...resources, '-n', ALPHA, '-o', path])).stdout.trim().split('\n');
+    const path = '{range .items[*]}{.status.conditions[?(@.type=="DnsReachable")].message}{"\\n"}{end}';
+    const messages = async () => (await getField(cluster, [...resources, '-n', ALPHA], path)).trim().split('\n');
     await expect
       .poll(messages, { timeout: 420_000, interval: 3_000 })
       .toEqual(resources.map(() => expect.stringContaining('networkPolicy.dns')));
@@ -253,16 +253,7 @@ describe.skipIf(!possible)('a release on a restrictive cluster (QUORUM_NIGHTLY=1
 
   test('host.rpc-firewall fails while the probe may reach only the API server', async () => {
     const allow = (rule: object) =>
-      cluster.kubectl([
-        'patch',
-        'networkpolicy',
-        'quorum-outsider',
-        '-n',
-        OPERATOR_NAMESPACE,
-        '--type=merge',
-        '-p',
-        JSON.stringify({ spec: { egress: [rule] } }),
-      ]);
+      mergePatch(cluster, ['networkpolicy', 'quorum-outsider', '-n', OPERATOR_NAMESPACE], { spec: { egress: [rule] } });
     const failing = async () =>
       JSON.stringify(failingRows(failingOf(await liveReport(cluster, CONSORTIUM), { relaxed: false })));
     await allow({ ports: [{ port: 443 }, { port: 6443 }] });

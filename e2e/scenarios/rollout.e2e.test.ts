@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getJson, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images, installChart } from '@quorum-operator/tools/demo/install.ts';
 import { waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -49,7 +50,7 @@ describe.skipIf(!runsSlowScenarios())(
         .find(({ metadata }) => metadata.name === name)
         ?.status?.conditions?.find((condition) => condition.type === type);
     const patchNode = (name: string, namespace: string, spec: object) =>
-      cluster.kubectl(['patch', 'quorumnode', name, '-n', namespace, '--type=merge', '-p', JSON.stringify({ spec })]);
+      mergePatch(cluster, ['quorumnode', name, '-n', namespace], { spec });
 
     beforeAll(async () => {
       ({ cluster, images } = await openSharedCluster());
@@ -308,8 +309,10 @@ describe.skipIf(!runsSlowScenarios())(
       'real GoQuorum (GOQUORUM_BIN): reports a halt, and resumes soon after enough validators return',
       async () => {
         const progress = async () => {
-          const { stdout } = await cluster.kubectl(['get', 'consortium', 'demo', '-o', 'json']);
-          const { status } = JSON.parse(stdout) as { status: { conditions: { type: string; message: string }[] } };
+          const { status } = await getJson<{ status: { conditions: { type: string; message: string }[] } }>(cluster, [
+            'consortium',
+            'demo',
+          ]);
           return status.conditions.find(({ type }) => type === 'ChainProgressing') as
             | { status: string; reason: string; message: string }
             | undefined;

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { applyExample, CONSORTIUM, organizationCa, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -76,7 +77,7 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
       await ready('quorumnodes', ALPHA, BRAVO);
     };
     const patch = (kind: string, { name, namespace }: TesseraRef, spec: object) =>
-      kubectl('patch', kind, name, '-n', namespace, '--type=merge', '-p', JSON.stringify({ spec }));
+      mergePatch(cluster, [kind, name, '-n', namespace], { spec });
     const use = (member: string, namespace: string, tesseraRef: object) =>
       patch('quorumnode', { name: member, namespace }, { tesseraRef });
     const secret = (name: string, stringData: object) =>
@@ -314,8 +315,7 @@ describe.skipIf(!runsSlowScenarios() && !hasTessera())(
 
     test('Tessera is not Ready while its database refuses connections, and recovers without a restart', async () => {
       const pod = [`pod/${BRAVO_NAME}-0`, '-n', SEGMENT];
-      const runs = () =>
-        kubectl('get', ...pod, '-o', 'jsonpath={.metadata.uid} {.status.containerStatuses[*].restartCount}');
+      const runs = () => getField(cluster, pod, '{.metadata.uid} {.status.containerStatuses[*].restartCount}');
       const before = await runs();
       try {
         await closeDatabase(cluster, passwordSpec.name, true);

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { layout } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { SnapshotDriver } from '@quorum-operator/tools/cluster/local/snapshots.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
@@ -54,8 +55,7 @@ describe.skipIf(!possible)(
       const snapshot = /VolumeSnapshot (\S+) in the cluster\./.exec(text)?.[1];
       expect(snapshot, text).toBeDefined();
 
-      const path = 'jsonpath={.spec.volumeName}';
-      const { stdout: lost } = await cluster.kubectl(['get', 'pvc', CLAIM, '-n', NAMESPACE, '-o', path]);
+      const lost = await getField(cluster, ['pvc', CLAIM, '-n', NAMESPACE], '{.spec.volumeName}');
       await cluster.kubectl(['delete', 'pvc', CLAIM, '-n', NAMESPACE, '--wait=false']);
       await cluster.kubectl(['delete', 'quorumnode', MEMBER, '-n', NAMESPACE, '--cascade=foreground'], {
         timeoutMs: 300_000,
@@ -79,16 +79,7 @@ describe.skipIf(!possible)(
       await waitReady(cluster, consoleOutput(), 400);
 
       // The adoption block is read from the volume before geth starts, so it cannot have come from peers.
-      const proof = 'jsonpath={.status.adoption.block}';
-      const { stdout: adoptedBlock } = await cluster.kubectl([
-        'get',
-        'quorumnode',
-        MEMBER,
-        '-n',
-        NAMESPACE,
-        '-o',
-        proof,
-      ]);
+      const adoptedBlock = await getField(cluster, ['quorumnode', MEMBER, '-n', NAMESPACE], '{.status.adoption.block}');
       expect(Number(adoptedBlock)).toBeGreaterThanOrEqual(opened);
       expect((await block(MEMBER, opened)).hash).toBe(hash);
       expect(await identityOf(cluster, 'alpha')).toEqual(before);

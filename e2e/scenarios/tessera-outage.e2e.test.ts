@@ -1,4 +1,5 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -15,8 +16,7 @@ describe.skipIf(!runsSlowScenarios())('planned Tessera outages (QUORUM_NIGHTLY=1
   let alice: Parameters<typeof sendPayloads>[0];
 
   const get = async (resource: string, namespace: string, path: string): Promise<string> =>
-    (await cluster.kubectl(['get', resource, '-n', namespace, '--ignore-not-found', '-o', `jsonpath={${path}}`]))
-      .stdout;
+    getField(cluster, [resource, '-n', namespace, '--ignore-not-found'], `{${path}}`);
   const isReady = async (resource: string, namespace: string): Promise<boolean> =>
     (await get(resource, namespace, '.status.conditions[?(@.type=="Ready")].status')) === 'True';
   const podUid = (member: string, namespace: string): Promise<string> =>

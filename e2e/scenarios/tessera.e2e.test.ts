@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images, imageOf, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { jsonLines, removeJobs, runJobs } from '@quorum-operator/tools/demo/jobs.ts';
 import { CONSORTIUM, organizationCa, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
@@ -97,7 +98,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
   };
   const patchMember = (member: string, namespace: string, tessera: string) => {
     const spec = { tesseraRef: { name: tessera } };
-    return kubectl('patch', 'quorumnode', member, '-n', namespace, '--type=merge', '-p', JSON.stringify({ spec }));
+    return mergePatch(cluster, ['quorumnode', member, '-n', namespace], { spec });
   };
   const statusOf = async (name: string, namespace: string): Promise<TesseraStatus> =>
     JSON.parse(await kubectl('get', 'tesseranode', name, '-n', namespace, '-o', 'json')).status;
@@ -456,7 +457,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
       // Pod timestamps are whole seconds.
       const since = Math.floor(Date.now() / 1_000) * 1_000;
       const spec = { exposure: { type: 'NodePort', address: 'tm.alpha.example' } };
-      await kubectl('patch', 'tesseranode', NAME, '-n', ALPHA, '--type=merge', '-p', JSON.stringify({ spec }));
+      await mergePatch(cluster, ['tesseranode', NAME, '-n', ALPHA], { spec });
       // startOf throws while a pod is being replaced.
       const areNew = async () => (await starts().catch(() => [])).filter(({ created }) => created >= since).length;
       while ((await areNew()) < items.length) {
@@ -472,7 +473,7 @@ describe.skipIf(!hasCluster())('Tessera on a real cluster', () => {
         expect(created).toBeGreaterThanOrEqual(inOrder[index]!.ready);
       await expectRead(bob());
       // Peers now know its keys only under the new URL, so this payload must arrive there.
-      const url = await kubectl('get', 'tesseranode', NAME, '-n', ALPHA, '-o', 'jsonpath={.status.url}');
+      const url = await getField(cluster, ['tesseranode', NAME, '-n', ALPHA], '{.status.url}');
       expect(url).toMatch(/^https:\/\/tm\.alpha\.example:3\d{4}\/$/);
       const [key] = (await statusOf(NAME, ALPHA)).publicKeys;
       const [back] = (await sendPayloads(bob(), [text('to the new URL')], [key as string])) as [SentPayload];

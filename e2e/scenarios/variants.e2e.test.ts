@@ -5,6 +5,7 @@ import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { render } from '@quorum-operator/tools/chart/helm.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import {
   applyManifests,
   type Images,
@@ -210,8 +211,7 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum())(
 
     test('a node starts on a genesis of almost 8 MiB, and the operator keeps running', async () => {
       const pods = ['pods', '-n', OPERATOR_NAMESPACE, '-l', 'app.kubernetes.io/component=operator'];
-      const restarts = async (): Promise<string> =>
-        (await cluster.kubectl(['get', ...pods, '-o', 'jsonpath={..restartCount}'])).stdout;
+      const restarts = async (): Promise<string> => getField(cluster, pods, '{..restartCount}');
       const before = await restarts();
       expect(before).not.toBe('');
       const { nodekey, address } = generateNodeKey();
@@ -282,8 +282,7 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum())(
         { ...cronJob, kind: 'Job', spec: { ...spec, backoffLimit: 0 } },
       ]);
       const exit = async (): Promise<string> =>
-        (await cluster.kubectl(['get', 'pods', '-n', LOGS, '-o', 'jsonpath={..containerStatuses..terminated.reason}']))
-          .stdout;
+        getField(cluster, ['pods', '-n', LOGS], '{..containerStatuses..terminated.reason}');
       await expect.poll(exit, POLL).not.toBe('');
       expect(await exit()).toBe('Completed');
       expect((await cluster.kubectl(['logs', 'job/quorum-log-export', '-n', LOGS])).stdout).toContain('"segments":18');

@@ -2,6 +2,7 @@ import { ORGANIZATION_CLUSTER_ROLE } from '@quorum-operator/common/base/names.ts
 import { type AuditEntry, readAuditLog } from '@quorum-operator/common/test/api-server/audit.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { render } from '@quorum-operator/tools/chart/helm.ts';
+import { getField, getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { type Grant, grantName, grantsOf, unusedOf, usesOf } from '../src/rbac/grants.ts';
@@ -119,17 +120,13 @@ describe.skipIf(!isLocal())("the operator's permissions, checked against the aud
   });
 
   test('the installed ClusterRoles match the chart', async () => {
-    const { stdout } = await cluster.kubectl([
-      'get',
+    const items = await getItems<object>(cluster, [
       'clusterrole',
       'quorum-operator-break-glass',
       'quorum-operator',
       ORGANIZATION_CLUSTER_ROLE,
       ...['editor', 'auditor', 'consortium-viewer', 'relay'].map((role) => `quorum-operator-${role}`),
-      '-o',
-      'json',
     ]);
-    const { items } = JSON.parse(stdout) as { items: object[] };
     const installed = (items as { metadata: { name: string }; rules: object[] }[]).map(({ rules }) => rules);
     const rendered = (await render({ namespace: OPERATOR_NAMESPACE })) as unknown as {
       kind: string;
@@ -139,25 +136,24 @@ describe.skipIf(!isLocal())("the operator's permissions, checked against the aud
   });
 
   test('the operator runs with its own UID, no capabilities, seccomp and a read-only root in a restricted namespace', async () => {
-    const { stdout: level } = await cluster.kubectl([
-      'get',
-      'namespace',
-      OPERATOR_NAMESPACE,
-      '-o',
-      'jsonpath={.metadata.labels.pod-security\\.kubernetes\\.io/enforce}',
-    ]);
+    const level = await getField(
+      cluster,
+      ['namespace', OPERATOR_NAMESPACE],
+      '{.metadata.labels.pod-security\\.kubernetes\\.io/enforce}',
+    );
     expect(level).toBe('restricted');
-    const { stdout } = await cluster.kubectl([
-      'get',
-      'pods',
-      '-n',
-      OPERATOR_NAMESPACE,
-      '-l',
-      'app.kubernetes.io/component=operator',
-      '--field-selector=status.phase=Running',
-      '-o',
-      'jsonpath={.items[*].metadata.name}',
-    ]);
+    const stdout = await getField(
+      cluster,
+      [
+        'pods',
+        '-n',
+        OPERATOR_NAMESPACE,
+        '-l',
+        'app.kubernetes.io/component=operator',
+        '--field-selector=status.phase=Running',
+      ],
+      '{.items[*].metadata.name}',
+    );
     const pods = stdout.split(' ');
     const facts = (await Promise.all(pods.map((pod) => podFacts(cluster, OPERATOR_NAMESPACE, pod)))).flat();
     expect(facts.length).toBeGreaterThan(0);

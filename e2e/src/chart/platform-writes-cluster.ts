@@ -1,5 +1,6 @@
 /** The objects that exist before the chart is installed for the table in platform-writes.ts. */
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { schemalessCrd } from '../scenario/schemaless-crd.ts';
 import { namespaceOf } from './chart-server.ts';
 import { DIGEST, MANAGED_BY_OPERATOR } from './organization-policies.ts';
 
@@ -70,16 +71,7 @@ export const PLUGIN_CRDS: readonly Manifest[] = [
   ['networking.k8s.aws', 'PolicyEndpoint', 'policyendpoints'],
   ['networking.k8s.aws', 'ApplicationNetworkPolicy', 'applicationnetworkpolicies'],
   ['networking.gke.io', 'FQDNNetworkPolicy', 'fqdnnetworkpolicies'],
-].map(([group, kind, plural]) => {
-  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-  const versions = [{ name: 'v1alpha1', served: true, storage: true, schema }];
-  return {
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.${group}` },
-    spec: { group, scope: 'Namespaced', names: { plural, kind }, versions },
-  };
-});
+].map(([group, kind, plural]) => schemalessCrd(group!, 'v1alpha1', kind!, plural));
 
 /** An admission policy with its binding. It judges only dry runs, so that the chart can always be installed. */
 export function admissionRule(name: string, resources: string[], expression: string): Manifest[] {

@@ -1,5 +1,6 @@
 import { type Call, type Manifest, objectPath } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { schemalessCrd } from '../scenario/schemaless-crd.ts';
 import {
   CLIENT,
   controller,
@@ -266,24 +267,7 @@ function pluginPolicies(context: () => PolicyTestContext): void {
     { group: 'crd.projectcalico.org', version: 'v1', plural: 'networkpolicies', kind: 'NetworkPolicy' },
     { group: 'projectcalico.org', version: 'v3', plural: 'networkpolicies', kind: 'NetworkPolicy' },
   ];
-  const definitions = kinds.map(({ group, version, plural, kind }) => ({
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.${group}` },
-    spec: {
-      group,
-      scope: 'Namespaced',
-      names: { plural, kind, singular: kind.toLowerCase(), listKind: `${kind}List` },
-      versions: [
-        {
-          name: version,
-          served: true,
-          storage: true,
-          schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
-        },
-      ],
-    },
-  }));
+  const definitions = kinds.map(({ group, version, plural, kind }) => schemalessCrd(group, version, kind, plural));
   beforeAll(async () => {
     for (const definition of definitions) expect((await context().api.apply(definition)).status).toBeLessThan(300);
   });

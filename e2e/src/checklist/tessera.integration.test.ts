@@ -4,7 +4,6 @@
  */
 
 import { spawn } from 'node:child_process';
-import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,6 +20,7 @@ import { Tessera } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, test } from 'vitest';
+import { writeKeyPair } from '../../fixtures/tessera/key-pair.ts';
 import { type RunningTessera, runTessera } from '../../fixtures/tessera/run.ts';
 import { observations, pod, reading, waitForVerdict } from './observation-fixture.ts';
 
@@ -51,13 +51,7 @@ beforeAll(async () => {
   });
   writeFileSync(file('tls.crt'), own.certificatePem);
   writeFileSync(file('tls.key'), own.keyPem);
-  for (const name of ['old', 'new']) {
-    const { d = '', x = '' } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
-    const base64 = (text: string) => Buffer.from(text, 'base64url').toString('base64');
-    writeFileSync(file(`${name}.key`), JSON.stringify({ type: 'unlocked', data: { bytes: base64(d) } }));
-    writeFileSync(file(`${name}.pub`), base64(x));
-    publicKeys.push(base64(x));
-  }
+  for (const name of ['old', 'new']) publicKeys.push(writeKeyPair(file(name)));
   Object.assign(ports, { p2p: await freePort(), q2t: await freePort(), undeclared: await freePort() });
 }, 60_000);
 afterEach(() => running?.stop());

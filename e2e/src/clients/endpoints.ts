@@ -56,16 +56,12 @@ export async function startGoQuorum(binary: string, tessera: LocalTessera, clean
 }
 
 /** The stand-in for GoQuorum, which executes transactions on anvil. */
-export async function startStandIn({ url, tls }: LocalTessera, cleanups: Cleanups): Promise<NodeUrls> {
+export async function startStandIn({ gethFlags }: LocalTessera, cleanups: Cleanups): Promise<NodeUrls> {
   const network = await TestNetwork.create(1);
   cleanups.push(() => network.destroy());
   const [http, ws] = [await freePort(), await freePort()];
   await network.init(network.nodes[0]!);
-  await network.start(network.nodes[0]!, [
-    ...['--http.port', String(http), '--ws.port', String(ws)],
-    ...['--ptm.url', url, '--ptm.tls.mode', 'strict', '--ptm.tls.rootca', tls.caFile],
-    ...['--ptm.tls.clientcert', tls.certFile, '--ptm.tls.clientkey', tls.keyFile],
-  ]);
+  await network.start(network.nodes[0]!, ['--http.port', String(http), '--ws.port', String(ws), ...gethFlags]);
   return { http: `http://127.0.0.1:${http}`, ws: `ws://127.0.0.1:${ws}` };
 }
 

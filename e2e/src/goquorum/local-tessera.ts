@@ -1,11 +1,11 @@
-import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { tesseraCertificate } from '../../fixtures/tessera/certificate.ts';
+import { writeKeyPair } from '../../fixtures/tessera/key-pair.ts';
 import { type RunningTessera, runTessera } from '../../fixtures/tessera/run.ts';
 
 /** One organization's Tessera stand-in on loopback, with mutual TLS. */
@@ -41,9 +41,7 @@ export class LocalTessera {
     await one.#writeConfig(trusted, [other.peerUrl]);
     await other.#writeConfig(trusted, [one.peerUrl]);
     for (const each of [one, other]) await each.run();
-    for (const since = performance.now(); !one.#knows(other) || !other.#knows(one); await sleep(50)) {
-      if (performance.now() - since > 30_000) throw new Error(`${names.join(' and ')} do not learn of each other`);
-    }
+    await until(() => one.#knows(other) && other.#knows(one), `${names.join(' and ')} to learn of each other`, 30_000);
     return [one, other];
   }
 
@@ -72,13 +70,17 @@ export class LocalTessera {
     this.running = await runTessera(['-configfile', this.file('config.json')], () => {});
   }
 
+  /** The flags that connect geth to this Tessera. */
+  get gethFlags(): string[] {
+    return [
+      ...['--ptm.url', this.url, '--ptm.tls.mode', 'strict', '--ptm.tls.rootca', this.tls.caFile],
+      ...['--ptm.tls.clientcert', this.tls.certFile, '--ptm.tls.clientkey', this.tls.keyFile],
+    ];
+  }
+
   /** Writes a key pair that `restart` can load. Returns the public key in base64. */
   generateKey(name: string): string {
-    const { d = '', x = '' } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
-    const base64 = (text: string) => Buffer.from(text, 'base64url').toString('base64');
-    writeFileSync(this.file(`${name}.key`), JSON.stringify({ type: 'unlocked', data: { bytes: base64(d) } }));
-    writeFileSync(this.file(`${name}.pub`), base64(x));
-    return base64(x);
+    return writeKeyPair(this.file(name));
   }
 
   /**
@@ -127,11 +129,9 @@ export class LocalTessera {
       serverTrustMode: 'CA',
       serverTlsKeyPath: keyFile,
       serverTlsCertificatePath: certFile,
-      serverTrustCertificates: [caFile],
       clientTrustMode: 'CA',
       clientTlsKeyPath: keyFile,
       clientTlsCertificatePath: certFile,
-      clientTrustCertificates: [caFile],
     };
     const server = (app: string, serverAddress: string, trusted: readonly string[]) => ({
       app,

@@ -1,5 +1,6 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
 import { NETWORK } from '@quorum-operator/tools/cluster/local/layout.ts';
 
@@ -14,17 +15,13 @@ const PROGRAM = `
 export async function backdateSecret(cluster: Cluster, namespace: string, name: string, days: number): Promise<void> {
   const status = await localStatus(cluster.name);
   if (status.kind !== 'running') throw new Error(`${cluster.name} does not run`);
-  const { stdout } = await cluster.kubectl([
-    'get',
+  const secret = await getJson<{ metadata: Record<string, unknown> }>(cluster, [
     'secret',
     name,
     '-n',
     namespace,
-    '-o',
-    'json',
     '--show-managed-fields',
   ]);
-  const secret = JSON.parse(stdout);
   delete secret.metadata.resourceVersion;
   secret.metadata.creationTimestamp = `${new Date(Date.now() - days * 86_400_000).toISOString().slice(0, 19)}Z`;
   const encode = (text: string) => Buffer.from(text).toString('base64');

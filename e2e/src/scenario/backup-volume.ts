@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
+import { getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
@@ -78,8 +79,7 @@ export class BackupVolume {
     await this.declare(name, spec);
     let last: Backup['status'];
     const isSettled = async () => {
-      const { stdout } = await this.#cluster.kubectl(['get', 'quorumbackup', name, '-n', namespace, '-o', 'json']);
-      last = (JSON.parse(stdout) as Backup).status;
+      last = (await getJson<Backup>(this.#cluster, ['quorumbackup', name, '-n', namespace])).status;
       const ready = last?.conditions?.find(({ type }) => type === 'Ready');
       return last?.lastFailure !== undefined || /passed the restore test/.test(ready?.message ?? '');
     };
@@ -93,8 +93,10 @@ export class BackupVolume {
     const path = 'jsonpath={.spec.volumeName}';
     const namespace = organizationNamespace(this.#organization);
     const volume = (await this.#cluster.kubectl(['get', 'pvc', CLAIM, '-n', namespace, '-o', path])).stdout;
-    const { stdout } = await this.#cluster.kubectl(['get', 'pv', volume, '-o', 'json']);
-    const { spec } = JSON.parse(stdout) as { spec: { hostPath?: { path: string }; local?: { path: string } } };
+    const { spec } = await getJson<{ spec: { hostPath?: { path: string }; local?: { path: string } } }>(this.#cluster, [
+      'pv',
+      volume,
+    ]);
     const stored = join((spec.hostPath ?? spec.local)!.path, CONSORTIUM, this.#organization, name);
     const outside = join(this.folder, name);
     await cp(stored, outside, { recursive: true });

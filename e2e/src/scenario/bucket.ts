@@ -6,6 +6,7 @@ import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509
 import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { getField, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { hostProgram, PROGRAM_MOUNT, programVolume } from '@quorum-operator/tools/cluster/local/addons.ts';
 import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -81,8 +82,7 @@ export class Bucket {
       object('Secret', NAME, STORAGE_NAMESPACE, { stringData: files }),
       object('Pod', NAME, STORAGE_NAMESPACE, { spec: serverPod(program, this.#directory) }),
     ]);
-    const ready = ['wait', `pod/${NAME}`, '-n', STORAGE_NAMESPACE, '--for=condition=Ready', '--timeout=120s'];
-    await this.#cluster.kubectl(ready, { timeoutMs: 150_000 });
+    await kubectlWithin(this.#cluster, 120, ['wait', `pod/${NAME}`, '-n', STORAGE_NAMESPACE, '--for=condition=Ready']);
   }
 
   /** `path` is the QuorumBackup's folder in the bucket. */
@@ -120,8 +120,7 @@ async function startService(cluster: Cluster): Promise<string> {
   ]);
   // Pods cannot be created until the default ServiceAccount exists.
   await cluster.kubectl(['wait', 'serviceaccount/default', '-n', STORAGE_NAMESPACE, '--for=create', '--timeout=25s']);
-  const path = 'jsonpath={.spec.clusterIP}';
-  return (await cluster.kubectl(['get', 'service', NAME, '-n', STORAGE_NAMESPACE, '-o', path])).stdout;
+  return getField(cluster, ['service', NAME, '-n', STORAGE_NAMESPACE], '{.spec.clusterIP}');
 }
 
 function serverPod(program: string, directory: string): PodSpec {

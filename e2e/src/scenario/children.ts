@@ -1,6 +1,7 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { KEY_LABEL } from '@quorum-operator/operator/domain/tessera/key-names.ts';
+import { getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
 
 const INSTANCE_LABEL = 'app.kubernetes.io/instance';
 
@@ -39,10 +40,7 @@ function withoutIdentity(text: string, consortium: string): string {
 
 /** The objects that the operator created for a consortium, normalized so that two networks can be compared. */
 export async function childrenOf(cluster: Cluster, consortium: string): Promise<string[]> {
-  const list = async (...args: string[]) => {
-    const { stdout } = await cluster.kubectl(['get', ...args, '--all-namespaces', '-o', 'json']);
-    return (JSON.parse(stdout) as { items: Child[] }).items;
-  };
+  const list = async (...args: string[]) => getItems<Child>(cluster, [...args, '--all-namespaces']);
   const selector = `quorum-operator.io/consortium=${consortium},app.kubernetes.io/managed-by=quorum-operator`;
   return comparable(await list(KINDS, '-l', selector), await list('quorumnodes,tesseranodes'), consortium);
 }

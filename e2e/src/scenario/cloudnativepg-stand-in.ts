@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { organizationCa, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { DATABASE_NAMESPACE, serverFiles, serverPod } from './payload-database.ts';
@@ -57,8 +58,8 @@ export async function startClusterStandIn(cluster: Cluster, organization: string
 }
 
 async function imageOfServer(cluster: Cluster): Promise<string> {
-  const path = 'jsonpath={.items[0].spec.template.spec.containers[0].image}';
-  return (await cluster.kubectl(['get', 'deployments', '-n', DATABASE_NAMESPACE, '-o', path])).stdout;
+  const path = '{.items[0].spec.template.spec.containers[0].image}';
+  return getField(cluster, ['deployments', '-n', DATABASE_NAMESPACE], path);
 }
 
 export async function removeClusterStandIn(cluster: Cluster, organization: string): Promise<void> {

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { cloudNativePgManifest, ensurePrograms, programPath } from '@quorum-operator/common/test/programs/tools.ts';
+import { kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, installChart, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { parseAllDocuments } from 'yaml';
@@ -80,10 +81,10 @@ export async function applyDatabaseExample(cluster: Cluster, { postgres, driver 
 /** Also deletes all its databases. */
 export async function removeCloudNativePg(cluster: Cluster): Promise<void> {
   const kinds = ['databaseroles', 'clusters', 'imagecatalogs'].map((kind) => `${kind}.postgresql.cnpg.io`).join(',');
-  await cluster.kubectl(['delete', kinds, '--all', '--all-namespaces', '--timeout=120s'], { timeoutMs: 150_000 });
+  await kubectlWithin(cluster, 120, ['delete', kinds, '--all', '--all-namespaces']);
   // Postgres pods may take 30 minutes to stop, which would block the deletion of their namespace.
   const pods = ['pods', '--all-namespaces', '-l', 'cnpg.io/cluster'];
-  await cluster.kubectl(['delete', ...pods, '--grace-period=1', '--timeout=120s'], { timeoutMs: 150_000 });
+  await kubectlWithin(cluster, 120, ['delete', ...pods, '--grace-period=1']);
   await cluster.kubectl(['delete', '--ignore-not-found', '--wait=false', '-f', await cloudNativePgManifest()]);
   await installChart(cluster, ['--reuse-values', '--set', `${WORKLOADS}=null`]);
 }

@@ -1,4 +1,4 @@
-import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +9,7 @@ import { applyManifests, namespace, REPOSITORY } from '@quorum-operator/tools/de
 import { buildImages, REPOSITORY as IMAGES } from '@quorum-operator/tools/images/build.ts';
 import { findEngine, run } from '@quorum-operator/tools/images/engine.ts';
 import type { CloudsSetup } from '../../fixtures/clouds/run.ts';
+import { newKeyPair } from '../../fixtures/tessera/key-pair.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
 
 /** Namespace of the pod that stands in for the AWS and Azure vaults. */
@@ -23,12 +24,6 @@ const REGION = 'eu-central-1';
 
 export type Clouds = Awaited<ReturnType<typeof startClouds>>;
 
-function newPair() {
-  const { d = '', x = '' } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
-  const base64 = (text: string) => Buffer.from(text, 'base64url').toString('base64');
-  return { privateKey: base64(d), publicKey: base64(x) };
-}
-
 /** Starts both vault stand-ins with one key each. `image` is any image with Node.js. */
 export async function startClouds(cluster: Cluster, image: string, log: (line: string) => void) {
   const now = new Date();
@@ -40,7 +35,7 @@ export async function startClouds(cluster: Cluster, image: string, log: (line: s
     aws: { accessKeyId: random(), secretAccessKey: random() },
     azure: { tenantId: random(), clientId: random(), clientSecret: random() },
   };
-  const [inAws, inAzure] = [newPair(), newPair()];
+  const [inAws, inAzure] = [newKeyPair(), newKeyPair()];
   const [keyVersion, pubVersion] = [random(), random()];
   const setup: CloudsSetup = {
     certificate: '/setup/tls.crt',
@@ -58,7 +53,7 @@ export async function startClouds(cluster: Cluster, image: string, log: (line: s
       secrets: {
         [`payloads-key/${keyVersion}`]: inAzure.privateKey,
         [`payloads-pub/${pubVersion}`]: inAzure.publicKey,
-        'payloads-key/': newPair().privateKey,
+        'payloads-key/': newKeyPair().privateKey,
       },
     },
   };

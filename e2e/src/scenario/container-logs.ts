@@ -2,6 +2,7 @@ import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 
 export interface ContainerLog {
@@ -36,8 +37,7 @@ export async function containerLogs(cluster: Cluster, consortium: string): Promi
 }
 
 async function logsOf(cluster: Cluster, selection: readonly string[]): Promise<ContainerLog[]> {
-  const { stdout } = await cluster.kubectl(['get', 'pods', ...selection, '-o', 'json']);
-  const running = (JSON.parse(stdout) as { items: Namespaced<Pod>[] }).items.filter(
+  const running = (await getItems<Namespaced<Pod>>(cluster, ['pods', ...selection])).filter(
     ({ metadata, status }) => status?.phase === 'Running' && !metadata.deletionTimestamp,
   );
   const logs: ContainerLog[] = [];

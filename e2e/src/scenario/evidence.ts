@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField, getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
 
 /**
  * Security facts about a container's process, read from /proc on the host. Shares no code with the evidence that the
@@ -47,8 +48,8 @@ export async function processesIn(
   pod: string,
   container: string,
 ): Promise<string[]> {
-  const path = `jsonpath={.status.containerStatuses[?(@.name=="${container}")].containerID}`;
-  const { stdout } = await cluster.kubectl(['get', 'pod', pod, '-n', namespace, '-o', path]);
+  const path = `{.status.containerStatuses[?(@.name=="${container}")].containerID}`;
+  const stdout = await getField(cluster, ['pod', pod, '-n', namespace], path);
   const id = stdout.split('//')[1];
   return id === undefined ? [] : processesOf(id);
 }
@@ -86,8 +87,7 @@ function tryWrite(pid: string): boolean {
 
 /** Local clusters only, because it reads the host's /proc. */
 export async function podFacts(cluster: Cluster, namespace: string, pod: string): Promise<ContainerFacts[]> {
-  const { stdout } = await cluster.kubectl(['get', 'pod', pod, '-n', namespace, '-o', 'json']);
-  const { status } = JSON.parse(stdout) as PodStatus;
+  const { status } = await getJson<PodStatus>(cluster, ['pod', pod, '-n', namespace]);
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   return containers.flatMap(({ name, containerID }) => {
     const id = containerID?.split('//')[1];

@@ -7,6 +7,7 @@ import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import { Wallet } from 'ethers';
 import { PlainNode } from '../goquorum/plain-node.ts';
 import { type Call, callGethInNetwork } from './geth-rpc.ts';
+import { quorumInProcessNetwork } from './kubectl-quorum.ts';
 import { OUTSIDE, type Outside } from './outside.ts';
 
 export interface NetworkShape {
@@ -88,6 +89,18 @@ export class ExistingNetwork {
       await running;
       return hashes;
     };
+  }
+
+  /** Runs `kubectl quorum import plan` on the outside host, with the command line of the first validator. */
+  async plan({ name, organization }: { name: string; organization: string }, out: string, ...flags: string[]) {
+    const commandLine = join(this.folder, 'cmdline');
+    await writeFile(commandLine, ['geth', ...this.validators[0]!.args].join('\0'));
+    return quorumInProcessNetwork(
+      this.#outside.pid,
+      ...['import', 'plan', ...this.validators.flatMap(({ url }) => ['--rpc', url])],
+      ...['--genesis', this.member.genesisFile, '--command-line', commandLine, '--out', out, '-o', 'json', ...flags],
+      ...['--name', name, '--organization', organization, '--environment', 'Development'],
+    );
   }
 
   async remove(): Promise<void> {

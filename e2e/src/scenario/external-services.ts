@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getJson, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, EXAMPLE, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { jsonLines, removeJobs, runJobs } from '@quorum-operator/tools/demo/jobs.ts';
 import {
@@ -73,8 +74,7 @@ export class ExternalServices {
     const isNetwork = ({ kind }: Manifest) => kind === 'Namespace' || kind === 'Consortium';
     const issuers = await applyExample(cluster, example.filter(isNetwork).map(withOneValidator));
     const issuer = issuers.get(ORGANIZATION)!;
-    const waitForCa = ['wait', 'configmap/organization-ca', '-n', NAMESPACE, '--for=create', '--timeout=120s'];
-    await cluster.kubectl(waitForCa, { timeoutMs: 150_000 });
+    await kubectlWithin(cluster, 120, ['wait', 'configmap/organization-ca', '-n', NAMESPACE, '--for=create']);
     await parts.provide(issuer);
     await applyManifests(cluster, [
       { apiVersion: 'v1', kind: 'Secret', metadata: { name: PINS, namespace: NAMESPACE }, stringData: parts.#hsm.pins },
@@ -111,16 +111,14 @@ export class ExternalServices {
 
   async loseDatabases(): Promise<void> {
     await removePayloadDatabase(this.#cluster);
-    const gone = ['wait', `namespace/${DATABASE_NAMESPACE}`, '--for=delete', '--timeout=120s'];
-    await this.#cluster.kubectl(gone, { timeoutMs: 150_000 });
+    await kubectlWithin(this.#cluster, 120, ['wait', `namespace/${DATABASE_NAMESPACE}`, '--for=delete']);
   }
 
   /** Follows the steps of docs/RESTORE.md for an external Postgres, from a pod that can reach it. */
   async loadDatabases(restored: string): Promise<void> {
     const tls = ['secret/bravo-signer-database-tls', '-n', NAMESPACE];
-    await this.#cluster.kubectl(['wait', ...tls, '--for=create', '--timeout=120s'], { timeoutMs: 150_000 });
-    const { stdout } = await this.#cluster.kubectl(['get', ...tls, '-o', 'json']);
-    const { data } = JSON.parse(stdout) as { data: Record<string, string> };
+    await kubectlWithin(this.#cluster, 120, ['wait', ...tls, '--for=create']);
+    const { data } = await getJson<{ data: Record<string, string> }>(this.#cluster, tls);
     const text = (key: string) => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
     await this.#load(
       join(restored, 'databases', 'signer-bravo-signer.ndjson'),

@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { processesIn } from './evidence.ts';
 
 /** Memory volume with Tessera's private keys. From outside the pod, only root on the host can read it. */
@@ -73,8 +74,7 @@ interface Live {
 async function objects(cluster: Cluster): Promise<Live[]> {
   const kinds =
     'secrets,configmaps,pods,statefulsets,deployments,controllerrevisions,jobs,events,tesseranodes,hsmsigners';
-  const { stdout } = await cluster.kubectl(['get', kinds, '--all-namespaces', '-o', 'json']);
-  return (JSON.parse(stdout) as { items: Live[] }).items;
+  return getItems<Live>(cluster, [kinds, '--all-namespaces']);
 }
 
 async function logs(cluster: Cluster, namespace: string): Promise<string> {

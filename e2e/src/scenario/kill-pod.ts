@@ -1,5 +1,6 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
+import { getField, getIfExists, getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { processesOf } from './evidence.ts';
 import { isLocal } from './shared-cluster.ts';
 
@@ -9,8 +10,7 @@ interface Pod {
 }
 
 export async function getPod(cluster: Cluster, namespace: string, name: string): Promise<Pod | undefined> {
-  const { stdout } = await cluster.kubectl(['get', 'pod', name, '-n', namespace, '--ignore-not-found', '-o', 'json']);
-  return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as Pod);
+  return getIfExists<Pod>(cluster, ['pod', name, '-n', namespace]);
 }
 
 export function isReplaced(pod: Pod | undefined, before: Pod | undefined): boolean {
@@ -25,7 +25,7 @@ export function isReplaced(pod: Pod | undefined, before: Pod | undefined): boole
 export async function killPod(cluster: Cluster, namespace: string, name: string): Promise<void> {
   if (isLocal()) {
     const ids = ['containerStatuses', 'initContainerStatuses'].map((list) => `{.status.${list}[*].containerID}`);
-    const { stdout } = await cluster.kubectl(['get', 'pod', name, '-n', namespace, '-o', `jsonpath=${ids.join(' ')}`]);
+    const stdout = await getField(cluster, ['pod', name, '-n', namespace], ids.join(' '));
     // Match full IDs only. An empty ID would match every process.
     const containers = stdout.match(/\b[0-9a-f]{64}\b/g) ?? [];
     for (const pid of containers.flatMap(processesOf)) signal(Number(pid), 'SIGKILL');
@@ -48,10 +48,7 @@ export async function killUntilReplaced(cluster: Cluster, namespace: string, nam
 
 /** Returns the seconds until as many replacements are Ready. */
 export async function killAllUntilReplaced(cluster: Cluster, namespace: string, label: string): Promise<number> {
-  const labelled = async () => {
-    const { stdout } = await cluster.kubectl(['get', 'pods', '-n', namespace, '-l', label, '-o', 'json']);
-    return (JSON.parse(stdout) as { items: Pod[] }).items;
-  };
+  const labelled = async () => getItems<Pod>(cluster, ['pods', '-n', namespace, '-l', label]);
   const before = await labelled();
   const killed = performance.now();
   await Promise.all(before.map(({ metadata }) => killPod(cluster, namespace, metadata.name)));

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getItems, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, EXAMPLE } from '@quorum-operator/tools/demo/install.ts';
 import { KINDS, ORGANIZATIONS, readiness } from '@quorum-operator/tools/demo/network.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
@@ -13,10 +14,10 @@ interface Manifest {
 
 /** The objects that must survive a deletion, with their UIDs. */
 export async function survivors(cluster: Cluster): Promise<string[]> {
-  const { stdout } = await cluster.kubectl(['get', 'secrets,persistentvolumeclaims', '-A', '-o', 'json']);
-  const { items } = JSON.parse(stdout) as {
-    items: { kind: string; metadata: { name: string; namespace: string; uid: string } }[];
-  };
+  const items = await getItems<{ kind: string; metadata: { name: string; namespace: string; uid: string } }>(cluster, [
+    'secrets,persistentvolumeclaims',
+    '-A',
+  ]);
   const lasting = items.filter(
     ({ kind, metadata: { name, namespace } }) =>
       namespace.startsWith('demo-') &&
@@ -28,9 +29,7 @@ export async function survivors(cluster: Cluster): Promise<string[]> {
 /** Deletes all four kinds, the Consortium first: otherwise each validator would wait to be voted out. */
 export async function deleteConsortium(cluster: Cluster): Promise<void> {
   for (const kind of KINDS.split(',')) {
-    await cluster.kubectl(['delete', kind, '--all', '--all-namespaces', '--wait=true', '--timeout=120s'], {
-      timeoutMs: 150_000,
-    });
+    await kubectlWithin(cluster, 120, ['delete', kind, '--all', '--all-namespaces', '--wait=true']);
   }
   await podsGone(cluster, 'quorum-operator.io/consortium');
 }
@@ -48,7 +47,7 @@ export async function deleteNamespaces(cluster: Cluster, consortium: string): Pr
   await podsGone(cluster, selector);
   // Kubernetes checks a terminating namespace again after half of its pods' grace period (90 s), or when it changes.
   await cluster.kubectl(['annotate', ...namespaces, '--overwrite', 'e2e/pods=gone'], { allowFailure: true });
-  await cluster.kubectl(['delete', ...namespaces, '--ignore-not-found', '--timeout=240s'], { timeoutMs: 270_000 });
+  await kubectlWithin(cluster, 240, ['delete', ...namespaces, '--ignore-not-found']);
 }
 
 /** Applies the example under another consortium name. Returns the reasons that resources reported meanwhile. */

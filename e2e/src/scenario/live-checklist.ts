@@ -1,5 +1,6 @@
 import type { ChecklistReport, ScopeVerdict } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getIfExists } from '@quorum-operator/tools/cluster/kubectl.ts';
 
 export interface ExpectedRow {
   readonly id: string;
@@ -16,8 +17,7 @@ export interface FailingRow {
 }
 
 export async function liveReport(cluster: Cluster, consortium: string): Promise<ChecklistReport | undefined> {
-  const { stdout } = await cluster.kubectl(['get', 'checklistreport', consortium, '--ignore-not-found', '-o', 'json']);
-  return stdout.trim() === '' ? undefined : (JSON.parse(stdout) as ChecklistReport);
+  return getIfExists<ChecklistReport>(cluster, ['checklistreport', consortium]);
 }
 
 export function failingRows(rows: readonly FailingRow[]): Record<string, string[]> {

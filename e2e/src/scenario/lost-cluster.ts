@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
+import { getItems, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
 import {
   applyManifests,
@@ -25,8 +26,11 @@ export const ADOPTED = { claimName: 'old-chain', path: 'data' };
  * keys from the first, because users and identity providers outlive a cluster.
  */
 export async function openSecondCluster(before: Cluster, name: string, images: Images, parts: Parts): Promise<Cluster> {
-  const { stdout } = await before.kubectl(['get', 'secrets', '-n', CLIENT_NAMESPACE, '-o', 'json']);
-  const { items } = JSON.parse(stdout) as { items: { metadata: { name: string }; data: object }[] };
+  const items = await getItems<{ metadata: { name: string }; data: object }>(before, [
+    'secrets',
+    '-n',
+    CLIENT_NAMESPACE,
+  ]);
   const outside = items.filter(({ metadata }) => /^(login|passwords)-/.test(metadata.name));
   const output = consoleOutput();
   await (await findCluster(name))?.down();
@@ -51,7 +55,7 @@ export async function importChainData(cluster: Cluster, images: Images, folder: 
   const input = (await readFile(OLD_CHAIN, 'utf8')).replaceAll('QUORUM_IMAGE', imageOf(images, 'fixture-goquorum'));
   await cluster.kubectl(['apply', '-f', '-'], { input });
   const pod = ['pod/old-chain', '-n', NAMESPACE];
-  await cluster.kubectl(['wait', '--for=condition=Ready', ...pod, '--timeout=120s'], { timeoutMs: 150_000 });
+  await kubectlWithin(cluster, 120, ['wait', '--for=condition=Ready', ...pod]);
   await cluster.kubectl(['cp', folder, `${NAMESPACE}/old-chain:/chain/data`], { timeoutMs: 120_000 });
   await cluster.kubectl(['delete', ...pod]);
 }

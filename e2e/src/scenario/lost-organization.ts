@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
+import { getField, getItems, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { type Images, imageOf, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { organizationCa, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { RESPONDER } from './break-glass.ts';
@@ -12,9 +13,7 @@ const LOAD = join(REPOSITORY, 'examples', 'load-database.yaml');
 
 /** Waits until the operator has created an empty namespace in place of the deleted one. */
 export async function loseNamespace(cluster: Cluster, namespace: string, validator?: string): Promise<void> {
-  const uid = async () =>
-    (await cluster.kubectl(['get', 'namespace', namespace, '--ignore-not-found', '-o', 'jsonpath={.metadata.uid}']))
-      .stdout;
+  const uid = async () => getField(cluster, ['namespace', namespace, '--ignore-not-found'], '{.metadata.uid}');
   const before = await uid();
   await confirmDeletion(cluster, `namespace/${namespace}`);
   await cluster.kubectl(['delete', 'namespace', namespace, '--wait=false']);
@@ -29,10 +28,9 @@ export async function loseNamespace(cluster: Cluster, namespace: string, validat
 
 /** Names of the PersistentVolumes that are or were bound to PVCs of a namespace. */
 export async function volumesOf(cluster: Cluster, namespace: string): Promise<string[]> {
-  const { stdout } = await cluster.kubectl(['get', 'pv', '-o', 'json']);
-  const { items } = JSON.parse(stdout) as {
-    items: { metadata: { name: string }; spec: { claimRef?: { namespace: string } } }[];
-  };
+  const items = await getItems<{ metadata: { name: string }; spec: { claimRef?: { namespace: string } } }>(cluster, [
+    'pv',
+  ]);
   return items.filter(({ spec }) => spec.claimRef?.namespace === namespace).map(({ metadata }) => metadata.name);
 }
 
@@ -70,8 +68,7 @@ interface ResourceIdentity {
 
 export async function identityOf(cluster: Cluster, organization: string) {
   const kinds = 'quorumnodes,tesseranodes,hsmsigners';
-  const { stdout } = await cluster.kubectl(['get', kinds, '-n', organizationNamespace(organization), '-o', 'json']);
-  const members = (JSON.parse(stdout) as { items: ResourceIdentity[] }).items.map(
+  const members = (await getItems<ResourceIdentity>(cluster, [kinds, '-n', organizationNamespace(organization)])).map(
     ({ kind, metadata: { name }, status = {} }) => {
       const { address, enode, genesisHash, publicKeys, accounts } = status;
       const known = address ?? publicKeys?.[0] ?? accounts?.[0]?.address;
@@ -88,7 +85,7 @@ export async function loadSignerDatabase(cluster: Cluster, images: Images, resto
   const dump = join(restored, 'databases', 'signer-alpha-signer.ndjson');
   // Wait for the Secret first, because the kubelet backs off exponentially when a mount fails.
   const tls = ['secret/alpha-signer-database-tls', '-n', NAMESPACE];
-  await cluster.kubectl(['wait', ...tls, '--for=create', '--timeout=120s'], { timeoutMs: 150_000 });
+  await kubectlWithin(cluster, 120, ['wait', ...tls, '--for=create']);
   const secret = ['secret', 'generic', 'load-database', '-n', NAMESPACE, `--from-file=dump.ndjson=${dump}`];
   await cluster.kubectl(['create', ...secret]);
   const input = (await readFile(LOAD, 'utf8')).replaceAll('SIDECAR_IMAGE', imageOf(images, 'signer-sidecar'));

@@ -1,4 +1,5 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 
 /** A platform DaemonSet, with the pod selector that the chart's values use. */
 export interface NodeAgents {
@@ -19,7 +20,7 @@ export async function restrictNodeAgents(
 
 /** IDs of the DaemonSet's ready containers, one per Kubernetes node. */
 export async function readyNodeAgents(cluster: Cluster, { namespace, selector }: NodeAgents): Promise<string[]> {
-  const ready = 'jsonpath={.items[*].status.containerStatuses[?(@.ready==true)].containerID}';
-  const { stdout } = await cluster.kubectl(['get', 'pods', '-n', namespace, '-l', selector, '-o', ready]);
+  const ready = '{.items[*].status.containerStatuses[?(@.ready==true)].containerID}';
+  const stdout = await getField(cluster, ['pods', '-n', namespace, '-l', selector], ready);
   return stdout.split(' ').flatMap((id) => id.split('//')[1] ?? []);
 }

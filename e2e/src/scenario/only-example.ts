@@ -1,4 +1,5 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyExample, CONSORTIUM, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
@@ -17,9 +18,7 @@ export async function removeNetworks(cluster: Cluster, except?: string): Promise
   const consortiums = await names(cluster, 'consortiums', '{.items[*].metadata.name}');
   const held = await names(cluster, 'namespaces', '{.items[*].metadata.labels.quorum-operator\\.io/consortium}');
   for (const name of new Set([...consortiums, ...held].filter((other) => other !== except))) {
-    await cluster.kubectl(['delete', 'consortium', name, '--ignore-not-found', '--wait=true', '--timeout=120s'], {
-      timeoutMs: 150_000,
-    });
+    await kubectlWithin(cluster, 120, ['delete', 'consortium', name, '--ignore-not-found', '--wait=true']);
     // The nodes still exist, and are deleted with their namespaces.
     const selector = `quorum-operator.io/consortium=${name}`;
     const { stdout } = await cluster.kubectl(['get', 'namespaces', '-l', selector, '-o', 'name']);
@@ -29,6 +28,6 @@ export async function removeNetworks(cluster: Cluster, except?: string): Promise
 }
 
 async function names(cluster: Cluster, kind: string, path: string): Promise<string[]> {
-  const { stdout } = await cluster.kubectl(['get', kind, '-o', `jsonpath=${path}`]);
+  const stdout = await getField(cluster, [kind], path);
   return stdout.split(' ').filter((name) => name !== '');
 }

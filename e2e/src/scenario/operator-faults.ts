@@ -1,6 +1,7 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { identify, isAlive, run } from '@quorum-operator/common/test/programs/process.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { processesIn } from './evidence.ts';
 import { killPod, signal } from './kill-pod.ts';
@@ -23,8 +24,7 @@ export async function killOperatorUntilNewLeader(cluster: Cluster): Promise<numb
  */
 export async function cutOffOperator(cluster: Cluster, seconds: number): Promise<number> {
   const before = await leader(cluster);
-  const path = 'jsonpath={.spec.clusterIP}';
-  const { stdout: address } = await cluster.kubectl(['get', 'service', 'kubernetes', '-n', 'default', '-o', path]);
+  const address = await getField(cluster, ['service', 'kubernetes', '-n', 'default'], '{.spec.clusterIP}');
   // Use a single command, because the container may exit before the route is restored.
   const commands = 'ip route add unreachable "$0"; sleep "$1"; ip route del unreachable "$0"';
   const pids = await Promise.all((await operatorPods(cluster)).map((pod) => processOf(cluster, pod)));
@@ -60,7 +60,7 @@ export async function wakeFormerLeader(cluster: Cluster): Promise<number> {
 /** The returned function scales the operator back up and waits for a leader. */
 export async function stopOperator(cluster: Cluster): Promise<() => Promise<void>> {
   const deployment = ['deployment/quorum-operator', '-n', OPERATOR_NAMESPACE];
-  const { stdout: replicas } = await cluster.kubectl(['get', ...deployment, '-o', 'jsonpath={.spec.replicas}']);
+  const replicas = await getField(cluster, deployment, '{.spec.replicas}');
   const before = await leader(cluster);
   await cluster.kubectl(['scale', ...deployment, '--replicas=0']);
   const ended = async () => (await operatorPods(cluster)).length === 0;
@@ -87,8 +87,7 @@ async function processOf(cluster: Cluster, pod: string): Promise<number> {
 
 /** Empty while there is no leader. */
 async function leader(cluster: Cluster): Promise<string> {
-  const path = 'jsonpath={.spec.holderIdentity}';
-  return (await cluster.kubectl(['get', 'lease', 'quorum-operator', '-n', OPERATOR_NAMESPACE, '-o', path])).stdout;
+  return getField(cluster, ['lease', 'quorum-operator', '-n', OPERATOR_NAMESPACE], '{.spec.holderIdentity}');
 }
 
 async function waitForNewLeader(cluster: Cluster, before: string, since: number): Promise<number> {

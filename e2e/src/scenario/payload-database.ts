@@ -3,6 +3,7 @@ import type { PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
+import { singleServer } from './single-server.ts';
 
 /** Namespace of an external Postgres server. It has its own CA, and by default authenticates clients by certificate. */
 export const DATABASE_NAMESPACE = 'payload-database';
@@ -81,23 +82,7 @@ export async function startPayloadDatabase(
       data: { 'ca.crt': ca },
     })),
     { apiVersion: 'v1', kind: 'Secret', metadata, stringData: files },
-    {
-      apiVersion: 'v1',
-      kind: 'Service',
-      metadata,
-      spec: { selector: { app: NAME }, ports: [{ port: 5432, targetPort: 5432 }] },
-    },
-    {
-      apiVersion: 'apps/v1',
-      kind: 'Deployment',
-      metadata,
-      spec: {
-        replicas: 1,
-        strategy: { type: 'Recreate' },
-        selector: { matchLabels: { app: NAME } },
-        template: { metadata: { labels: { app: NAME } }, spec: serverPod(image, password && passwordSpec.user) },
-      },
-    },
+    ...singleServer(metadata, 5432, serverPod(image, password && passwordSpec.user)),
   ]);
   await cluster.kubectl(['rollout', 'status', `deployment/${NAME}`, '-n', DATABASE_NAMESPACE, '--timeout=180s'], {
     timeoutMs: 200_000,

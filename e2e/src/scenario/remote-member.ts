@@ -1,6 +1,7 @@
 import { createCa, type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
+import { getField, kubectlWithin, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { OUTSIDE } from './outside.ts';
 
@@ -74,18 +75,9 @@ export async function exposeByLoadBalancer(cluster: Cluster): Promise<ExposedNod
   await apply(cluster, node({ type: 'LoadBalancer' }));
   const service = `${NODE}-p2p-external`;
   await waitForField(cluster, 'service', service, '{.spec.type}', 'LoadBalancer');
-  const status = JSON.stringify({ status: { loadBalancer: { ingress: [{ ip: BALANCER }] } } });
-  await cluster.kubectl([
-    'patch',
-    'service',
-    service,
-    '-n',
-    NAMESPACE,
-    '--subresource=status',
-    '--type=merge',
-    '-p',
-    status,
-  ]);
+  await mergePatch(cluster, ['service', service, '-n', NAMESPACE, '--subresource=status'], {
+    status: { loadBalancer: { ingress: [{ ip: BALANCER }] } },
+  });
   return serving(cluster, BALANCER, 30303);
 }
 
@@ -124,8 +116,7 @@ async function serving(cluster: Cluster, host: string, port: number): Promise<Ex
 async function waitForField(cluster: Cluster, kind: string, name: string, path: string, end: string): Promise<string> {
   let text = '';
   const arrived = async () => {
-    const result = await cluster.kubectl(['get', kind, name, '-n', NAMESPACE, '-o', `jsonpath=${path}`]);
-    text = result.stdout;
+    text = await getField(cluster, [kind, name, '-n', NAMESPACE], path);
     return text.endsWith(end);
   };
   await poll(arrived, { timeoutMs: 240_000, everyMs: 1_000, what: `${kind} ${name} to have ${end} in ${path}` });
@@ -134,9 +125,7 @@ async function waitForField(cluster: Cluster, kind: string, name: string, path: 
 
 export async function hide(cluster: Cluster): Promise<void> {
   await apply(cluster, node({ type: 'None' }));
-  await cluster.kubectl(['wait', `service/${NODE}-p2p-external`, '-n', NAMESPACE, '--for=delete', '--timeout=60s'], {
-    timeoutMs: 90_000,
-  });
+  await kubectlWithin(cluster, 60, ['wait', `service/${NODE}-p2p-external`, '-n', NAMESPACE, '--for=delete']);
 }
 
 const TESSERA = { name: 'alpha-tessera', namespace: organizationNamespace('alpha') } as const;
@@ -180,19 +169,15 @@ export async function leaveWithTessera(cluster: Cluster): Promise<void> {
 
 async function tesseraUrl(cluster: Cluster): Promise<string> {
   const { name, namespace } = TESSERA;
-  return (await cluster.kubectl(['get', 'tesseranode', name, '-n', namespace, '-o', 'jsonpath={.status.url}'])).stdout;
+  return getField(cluster, ['tesseranode', name, '-n', namespace], '{.status.url}');
 }
 
 export async function leave(cluster: Cluster): Promise<void> {
   const remove = (...objects: string[]) =>
-    cluster.kubectl(['delete', ...objects, '-n', NAMESPACE, '--ignore-not-found', '--wait=true', '--timeout=120s'], {
-      timeoutMs: 150_000,
-    });
+    kubectlWithin(cluster, 120, ['delete', ...objects, '-n', NAMESPACE, '--ignore-not-found', '--wait=true']);
   await apply(cluster, consortium([]));
   await remove('service', MANUAL_SERVICE);
   await remove('quorumnode', NODE);
-  await cluster.kubectl(['wait', `pod/${NODE}-0`, '-n', NAMESPACE, '--for=delete', '--timeout=240s'], {
-    timeoutMs: 270_000,
-  });
+  await kubectlWithin(cluster, 240, ['wait', `pod/${NODE}-0`, '-n', NAMESPACE, '--for=delete']);
   await remove(`secret/${NODE}-nodekey`, `service/${NODE}-p2p`, `persistentvolumeclaim/data-${NODE}-0`);
 }

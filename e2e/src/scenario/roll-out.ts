@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
 import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { type Receipt, sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
@@ -23,21 +24,17 @@ export interface Node {
 }
 
 export async function quorumNodes(cluster: Cluster): Promise<Node[]> {
-  const { stdout } = await cluster.kubectl(['get', 'quorumnodes', '-A', '-o', 'json']);
-  const { items } = JSON.parse(stdout) as { items: Node[] };
+  const items = await getItems<Node>(cluster, ['quorumnodes', '-A']);
   return items.filter(({ metadata }) => metadata.namespace.startsWith(`${CONSORTIUM}-`));
 }
 
 /** Keyed by organization. */
 export async function validatorPods(cluster: Cluster): Promise<Map<string, PodState>> {
   const selector = 'quorum-operator.io/role=validator';
-  const { stdout } = await cluster.kubectl(['get', 'pods', '-A', '-l', selector, '-o', 'json']);
-  const { items } = JSON.parse(stdout) as {
-    items: {
-      metadata: { uid: string; namespace: string; deletionTimestamp?: string };
-      status: { conditions?: { type: string; status: string }[] };
-    }[];
-  };
+  const items = await getItems<{
+    metadata: { uid: string; namespace: string; deletionTimestamp?: string };
+    status: { conditions?: { type: string; status: string }[] };
+  }>(cluster, ['pods', '-A', '-l', selector]);
   return new Map(
     items.map(({ metadata, status }) => [
       metadata.namespace.slice(CONSORTIUM.length + 1),

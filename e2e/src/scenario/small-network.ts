@@ -1,4 +1,5 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { callGeth } from './geth-rpc.ts';
 
@@ -62,14 +63,7 @@ export async function waitForNodesReady(
   const { code, stderr } = await cluster.kubectl(wait, { timeoutMs: 330_000, allowFailure: true });
   if (code === 0) return;
   const path = '{range .items[*]}{.metadata.name}: {.status.conditions}{"\\n"}{end}';
-  const { stdout } = await cluster.kubectl([
-    'get',
-    'quorumnodes',
-    '-n',
-    namespaceOf(network),
-    '-o',
-    `jsonpath=${path}`,
-  ]);
+  const stdout = await getField(cluster, ['quorumnodes', '-n', namespaceOf(network)], path);
   throw new Error(`${stderr}\n${stdout}`);
 }
 

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
+import { getField, getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { type ClientJob, jobManifests, jsonLines, removeJobs } from '@quorum-operator/tools/demo/jobs.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
@@ -43,12 +44,11 @@ export function handshakeJob(
 
 export async function tesseraClientSecret(cluster: Cluster, node: string, namespace: string): Promise<string> {
   const path = '{.spec.volumes[?(@.name=="ptm-tls")].secret.secretName}';
-  return (await cluster.kubectl(['get', 'pod', `${node}-0`, '-n', namespace, '-o', `jsonpath=${path}`])).stdout;
+  return getField(cluster, ['pod', `${node}-0`, '-n', namespace], path);
 }
 
 export async function secretTexts(cluster: Cluster, name: string, namespace: string): Promise<(key: string) => string> {
-  const { stdout } = await cluster.kubectl(['get', 'secret', name, '-n', namespace, '-o', 'json']);
-  const { data } = JSON.parse(stdout) as { data: Record<string, string> };
+  const { data } = await getJson<{ data: Record<string, string> }>(cluster, ['secret', name, '-n', namespace]);
   return (key) => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
 }
 

@@ -1,5 +1,6 @@
 import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getItems, getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { databaseSpec, passwordSpec } from './payload-database.ts';
 import type { Vault } from './vault.ts';
@@ -98,10 +99,12 @@ export async function conditionOf(cluster: Cluster, tessera: TesseraRef, type: s
 
 /** The messages of the TesseraNode's restart events since a Unix time in milliseconds, one per line. */
 export async function restartsOf(cluster: Cluster, { name, namespace }: TesseraRef, since: number): Promise<string> {
-  const { stdout } = await cluster.kubectl(['get', 'events.v1.events.k8s.io', '-n', namespace, '-o', 'json']);
-  const { items } = JSON.parse(stdout) as {
-    items: { note: string; eventTime: string; series?: { lastObservedTime: string }; regarding: { name: string } }[];
-  };
+  const items = await getItems<{
+    note: string;
+    eventTime: string;
+    series?: { lastObservedTime: string };
+    regarding: { name: string };
+  }>(cluster, ['events.v1.events.k8s.io', '-n', namespace]);
   return items
     .filter(({ regarding, note }) => regarding.name === name && note.includes('Restarting pod '))
     .filter(({ series, eventTime }) => Date.parse(series?.lastObservedTime ?? eventTime) >= since)
@@ -114,11 +117,10 @@ export async function startOf(
   cluster: Cluster,
   { name, namespace }: TesseraRef,
 ): Promise<{ readonly created: number; readonly ready: number }> {
-  const { stdout } = await cluster.kubectl(['get', 'pod', `${name}-0`, '-n', namespace, '-o', 'json']);
-  const { metadata, status } = JSON.parse(stdout) as {
+  const { metadata, status } = await getJson<{
     metadata: { creationTimestamp: string };
     status: { conditions: { type: string; lastTransitionTime: string }[] };
-  };
+  }>(cluster, ['pod', `${name}-0`, '-n', namespace]);
   const ready = status.conditions.find(({ type }) => type === 'Ready');
   return { created: Date.parse(metadata.creationTimestamp), ready: Date.parse(ready?.lastTransitionTime ?? '') };
 }

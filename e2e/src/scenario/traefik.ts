@@ -12,9 +12,11 @@ import type { Cluster, ImageFile } from '@quorum-operator/common/test/programs/c
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { ensurePrograms, gatewayApiCrds, VERSIONS } from '@quorum-operator/common/test/programs/tools.ts';
 import { writeImageArchive } from '@quorum-operator/tools/cluster/image-archive.ts';
+import { kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
+import { schemalessCrd } from './schemaless-crd.ts';
 
 const NAME = 'traefik';
 const GATEWAY_API = 'gateway.networking.k8s.io';
@@ -42,7 +44,7 @@ const ARGUMENTS = [
 export async function startTraefik(stack: AsyncDisposableStack, cluster: Cluster, address: string): Promise<void> {
   const image = await traefikImage();
   const gatewayApi = (await gatewayApiCrds()).flatMap((file) => ['-f', file]);
-  const base = [namespace(NAME), ...KINDS.map(schemalessCrd), ...permissions(), ingressClass];
+  const base = [namespace(NAME), ...KINDS.map(traefikCrd), ...permissions(), ingressClass];
   stack.defer(async () => {
     const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: base });
     await cluster.kubectl(['delete', '--ignore-not-found', '-f', '-', ...gatewayApi], { input, timeoutMs: 240_000 });
@@ -62,7 +64,7 @@ export async function startTraefik(stack: AsyncDisposableStack, cluster: Cluster
 export async function assignBalancer(cluster: Cluster, inNamespace: string, name: string, ip: string): Promise<void> {
   const target = [`service/${name}`, '-n', inNamespace];
   const status = JSON.stringify({ status: { loadBalancer: { ingress: [{ ip }] } } });
-  await cluster.kubectl(['wait', '--for=create', ...target, '--timeout=120s'], { timeoutMs: 150_000 });
+  await kubectlWithin(cluster, 120, ['wait', '--for=create', ...target]);
   await cluster.kubectl(['patch', ...target, '--subresource=status', '--type=merge', '-p', status]);
 }
 
@@ -81,21 +83,7 @@ async function traefikImage(): Promise<ImageFile> {
 }
 
 /** The conda-forge package has no CRDs. Traefik reads the fields itself, but the API server does not validate them. */
-function schemalessCrd(kind: string): object {
-  const plural = `${kind.toLowerCase()}s`;
-  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-  return {
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.traefik.io` },
-    spec: {
-      group: 'traefik.io',
-      scope: 'Namespaced',
-      names: { kind, plural },
-      versions: [{ name: 'v1alpha1', served: true, storage: true, schema }],
-    },
-  };
-}
+const traefikCrd = (kind: string): object => schemalessCrd('traefik.io', 'v1alpha1', kind);
 
 function permissions(): [ServiceAccount, ClusterRole, ClusterRoleBinding] {
   const apiVersion = 'rbac.authorization.k8s.io/v1';

@@ -1,4 +1,4 @@
-import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
@@ -11,8 +11,10 @@ import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
 import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { findEngine } from '@quorum-operator/tools/images/engine.ts';
 import { commandsOf, obtainImage, saveOfficial } from '@quorum-operator/tools/images/official.ts';
+import { newKeyPair } from '../../fixtures/tessera/key-pair.ts';
 import type { VaultSetup } from '../../fixtures/vault/run.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
+import { singleServer } from './single-server.ts';
 
 /** The variant of Tessera that reads keys from HashiCorp Vault. */
 const VAULT_VARIANT = 'quorumengineering/tessera:hashicorp-24.4.2';
@@ -76,8 +78,7 @@ async function start(cluster: Cluster, image: string, beside: string) {
     dnsNames: [HOST],
     usages: ['server'],
   });
-  const { d = '', x = '' } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
-  const base64 = (text: string) => Buffer.from(text, 'base64url').toString('base64');
+  const { privateKey, publicKey } = newKeyPair();
   const login = { roleId: randomBytes(16).toString('hex'), secretId: randomBytes(16).toString('hex') };
   const setup: VaultSetup = {
     program: '/usr/local/bin/vault',
@@ -88,7 +89,7 @@ async function start(cluster: Cluster, image: string, beside: string) {
     approlePath: 'managers',
     ...login,
     readable: 'bravo',
-    secrets: { 'bravo/payloads': { privateKey: base64(d), publicKey: base64(x) } },
+    secrets: { 'bravo/payloads': { privateKey, publicKey } },
   };
   const password = randomBytes(16).toString('hex');
   const metadata = { name: NAME, namespace: VAULT_NAMESPACE };
@@ -106,23 +107,7 @@ async function start(cluster: Cluster, image: string, beside: string) {
         password: Buffer.from(password).toString('base64'),
       },
     },
-    {
-      apiVersion: 'v1',
-      kind: 'Service',
-      metadata,
-      spec: { selector: { app: NAME }, ports: [{ port: PORT, targetPort: PORT }] },
-    },
-    {
-      apiVersion: 'apps/v1',
-      kind: 'Deployment',
-      metadata,
-      spec: {
-        replicas: 1,
-        strategy: { type: 'Recreate' },
-        selector: { matchLabels: { app: NAME } },
-        template: { metadata: { labels: { app: NAME } }, spec: podSpec(image) },
-      },
-    },
+    ...singleServer(metadata, PORT, podSpec(image)),
   ]);
   await cluster.kubectl(['rollout', 'status', `deployment/${NAME}`, '-n', VAULT_NAMESPACE, '--timeout=180s'], {
     timeoutMs: 200_000,
@@ -136,9 +121,9 @@ async function start(cluster: Cluster, image: string, beside: string) {
     trustStoreRef: { name: TRUST, key: 'trust.jks' },
   };
   return {
-    key: { publicKey: base64(x), hashicorp },
+    key: { publicKey, hashicorp },
     login,
-    privateKey: base64(d),
+    privateKey,
     /** The Secret from which Vault loads the key, as `findKeys` describes it. */
     origin: `Secret ${VAULT_NAMESPACE}/${NAME}, setup.json`,
   };

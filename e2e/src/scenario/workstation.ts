@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { targetFlags } from '@quorum-operator/common/test/programs/cluster-commands.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -78,7 +79,7 @@ export async function startRelay(cluster: Cluster, gateway: string): Promise<voi
     .replace(/quorum-operator\/cli:\S+/, built[0]!.image);
   await cluster.kubectl(['delete', ...POD, '--ignore-not-found']);
   await cluster.kubectl(['apply', '-f', '-'], { input });
-  await cluster.kubectl(['wait', '--for=condition=Ready', ...POD, '--timeout=120s'], { timeoutMs: 150_000 });
+  await kubectlWithin(cluster, 120, ['wait', '--for=condition=Ready', ...POD]);
 }
 
 /** Forwards a free local port to `target`, by default the relay. */

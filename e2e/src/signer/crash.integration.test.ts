@@ -61,11 +61,7 @@ describe.skipIf(postgresBinaries() === undefined)(
       node = member;
       for (const each of network.nodes) await network.init(each);
       await network.start(validator);
-      const { caFile, certFile, keyFile } = tessera.tls;
-      await network.start(member, [
-        ...['--ptm.url', tessera.url, '--ptm.timeout', '5', '--ptm.dialtimeout', '2', '--ptm.tls.mode', 'strict'],
-        ...['--ptm.tls.rootca', caFile, '--ptm.tls.clientcert', certFile, '--ptm.tls.clientkey', keyFile],
-      ]);
+      await network.start(member, [...tessera.gethFlags, '--ptm.timeout', '5', '--ptm.dialtimeout', '2']);
       store = new PostgresStore(postgres.config, pino({ level: 'silent' }));
       await store.whenReady();
     });

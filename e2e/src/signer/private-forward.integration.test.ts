@@ -40,11 +40,7 @@ describe("private transactions through an organization's gateways", () => {
     [validator, member] = network.nodes as [TestNode, TestNode];
     for (const node of network.nodes) await network.init(node);
     await network.start(validator);
-    const { caFile, certFile, keyFile } = tessera.tls;
-    await network.start(member, [
-      ...['--ptm.url', tessera.url, '--ptm.timeout', '5', '--ptm.dialtimeout', '2', '--ptm.tls.mode', 'strict'],
-      ...['--ptm.tls.rootca', caFile, '--ptm.tls.clientcert', certFile, '--ptm.tls.clientkey', keyFile],
-    ]);
+    await network.start(member, [...tessera.gethFlags, '--ptm.timeout', '5', '--ptm.dialtimeout', '2']);
     store = new EmbeddedStore('memory://', log);
     await store.whenReady();
     const issuer = await makeIssuer();

@@ -44,17 +44,9 @@ async function standInNetwork(tesseras: LocalTessera[]): Promise<Network> {
   const network = await TestNetwork.create(1, 2);
   const ports: { http: number; ws: number }[] = [];
   const start = (index: number) => {
-    const tessera = tesseras[index - 1];
+    const gethFlags = tesseras[index - 1]?.gethFlags ?? [];
     const { http, ws } = ports[index]!;
-    return network.start(network.nodes[index]!, [
-      ...['--http.port', String(http), '--ws.port', String(ws)],
-      ...(tessera === undefined
-        ? []
-        : [
-            ...['--ptm.url', tessera.url, '--ptm.tls.mode', 'strict', '--ptm.tls.rootca', tessera.tls.caFile],
-            ...['--ptm.tls.clientcert', tessera.tls.certFile, '--ptm.tls.clientkey', tessera.tls.keyFile],
-          ]),
-    ]);
+    return network.start(network.nodes[index]!, ['--http.port', String(http), '--ws.port', String(ws), ...gethFlags]);
   };
   for (const [index, node] of network.nodes.entries()) {
     ports.push({ http: await freePort(), ws: await freePort() });

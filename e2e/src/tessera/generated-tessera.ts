@@ -3,7 +3,7 @@
  * its pod. Only host names and paths differ.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,10 +28,10 @@ import { Introductions } from '@quorum-operator/signer-sidecar/server/tessera-si
 import { P2p } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/p2p.ts';
 import { Tessera } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/tessera.ts';
 import { pino } from 'pino';
+import { writeKeyPair } from '../../fixtures/tessera/key-pair.ts';
 
 const now = new Date();
 const KEY = 'default';
-const base64 = (text = '') => Buffer.from(text, 'base64url').toString('base64');
 
 export class GeneratedTessera {
   readonly folder = mkdtempSync(join(tmpdir(), 'tessera-generated-'));
@@ -63,11 +63,8 @@ export class GeneratedTessera {
       clusterDomain: 'cluster.local',
     };
     this.#command = command;
-    const { d, x } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
-    this.publicKey = base64(x);
     for (const path of ['config', 'tls', 'data', 'keys']) mkdirSync(join(this.folder, path));
-    this.#write(`keys/${KEY}.key`, JSON.stringify({ type: 'unlocked', data: { bytes: base64(d) } }));
-    this.#write(`keys/${KEY}.pub`, this.publicKey);
+    this.publicKey = writeKeyPair(join(this.folder, 'keys', KEY));
   }
 
   /** The Tesseras are each other's peers. `-configfile FILE` is appended to `command`. */

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '../cluster/kubectl.ts';
 import { applyManifests, type Images, imageOf } from './install.ts';
 import { jsonLines, removeJobs, runJobs } from './jobs.ts';
 import { CLIENT_NAMESPACE, gatewayUrl, organizationCa, organizationNamespace } from './network.ts';
@@ -92,14 +93,13 @@ async function ensurePasswords(
 
 /** The Secret in the signer's spec, or else the one that the operator generated. */
 async function pinSecret(cluster: Cluster, namespace: string, signer: string): Promise<string> {
-  const path = 'jsonpath={.spec.token.pinSecretRef.name}';
-  const { stdout } = await cluster.kubectl(['get', 'hsmsigner', signer, '-n', namespace, '-o', path]);
+  const stdout = await getField(cluster, ['hsmsigner', signer, '-n', namespace], '{.spec.token.pinSecretRef.name}');
   return stdout || `${signer}-pin`;
 }
 
 /** A missing Secret or key gives an empty string. */
 async function secretValue(cluster: Cluster, name: string, namespace: string, key: string): Promise<string> {
-  const path = `jsonpath={.data.${key.replaceAll('.', '\\.')}}`;
-  const { stdout } = await cluster.kubectl(['get', 'secret', name, '-n', namespace, '--ignore-not-found', '-o', path]);
+  const path = `{.data.${key.replaceAll('.', '\\.')}}`;
+  const stdout = await getField(cluster, ['secret', name, '-n', namespace, '--ignore-not-found'], path);
   return Buffer.from(stdout, 'base64').toString('utf8');
 }

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { EnvVar, Job, Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getItems } from '../cluster/kubectl.ts';
 import { applyManifests } from './install.ts';
 
 /** A Job that runs the test client under Pod Security `restricted`. */
@@ -141,8 +142,7 @@ async function waitForJobs(
   while (performance.now() < deadline) {
     await sleep(250);
     await cluster.kubectl(['wait', ...own, exited, '--timeout=5s'], { allowFailure: true });
-    const { stdout } = await cluster.kubectl(['get', ...own, '-o', 'json']);
-    const { items } = JSON.parse(stdout) as { items: Pod[] };
+    const items = await getItems<Pod>(cluster, own);
     for (const job of jobs) {
       const pod = items.find(
         ({ metadata }) => metadata.labels?.app === job.name && metadata.namespace === job.namespace,

@@ -5,6 +5,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { expect, onTestFinished, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { mergePatch } from '../cluster/kubectl.ts';
 import { openCluster } from '../cluster/provider.ts';
 import { applyManifests, EXAMPLE } from './install.ts';
 import { waitReady } from './network.ts';
@@ -39,8 +40,9 @@ test('waitReady skips kinds without resources, and names the resources that are 
     message: '',
     lastTransitionTime: '2026-01-01T00:00:00Z',
   };
-  const status = JSON.stringify({ status: { observedGeneration: 1, conditions: [ready] } });
-  await whole.kubectl(['patch', ...node, '--subresource=status', '--type=merge', '-p', status]);
+  await mergePatch(whole, [...node, '--subresource=status'], {
+    status: { observedGeneration: 1, conditions: [ready] },
+  });
   await waitReady(cluster, output);
   expect(printed).toMatch(/Ready: 1\/1\n$/);
 });

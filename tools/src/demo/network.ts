@@ -3,6 +3,7 @@ import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.t
 import type { ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import type { JWK } from 'jose';
+import { getField, getItems } from '../cluster/kubectl.ts';
 import { applyManifests, EXAMPLE, namespace } from './install.ts';
 import type { Output, Progress } from './output.ts';
 import { createIssuer, createLoginKey, type Issuer } from './users.ts';
@@ -45,16 +46,7 @@ export function jwksConfigMap({ organization, jwks }: Issuer): ConfigMap {
 /** The key is created once per cluster, so that a second demo does not invalidate the nodes' configuration. */
 export async function loginKey(cluster: Cluster, organization: string): Promise<JWK> {
   const name = `login-${organization}`;
-  const { stdout } = await cluster.kubectl([
-    'get',
-    'secret',
-    name,
-    '-n',
-    CLIENT_NAMESPACE,
-    '--ignore-not-found',
-    '-o',
-    'jsonpath={.data.key}',
-  ]);
+  const stdout = await getField(cluster, ['secret', name, '-n', CLIENT_NAMESPACE, '--ignore-not-found'], '{.data.key}');
   if (stdout !== '') return JSON.parse(Buffer.from(stdout, 'base64').toString('utf8')) as JWK;
   const key = await createLoginKey();
   const metadata = { name, namespace: CLIENT_NAMESPACE };
@@ -71,8 +63,7 @@ interface Readiness {
 }
 
 export async function readiness(cluster: Cluster): Promise<Readiness[]> {
-  const { stdout } = await cluster.kubectl(['get', KINDS, '--all-namespaces', '-o', 'json']);
-  const { items } = JSON.parse(stdout) as { items: ResourceWithStatus[] };
+  const items = await getItems<ResourceWithStatus>(cluster, [KINDS, '--all-namespaces']);
   return items.map(({ kind, metadata, status }) => {
     const ready = status?.conditions?.find((condition) => condition.type === 'Ready');
     return {
@@ -144,14 +135,9 @@ export function gatewayUrl(organization: string, node: string): string {
 }
 
 export async function organizationCa(cluster: Cluster, organization: string): Promise<string> {
-  const { stdout } = await cluster.kubectl([
-    'get',
-    'configmap',
-    'organization-ca',
-    '-n',
-    organizationNamespace(organization),
-    '-o',
-    'jsonpath={.data.ca\\.crt}',
-  ]);
-  return stdout;
+  return getField(
+    cluster,
+    ['configmap', 'organization-ca', '-n', organizationNamespace(organization)],
+    '{.data.ca\\.crt}',
+  );
 }

@@ -1,4 +1,5 @@
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '../cluster/kubectl.ts';
 import { applyManifests, type Images, imageOf, namespace } from './install.ts';
 import { type ClientJob, jsonLines, runJobs } from './jobs.ts';
 import { CLIENT_NAMESPACE, CONSORTIUM, gatewayUrl, organizationCa, organizationNamespace } from './network.ts';
@@ -65,7 +66,7 @@ async function gatewayRefusals(
 async function apiRefusals(cluster: Cluster, organization: string, node: string): Promise<Refusal[]> {
   const ns = organizationNamespace(organization);
   const pod = `${node}-0`;
-  const { stdout: host } = await cluster.kubectl(['get', 'pod', pod, '-n', ns, '-o', 'jsonpath={.spec.nodeName}']);
+  const host = await getField(cluster, ['pod', pod, '-n', ns], '{.spec.nodeName}');
   const attempts: [string, string[]][] = [
     [`kubectl exec into ${pod}`, ['exec', '-n', ns, pod, '-c', 'geth', '--', 'id']],
     [`kubectl attach to ${pod}`, ['attach', '-n', ns, pod, '-c', 'geth']],

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
+import { getField } from '../cluster/kubectl.ts';
 import { clusterFlags, userFlags, type Workstation, workstationFiles } from './commands.ts';
 import { showPrivate, showTransfers } from './contracts.ts';
 import { CONSORTIUM, organizationNamespace } from './network.ts';
@@ -66,7 +67,7 @@ export async function showContracts(
 
 async function tesseraKey(cluster: Cluster, organization: string): Promise<string> {
   const tessera = [`tesseranode/${organization}-tessera`, '-n', organizationNamespace(organization)];
-  return (await cluster.kubectl(['get', ...tessera, '-o', 'jsonpath={.status.publicKeys[0]}'])).stdout;
+  return getField(cluster, tessera, '{.status.publicKeys[0]}');
 }
 
 /** The operator checks every 20 s, and a check can take as long again. */

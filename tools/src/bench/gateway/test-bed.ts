@@ -1,12 +1,9 @@
 /** Test bed of the gateway benchmarks: GoQuorum, and gateways with SoftHSM and a Postgres with fsync on. */
 import { existsSync, rmSync } from 'node:fs';
-import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import {
-  makeTestToken,
-  SOFTHSM_MODULE,
-  type TestToken,
-} from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
+import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { type Gateway, type GatewayOptions, startGateway } from '../gateway-process.ts';
+import { missingForSigner } from '../signer/prerequisites.ts';
 import { TokenChain } from './chain.ts';
 
 /** Concurrent requests when a server is driven at full speed. */
@@ -16,9 +13,7 @@ export async function missing(): Promise<string | undefined> {
   const binary = process.env.GOQUORUM_BIN;
   if (!binary) return 'GOQUORUM_BIN is not set; the figure needs real GoQuorum';
   if (!existsSync(binary)) return `GOQUORUM_BIN names ${binary}, which does not exist`;
-  if (!existsSync(SOFTHSM_MODULE)) return `${SOFTHSM_MODULE} does not exist (Debian: apt-get install softhsm2)`;
-  if (postgresBinaries() === undefined) return 'no Postgres server is installed (Debian: apt-get install postgresql)';
-  return process.platform === 'linux' ? undefined : 'CPU time of other processes is read from /proc';
+  return missingForSigner();
 }
 
 export class TestBed extends AsyncDisposableStack {

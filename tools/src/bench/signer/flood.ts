@@ -1,12 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { unpackSoftHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/softhsm.ts';
-import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import { makeTestToken, SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { makeTestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import type { Bench } from '../bench.ts';
 import { gatewayMethods } from './gateway.ts';
+import { missingForSigner } from './prerequisites.ts';
 import { addSamples, rate, type Sample } from './sample.ts';
 import type { SigningMethod } from './signing-methods.ts';
 
@@ -141,11 +141,7 @@ export const floodBench: Bench = {
     'signer.flood_elsewhere_per_s',
     'signer.flood_dropped_ratio',
   ],
-  async missing() {
-    if (!existsSync(SOFTHSM_MODULE)) return `${SOFTHSM_MODULE} does not exist (Debian: apt-get install softhsm2)`;
-    if (postgresBinaries() === undefined) return 'no Postgres server is installed (Debian: apt-get install postgresql)';
-    return process.platform === 'linux' ? undefined : 'CPU time of other processes is read from /proc';
-  },
+  missing: missingForSigner,
   async run(log) {
     log('flood: making a token, starting the gateway');
     const token = await makeTestToken();

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { Agent } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { post, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
@@ -126,10 +127,8 @@ async function startNode(): Promise<Server> {
     return method === 'eth_chainId' ? '0x1450a' : '0x0';
   };
   const server = createServer(async (request, response) => {
-    const chunks: Buffer[] = [];
-    for await (const chunk of request) chunks.push(chunk as Buffer);
     type Call = { id: unknown; method: string; params: string[] };
-    const body = JSON.parse(Buffer.concat(chunks).toString()) as Call | Call[];
+    const body = (await json(request)) as Call | Call[];
     const one = ({ id, method, params }: Call) => ({ jsonrpc: '2.0', id, result: resultFor(method, params) });
     response.writeHead(200, { 'content-type': 'application/json' });
     response.end(JSON.stringify(Array.isArray(body) ? body.map(one) : one(body)));

@@ -1,18 +1,14 @@
-import { existsSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensureBaselineSigner } from '@quorum-operator/common/test/programs/build.ts';
 import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
 import { unpackSoftHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/softhsm.ts';
-import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import {
-  makeTestToken,
-  SOFTHSM_MODULE,
-  type TestToken,
-} from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import type { Bench } from '../bench.ts';
 import type { Figure } from '../figures.ts';
 import { median } from '../statistics.ts';
 import { type GatewayMethods, gatewayMethods } from './gateway.ts';
+import { missingForSigner } from './prerequisites.ts';
 import { addSamples, cpuMicroseconds, rate, type Sample } from './sample.ts';
 import { baselineMethod, ethersMethod, inProcessMethods, type SigningMethod } from './signing-methods.ts';
 
@@ -68,9 +64,7 @@ export const signerBench: Bench = {
   figures: [...RATIOS.map(({ name }) => name), ...RATES.map(({ name }) => name), BASELINE_CPU, DATABASE_CPU],
   async missing() {
     if ((await findProgram('gcc')) === undefined) return 'gcc is not installed';
-    if (!existsSync(SOFTHSM_MODULE)) return `${SOFTHSM_MODULE} does not exist (Debian: apt-get install softhsm2)`;
-    if (postgresBinaries() === undefined) return 'no Postgres server is installed (Debian: apt-get install postgresql)';
-    return process.platform === 'linux' ? undefined : 'CPU time of other processes is read from /proc';
+    return missingForSigner();
   },
   async run(log) {
     const program = await ensureBaselineSigner(log);

@@ -1,0 +1,15 @@
+/** A stand-in for another project's CRD: the API server accepts any content. */
+export function schemalessCrd(group: string, version: string, kind: string, plural = `${kind.toLowerCase()}s`) {
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${plural}.${group}` },
+    spec: {
+      group,
+      scope: 'Namespaced',
+      names: { kind, plural },
+      versions: [{ name: version, served: true, storage: true, schema }],
+    },
+  };
+}
