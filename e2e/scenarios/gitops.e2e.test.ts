@@ -7,6 +7,7 @@ import type { KubeObject, ResourceWithStatus } from '@quorum-operator/common/kub
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
+import { getItems, getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { installChart, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, KINDS } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -14,7 +15,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vit
 import { startArgoCd } from '../src/gitops/argocd.ts';
 import { startFlux } from '../src/gitops/flux.ts';
 import { networkManifests } from '../src/gitops/network.ts';
-import { getJson, type Pipeline, type Report, type Unit } from '../src/gitops/pipeline.ts';
+import type { Pipeline, Report, Unit } from '../src/gitops/pipeline.ts';
 import { Processes } from '../src/gitops/processes.ts';
 import { Repository } from '../src/gitops/repository.ts';
 import { callGeth } from '../src/scenario/geth-rpc.ts';
@@ -58,7 +59,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal()).each(TOOLS)(
 
     const named = (name: string): Manifest => network.find(({ metadata }) => metadata.name === name)!;
     const list = async <T = KubeObject>(...args: string[]): Promise<T[]> =>
-      (await getJson<{ items: T[] }>(cluster, ...args, '--all-namespaces', '--show-managed-fields')).items;
+      getItems<T>(cluster, [...args, '--all-namespaces', '--show-managed-fields']);
     const pods = (): Promise<Pod[]> => list('pods', '-l', `quorum-operator.io/consortium=${CONSORTIUM}`);
     const runningPods = async (): Promise<string[]> =>
       (await pods())
@@ -173,7 +174,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal()).each(TOOLS)(
 
     test('a validator that is removed in Git, with its organization, runs until it is voted out', async () => {
       const isRunning = async (): Promise<boolean> => (await runningPods()).some((pod) => pod.startsWith('delta-'));
-      const { status } = await getJson<QuorumNode>(cluster, 'quorumnode', 'delta-validator', '-n', 'demo-delta');
+      const { status } = await getJson<QuorumNode>(cluster, ['quorumnode', 'delta-validator', '-n', 'demo-delta']);
       const remaining = (await validators()).filter((address) => address !== status!.address!.toLowerCase());
       expect(remaining).toHaveLength(3);
       network = network.filter((manifest) => manifest !== named('delta-validator'));

@@ -7,10 +7,11 @@ import { searchPath } from '@quorum-operator/common/test/programs/process.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
 import { argoCdManifest, ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { CHART } from '@quorum-operator/tools/chart/helm.ts';
+import { getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { layout, NETWORK } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { readState } from '@quorum-operator/tools/cluster/local/state.ts';
 import { applyManifests, namespace, OPERATOR_NAMESPACE, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
-import { getJson, type Pipeline, type PipelineOptions, type Report, readManifests, uninstall } from './pipeline.ts';
+import { type Pipeline, type PipelineOptions, type Report, readManifests, uninstall } from './pipeline.ts';
 
 const NAMESPACE = 'argocd';
 const EXAMPLES = join(REPOSITORY, 'examples', 'gitops');
@@ -65,7 +66,7 @@ export async function startArgoCd(options: PipelineOptions): Promise<Pipeline> {
     async notify() {
       await kubectl('annotate', APPLICATIONS, '--all', '--overwrite', 'argocd.argoproj.io/refresh=normal');
     },
-    report: async (unit) => reportOf(await getJson(cluster, APPLICATIONS, unit, '-n', NAMESPACE)),
+    report: async (unit) => reportOf(await getJson(cluster, [APPLICATIONS, unit, '-n', NAMESPACE])),
     remove: async (unit) => void (await kubectl('delete', APPLICATIONS, unit)),
     uninstall: () => uninstall(cluster, APPLICATIONS, NAMESPACE, installed),
   };

@@ -3,9 +3,9 @@ import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { waitForCrds } from '@quorum-operator/common/test/established-crds.ts';
 import { ensurePrograms, kustomizationCrd } from '@quorum-operator/common/test/programs/tools.ts';
 import { CHART } from '@quorum-operator/tools/chart/helm.ts';
+import { getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, namespace, OPERATOR_NAMESPACE, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import {
-  getJson,
   type Pipeline,
   type PipelineOptions,
   parseManifests,
@@ -58,7 +58,7 @@ export async function startFlux(options: PipelineOptions): Promise<Pipeline> {
       await notify();
     },
     notify,
-    report: async (unit) => reportOf(await getJson(cluster, KUSTOMIZATIONS, unit, '-n', NAMESPACE)),
+    report: async (unit) => reportOf(await getJson(cluster, [KUSTOMIZATIONS, unit, '-n', NAMESPACE])),
     async remove(unit) {
       await cluster.kubectl(['delete', KUSTOMIZATIONS, unit, '-n', NAMESPACE], { timeoutMs: 300_000 });
     },

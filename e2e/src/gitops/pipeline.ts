@@ -47,10 +47,6 @@ export async function readManifests(file: string): Promise<Manifest[]> {
   return parseManifests(await readFile(file, 'utf8'));
 }
 
-export async function getJson<T>(cluster: Cluster, ...args: string[]): Promise<T> {
-  return JSON.parse((await cluster.kubectl(['get', ...args, '-o', 'json'])).stdout) as T;
-}
-
 /** Removes the finalizers of the tool's resources first, because its controller has stopped. */
 export async function uninstall(cluster: Cluster, kind: string, namespace: string, installed: object[]): Promise<void> {
   const { stdout } = await cluster.kubectl(['get', kind, '-n', namespace, '-o', 'name']);
