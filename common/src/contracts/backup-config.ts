@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
+import { readConfigFile } from './config-file.ts';
 
 const file = z.string().startsWith('/');
 const name = z.string().min(1);
@@ -141,10 +141,7 @@ export const backupConfigSchema = z.strictObject({
 export type BackupConfig = z.output<typeof backupConfigSchema>;
 
 export function readBackupConfig(path: string): BackupConfig {
-  const parsed = backupConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
-  if (parsed.success) return parsed.data;
-  const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-  throw new Error(`${path} is not a valid backup configuration: ${problems.join('; ')}`);
+  return readConfigFile(path, backupConfigSchema, 'backup');
 }
 
 export type BackupStep = 'copy' | 'write' | 'unpack' | 'prove';

@@ -2,8 +2,8 @@
  * Configuration of Tessera's `keys` init container (`tessera-keys --config FILE`). It contains no secrets. The
  * operator's builders import the type, and their tests validate the output against the schema.
  */
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
+import { readConfigFile } from './config-file.ts';
 
 const file = z.string().startsWith('/');
 /** Used as a file name. */
@@ -64,8 +64,5 @@ export type TesseraKeysConfig = z.infer<typeof tesseraKeysConfigSchema>;
 export type TesseraKeysConfigInput = z.input<typeof tesseraKeysConfigSchema>;
 
 export function readTesseraKeysConfig(path: string): TesseraKeysConfig {
-  const parsed = tesseraKeysConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
-  if (parsed.success) return parsed.data;
-  const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-  throw new Error(`${path} is not a valid tessera-keys configuration: ${problems.join('; ')}`);
+  return readConfigFile(path, tesseraKeysConfigSchema, 'tessera-keys');
 }

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
+import { readConfigFile } from './config-file.ts';
 
 const file = z.string().startsWith('/');
 const port = z.int().min(0).max(65535);
@@ -67,8 +67,5 @@ export type TesseraSidecarConfig = z.infer<typeof tesseraSidecarConfigSchema>;
 export type TesseraSidecarConfigInput = z.input<typeof tesseraSidecarConfigSchema>;
 
 export function readTesseraSidecarConfig(path: string): TesseraSidecarConfig {
-  const parsed = tesseraSidecarConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
-  if (parsed.success) return parsed.data;
-  const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-  throw new Error(`${path} is not a valid Tessera sidecar configuration: ${problems.join('; ')}`);
+  return readConfigFile(path, tesseraSidecarConfigSchema, 'Tessera sidecar');
 }

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
+import { readConfigFile } from './config-file.ts';
 import type { HsmKeyAttributes } from './hsm-keys.ts';
 
 const file = z.string().startsWith('/');
@@ -81,11 +81,7 @@ export const tokenConfigSchema = z.strictObject({
 });
 
 export type TokenConfig = z.infer<typeof tokenConfigSchema>;
-export type TokenConfigInput = z.input<typeof tokenConfigSchema>;
 
 export function readTokenConfig(path: string): TokenConfig {
-  const parsed = tokenConfigSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
-  if (parsed.success) return parsed.data;
-  const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-  throw new Error(`${path} is not a valid token configuration: ${problems.join('; ')}`);
+  return readConfigFile(path, tokenConfigSchema, 'token');
 }

@@ -91,7 +91,6 @@ export interface PodTemplateSpec {
 
 export type Affinity = Wire<k8s.V1Affinity>;
 export type Container = Wire<k8s.V1Container>;
-export type ContainerPort = Wire<k8s.V1ContainerPort>;
 export type ContainerStatus = Wire<k8s.V1ContainerStatus>;
 export type EnvVar = Wire<k8s.V1EnvVar>;
 export type LabelSelector = Wire<k8s.V1LabelSelector>;

@@ -175,7 +175,7 @@ it("Tessera and backups reach a signer's ops port at pod addresses", () => {
 it.each([
   ['node', 'goquorum', nodeServices],
   ['tessera', 'tessera', tesseraServices],
-])('the Services of a %s select its pods of releases 67c9a0d, 7fc8aea and 2e132f04', (component, program, build) => {
+])('the Services of a %s select its pods of releases 0.1.0, 0.2.0 and 0.3.0', (component, program, build) => {
   // The labels that each of these releases set, without those that a spec can change. Never add one.
   const released = (instance: string): Record<string, string> => ({
     'app.kubernetes.io/managed-by': 'quorum-operator',

@@ -1,16 +1,10 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { type ChildIdentity, childLabels, selectorLabels } from '../../domain/workload/children/labels.ts';
-import type { Environment } from '../../domain/workload/sizing/resources.ts';
+import type { Parent } from '../../domain/workload/children/parent.ts';
 
 /** Identity and ownership shared by all child objects of a signer. */
-export interface SignerParent {
-  readonly name: string;
-  readonly namespace: string;
-  readonly consortium: string;
-  readonly organization: string;
-  readonly environment: Environment;
-  readonly owner: KubeObject;
+export interface SignerParent extends Parent {
   /** Owner of the objects that hold keys or data. Set only with `deletionPolicy: Delete`. */
   readonly keyOwner?: KubeObject | undefined;
 }

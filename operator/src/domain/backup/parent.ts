@@ -1,17 +1,9 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { childLabels, selectorLabels } from '../workload/children/labels.ts';
-import type { Environment } from '../workload/sizing/resources.ts';
+import type { Parent } from '../workload/children/parent.ts';
 
 /** Identity and ownership shared by all child objects of a QuorumBackup. */
-export interface BackupParent {
-  readonly owner: KubeObject;
-  readonly name: string;
-  readonly namespace: string;
-  readonly consortium: string;
-  readonly organization: string;
-  readonly environment: Environment;
-}
+export type BackupParent = Parent;
 
 export function parentOf(backup: QuorumBackup): BackupParent {
   return {

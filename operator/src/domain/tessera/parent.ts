@@ -1,19 +1,12 @@
 import { isIP } from 'node:net';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { childLabels, selectorLabels } from '../workload/children/labels.ts';
+import type { Parent } from '../workload/children/parent.ts';
 import { serviceNames } from '../workload/networking/service-names.ts';
-import type { Environment } from '../workload/sizing/resources.ts';
 
 /** Identity, ownership and addresses shared by all child objects of a TesseraNode. */
-export interface TesseraParent {
-  readonly owner: KubeObject;
-  readonly name: string;
-  readonly namespace: string;
-  readonly consortium: string;
-  readonly organization: string;
-  readonly environment: Environment;
+export interface TesseraParent extends Parent {
   readonly clusterDomain: string;
   /** Address for peers outside the cluster. */
   readonly external?: { readonly host: string; readonly port: number } | undefined;

@@ -1,16 +1,9 @@
-import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { serviceNames } from '../networking/service-names.ts';
-import type { Environment } from '../sizing/resources.ts';
 import { childLabels, selectorLabels } from './labels.ts';
+import type { Parent } from './parent.ts';
 
 /** The fields of a QuorumNode that all of its children's builders share. */
-export interface NodeParent {
-  readonly owner: KubeObject;
-  readonly name: string;
-  readonly namespace: string;
-  readonly consortium: string;
-  readonly organization: string;
-  readonly environment: Environment;
+export interface NodeParent extends Parent {
   readonly role: 'Validator' | 'Member';
   /** Name of the HsmSigner that the pod's gateway signs for. */
   readonly signer?: string | undefined;

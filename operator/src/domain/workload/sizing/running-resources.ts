@@ -1,5 +1,5 @@
 /**
- * Releases 0.1.0 and 7fc8aea dropped the defaults when a spec set any resources. Adding them to a running workload would
+ * Releases 0.1.0 and 0.2.0 dropped the defaults when a spec set any resources. Adding them to a running workload would
  * restart it, and could leave its pod unschedulable (ADR 0052).
  */
 
