@@ -1,14 +1,14 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import { NAMESPACES, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { claimNamespace } from '../../test/kube/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,
@@ -72,12 +72,7 @@ beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   const controllers = [quorumNodeController, tesseraNodeController, hsmSignerController];
   operator = await startOperator(apiServer().kubeconfig, operatorNamespace, controllers);
-  const namespaceLabels = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, {
-    apiVersion: 'v1',
-    kind: 'Namespace',
-    metadata: { name: namespace, labels: namespaceLabels },
-  });
+  await claimNamespace(client, namespace, consortium);
   const remoteCa = await createCa({ commonName: 'elsewhere', now: new Date(), days: 500 });
   const network = testConsortium(consortium);
   const remote = {

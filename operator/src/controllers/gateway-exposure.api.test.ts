@@ -10,7 +10,6 @@ import {
   NETWORKPOLICIES,
   PODS,
   SECRETS,
-  SERVICEACCOUNTS,
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
@@ -22,6 +21,7 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createdToken } from '../../test/hsm-signer/fixtures.ts';
+import { applyDefaultAccount } from '../../test/kube/namespace-setup.ts';
 import { shortenRequeues } from '../../test/kube/requeues.ts';
 import {
   prepareCluster,
@@ -88,11 +88,7 @@ beforeAll(async () => {
   client = await prepareCluster(kubeconfig, `${consortium}-operator`);
   const metadata = { name: namespace, labels: { [labels.consortium]: consortium, [labels.organization]: 'alpha' } };
   await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata });
-  await client.create(SERVICEACCOUNTS, {
-    apiVersion: 'v1',
-    kind: 'ServiceAccount',
-    metadata: { name: 'default', namespace },
-  });
+  await applyDefaultAccount(client, namespace);
   await writeSecret('pins', { 'service-pin': '22222222' });
   await writeSecret(`${SIGNER}-token`, { 'token.json': JSON.stringify(createdToken.file) }, 'Opaque', {
     [labels.managedBy]: MANAGED_BY,

@@ -8,7 +8,6 @@ import {
   PERSISTENTVOLUMECLAIMS,
   PODS,
   SECRETS,
-  SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import {
@@ -22,6 +21,7 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createdToken } from '../../test/hsm-signer/fixtures.ts';
 import { untilCached } from '../../test/kube/cached.ts';
+import { applyDefaultAccount } from '../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../test/kube/objects.ts';
 import { shortenRequeues } from '../../test/kube/requeues.ts';
 import {
@@ -160,8 +160,7 @@ beforeAll(async () => {
   operator = await start();
   await client.create(CONSORTIUMS, testConsortium(consortium));
   await exists(CONFIGMAPS, 'organization-ca');
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
-  await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+  await applyDefaultAccount(client, namespace);
 });
 
 afterEach(async () => {

@@ -14,7 +14,6 @@ import {
   JOBS,
   LEASES,
   NAMESPACES,
-  PERSISTENTVOLUMECLAIMS,
   PODS,
   RESOURCEQUOTAS,
   SECRETS,
@@ -26,6 +25,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createBackupsClaim } from '../../test/kube/namespace-setup.ts';
 import { deny } from '../../test/kube/policy-testing.ts';
 import { shortenRequeues } from '../../test/kube/requeues.ts';
 import { nodeStatus, servingPodStatus } from '../../test/quorum-node/testing.ts';
@@ -224,12 +224,7 @@ it('a QuorumBackup reports a rejected Job, and then its rejected pod', async () 
     recipients: ['age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p'],
     destination: { volume: { claimName: 'backups' } },
   };
-  await client.create(PERSISTENTVOLUMECLAIMS, {
-    apiVersion: 'v1',
-    kind: 'PersistentVolumeClaim',
-    metadata: { namespace, name: 'backups' },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-  });
+  await createBackupsClaim(client, namespace);
   await client.create(QUORUMBACKUPS, testMember(consortium, 'QuorumBackup', 'nightly', spec));
   await expectRejected(QUORUMBACKUPS, 'nightly', 'WriteRejected', /create Job \S+\/nightly-.*not on a Friday/);
   await allow();

@@ -5,10 +5,10 @@ import {
   QUORUMNODES,
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
-import { FIELD_MANAGER, GROUP, LEASE_NAME, labels, STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
+import { FIELD_MANAGER, GROUP, LEASE_NAME, STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
 import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
-import { LEASES, NAMESPACES, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
+import { LEASES, NAMESPACES } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
@@ -25,6 +25,7 @@ import { Applier } from '../../src/runtime/apply.ts';
 import type { Controller } from '../../src/runtime/controller.ts';
 import { EventRecorder } from '../../src/runtime/events.ts';
 import { StatusWriter } from '../../src/runtime/status.ts';
+import { applyDefaultAccount, claimNamespace } from '../kube/namespace-setup.ts';
 
 /** An in-process operator for tests against a real API server. */
 export interface TestOperator {
@@ -147,10 +148,8 @@ export function testConsortium(name: string, organizations = ['alpha', 'bravo'])
 /** Creates the namespace of organization alpha before its Consortium exists, with the ServiceAccount that pods need. */
 export async function createAlphaNamespace(client: KubeClient, consortium: string): Promise<void> {
   const namespace = `${consortium}-alpha`;
-  const own = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: own } });
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
-  await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+  await claimNamespace(client, namespace, consortium);
+  await applyDefaultAccount(client, namespace);
 }
 
 export function testMember(consortium: string, kind: string, name: string, spec: object): UntypedObject {

@@ -8,9 +8,7 @@ import {
   CONFIGMAPS,
   EVENTS,
   JOBS,
-  NAMESPACES,
   NETWORKPOLICIES,
-  PERSISTENTVOLUMECLAIMS,
   PODS,
   SECRETS,
   SERVICEACCOUNTS,
@@ -20,6 +18,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { untilCached } from '../../../test/kube/cached.ts';
+import { applyDefaultAccount, claimNamespace, createBackupsClaim } from '../../../test/kube/namespace-setup.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import {
   prepareCluster,
@@ -127,18 +126,9 @@ shortenRequeues();
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, `qb-operator-${unique}`);
   operator = await startOperator(apiServer().kubeconfig, `qb-operator-${unique}`, [quorumBackupController]);
-  const namespaceLabels = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, {
-    apiVersion: 'v1',
-    kind: 'Namespace',
-    metadata: { name: namespace, labels: namespaceLabels },
-  });
+  await claimNamespace(client, namespace, consortium);
   // The test API server has no controller that creates the default ServiceAccount.
-  await client.create(SERVICEACCOUNTS, {
-    apiVersion: 'v1',
-    kind: 'ServiceAccount',
-    metadata: { name: 'default', namespace },
-  });
+  await applyDefaultAccount(client, namespace);
 });
 afterAll(async () => {
   await operator?.stop();
@@ -172,12 +162,7 @@ describe('a QuorumBackup', () => {
   });
 
   it('creates one Job once the prerequisites exist, and mounts only the Secrets to back up', async () => {
-    await client.create(PERSISTENTVOLUMECLAIMS, {
-      apiVersion: 'v1',
-      kind: 'PersistentVolumeClaim',
-      metadata: { name: 'backups', namespace },
-      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-    });
+    await createBackupsClaim(client, namespace);
     const [job] = await until(async () => ((await jobsOf()).length > 0 ? jobsOf() : undefined), 'a Job', 30_000);
     const volumes = job!.spec.template.spec.volumes!;
     expect(volumes.flatMap((volume) => volume.secret?.secretName ?? []).sort()).toEqual([

@@ -3,19 +3,12 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Job } from '@quorum-operator/common/kube/manifests.ts';
-import {
-  JOBS,
-  LEASES,
-  PERSISTENTVOLUMECLAIMS,
-  PODS,
-  SECRETS,
-  SERVICEACCOUNTS,
-  STATEFULSETS,
-} from '@quorum-operator/common/kube/resources.ts';
+import { JOBS, LEASES, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { applyDefaultAccount, createBackupsClaim } from '../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { servingPodStatus } from '../../../test/quorum-node/testing.ts';
@@ -122,14 +115,8 @@ beforeAll(async () => {
   await until(() => client.get(SECRETS, { namespace, name: `${VALIDATOR}-nodekey` }), 'the namespace is prepared');
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', VALIDATOR, { role: 'Validator' }));
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', MEMBER, { role: 'Member' }));
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
-  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
-  await client.create(PERSISTENTVOLUMECLAIMS, {
-    apiVersion: 'v1',
-    kind: 'PersistentVolumeClaim',
-    metadata: { name: 'backups', namespace },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-  });
+  await applyDefaultAccount(client, namespace);
+  await createBackupsClaim(client, namespace);
   for (const name of [VALIDATOR, MEMBER]) {
     await until(() => get(STATEFULSETS, name), `StatefulSet ${name}`, 30_000);
     await createPod(name);

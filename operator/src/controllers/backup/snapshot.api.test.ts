@@ -3,18 +3,12 @@ import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common
 import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Job } from '@quorum-operator/common/kube/manifests.ts';
-import {
-  CONFIGMAPS,
-  JOBS,
-  PERSISTENTVOLUMECLAIMS,
-  PODS,
-  SECRETS,
-  SERVICEACCOUNTS,
-} from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, JOBS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { applyDefaultAccount, createBackupsClaim } from '../../../test/kube/namespace-setup.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { installSnapshots, setSnapshot, VOLUMESNAPSHOTS } from '../../../test/snapshots/stand-in.ts';
 import {
@@ -115,14 +109,8 @@ beforeAll(async () => {
   operator = await startOperator(apiServer().kubeconfig, `vs-operator-${unique}`, [quorumBackupController]);
   await client.create(CONSORTIUMS, testConsortium(consortium));
   await until(() => client.get(SECRETS, { namespace, name: 'organization-ca' }), 'the namespace is ready', 30_000);
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
-  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
-  await client.create(PERSISTENTVOLUMECLAIMS, {
-    apiVersion: 'v1',
-    kind: 'PersistentVolumeClaim',
-    metadata: { name: 'backups', namespace },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-  });
+  await applyDefaultAccount(client, namespace);
+  await createBackupsClaim(client, namespace);
   const adopt = { claimName: 'old-chain', path: 'data' };
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'own', { role: 'Member' }));
   await client.create(QUORUMNODES, testMember(consortium, 'QuorumNode', 'adopted', { role: 'Member', adopt }));

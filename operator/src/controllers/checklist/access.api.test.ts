@@ -9,7 +9,6 @@ import {
   NETWORKPOLICIES,
   PODS,
   SECRETS,
-  SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import { type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
@@ -19,6 +18,7 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { createdToken } from '../../../test/hsm-signer/fixtures.ts';
+import { applyDefaultAccount } from '../../../test/kube/namespace-setup.ts';
 import { jwks } from '../../../test/quorum-node/testing.ts';
 import {
   podOf,
@@ -136,11 +136,7 @@ beforeAll(async () => {
   );
   await client.create(CONSORTIUMS, testConsortium(consortium));
   await child(SECRETS, 'organization-ca');
-  await client.create(SERVICEACCOUNTS, {
-    apiVersion: 'v1',
-    kind: 'ServiceAccount',
-    metadata: { namespace, name: 'default' },
-  });
+  await applyDefaultAccount(client, namespace);
   await create(QUORUMNODES, NODE, { role: 'Validator', rollout: { paused: true }, rpc: { clients, issuers } });
   await create(QUORUMNODES, 'member', {
     role: 'Member',

@@ -2,12 +2,13 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import { FIELD_MANAGER, labels, MANAGED_BY, STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import { CONFIGMAPS, PODS, SECRETS, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { applyDefaultAccount } from '../../../test/kube/namespace-setup.ts';
 import { prepareCluster, testConsortium } from '../../../test/workload/operator-testing.ts';
 import { readConfig } from '../../base/config.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -134,11 +135,7 @@ beforeAll(async () => {
   await client.create(CONSORTIUMS, testConsortium(name));
   await until(() => deps.informers.consortiums.get({ name }) !== undefined, 'the Consortium is in the cache');
   await reconcileConsortium(deps, (await get(CONSORTIUMS, { name })) as Consortium);
-  await client.create(SERVICEACCOUNTS, {
-    apiVersion: 'v1',
-    kind: 'ServiceAccount',
-    metadata: { name: 'default', namespace },
-  });
+  await applyDefaultAccount(client, namespace);
   await leaf();
   await pod();
 });

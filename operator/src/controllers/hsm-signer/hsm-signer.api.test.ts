@@ -39,6 +39,7 @@ import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createdToken } from '../../../test/hsm-signer/fixtures.ts';
 import { mirrored, mutatePods } from '../../../test/kube/mutating-webhook.ts';
+import { applyDefaultAccount } from '../../../test/kube/namespace-setup.ts';
 import {
   prepareCluster,
   startControllers,
@@ -199,11 +200,7 @@ async function runDatabase(namespace: string): Promise<void> {
   const name = 'alpha-signer-postgres-0';
   const { spec } = statefulSet.spec.template;
   // Pod admission requires the default ServiceAccount, and no controller creates it here.
-  await client.create(SERVICEACCOUNTS, {
-    apiVersion: 'v1',
-    kind: 'ServiceAccount',
-    metadata: { name: 'default', namespace },
-  });
+  await applyDefaultAccount(client, namespace);
   await client.create(PODS, {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -1,12 +1,12 @@
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import { NAMESPACES, NETWORKPOLICIES, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { NETWORKPOLICIES, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { claimNamespace } from '../../../test/kube/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,
@@ -44,12 +44,7 @@ beforeAll(async () => {
   const operatorNamespace = `ex-operator-${unique}`;
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [quorumNodeController]);
-  const namespaceLabels = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, {
-    apiVersion: 'v1',
-    kind: 'Namespace',
-    metadata: { name: namespace, labels: namespaceLabels },
-  });
+  await claimNamespace(client, namespace, consortium);
   const { spec, ...rest } = testConsortium(consortium);
   const echo = { name: 'echo', hosted: false, remote };
   await client.create<UntypedObject>(CONSORTIUMS, {

@@ -1,6 +1,5 @@
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { hex } from '@quorum-operator/common/base/hex.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
 import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
@@ -12,7 +11,6 @@ import {
   PODDISRUPTIONBUDGETS,
   PODS,
   SECRETS,
-  SERVICEACCOUNTS,
   SERVICES,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
@@ -21,6 +19,7 @@ import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/au
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { applyDefaultAccount, claimNamespace } from '../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { settledWrites } from '../../../test/kube/writes.ts';
 import { PERMISSION_CONFIG } from '../../../test/quorum-node/permission-config.ts';
@@ -123,12 +122,7 @@ const startController = () =>
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await startController();
-  const objectLabels = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, {
-    apiVersion: 'v1',
-    kind: 'Namespace',
-    metadata: { name: namespace, labels: objectLabels },
-  });
+  await claimNamespace(client, namespace, consortium);
 });
 
 afterAll(async () => {
@@ -266,8 +260,7 @@ describe('pods', () => {
     const enforced = (await client.get(NAMESPACES, { name: namespace }))!.metadata.labels;
     expect(enforced?.['pod-security.kubernetes.io/enforce']).toBe('restricted');
     // No controller-manager runs here to create the default ServiceAccount.
-    const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
-    await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+    await applyDefaultAccount(client, namespace);
     const pod = podOf((await get(STATEFULSETS, name))!);
     const admitted = await client.apply(PODS, pod, { fieldManager: 'test', dryRun: true });
     expect(admitted.spec.shareProcessNamespace).toBe(true);

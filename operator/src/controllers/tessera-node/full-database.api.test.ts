@@ -1,11 +1,11 @@
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
 import type { DatabaseState, TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import { EVENTS, NAMESPACES, PODS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { EVENTS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { applyDefaultAccount, claimNamespace } from '../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import {
@@ -85,10 +85,8 @@ beforeAll(async () => {
     ],
     gateways,
   );
-  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
-  await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+  await claimNamespace(client, namespace, consortium);
+  await applyDefaultAccount(client, namespace);
   const keys = [{ name: 'default', secretRef: { name: 'box-key', generate: true } }];
   await client.create(TESSERANODES, testMember(consortium, 'TesseraNode', 'box', { keys, database: { embedded: {} } }));
   await client.create(CONSORTIUMS, testConsortium(consortium));

@@ -2,23 +2,15 @@
 
 import { constants, generateKeyPairSync, privateDecrypt } from 'node:crypto';
 import { CONSORTIUMS, HSMSIGNERS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
 import { OAEP_HASH, openKey, type SealedKey } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
-import {
-  EVENTS,
-  NAMESPACES,
-  NETWORKPOLICIES,
-  PODS,
-  SECRETS,
-  SERVICEACCOUNTS,
-  STATEFULSETS,
-} from '@quorum-operator/common/kube/resources.ts';
+import { EVENTS, NETWORKPOLICIES, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { applyDefaultAccount, claimNamespace } from '../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import {
   podOf,
@@ -61,8 +53,7 @@ function opened(secret: Secret, name: string): { key: Buffer; sealed: SealedKey 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await startOperator(apiServer().kubeconfig, operatorNamespace, [tesseraNodeController]);
-  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  await claimNamespace(client, namespace, consortium);
   await client.create(CONSORTIUMS, testConsortium(consortium));
 });
 
@@ -125,8 +116,7 @@ describe('a sealed key', () => {
     const statefulSet = await exists(STATEFULSETS, 'vault');
     const { initContainers } = statefulSet.spec.template.spec;
     expect(initContainers!.map(({ name }) => name)).toEqual(['keys', 'companion']);
-    const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
-    await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+    await applyDefaultAccount(client, namespace);
     await client.apply(PODS, podOf(statefulSet), { fieldManager: 'test', dryRun: true });
     const policy = await exists(NETWORKPOLICIES, 'vault');
     expect(JSON.stringify(policy.spec.egress)).toContain('"quorum-operator.io/signer":"alpha-signer"');

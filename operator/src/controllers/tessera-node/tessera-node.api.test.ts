@@ -1,14 +1,11 @@
 import { CONSORTIUMS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import {
   CONFIGMAPS,
   EVENTS,
-  NAMESPACES,
   PERSISTENTVOLUMECLAIMS,
   PODS,
   SECRETS,
-  SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
@@ -16,6 +13,7 @@ import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/au
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { applyDefaultAccount, claimNamespace } from '../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { settledWrites } from '../../../test/kube/writes.ts';
 import {
@@ -57,8 +55,7 @@ const startController = () =>
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   operator = await startController();
-  const held = { [labels.consortium]: consortium, [labels.organization]: 'alpha' };
-  await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: held } });
+  await claimNamespace(client, namespace, consortium);
 });
 
 afterAll(async () => {
@@ -97,8 +94,7 @@ describe('a TesseraNode', () => {
   });
 
   it('has a pod that is admitted under Pod Security restricted', async () => {
-    const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'default' } };
-    await client.apply(SERVICEACCOUNTS, account, { fieldManager: 'test' });
+    await applyDefaultAccount(client, namespace);
     const pod = podOf((await get(STATEFULSETS, 'box'))!);
     await client.apply(PODS, pod, { fieldManager: 'test', dryRun: true });
   });

@@ -1,18 +1,12 @@
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import {
-  CONFIGMAPS,
-  JOBS,
-  PODS,
-  SECRETS,
-  SERVICEACCOUNTS,
-  STATEFULSETS,
-} from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, JOBS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { reportAdoption } from '../../../../test/adoption/testing.ts';
+import { applyDefaultAccount } from '../../../../test/kube/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,
@@ -58,8 +52,7 @@ beforeAll(async () => {
     () => client.get(CONFIGMAPS, { namespace, name: `${consortium}-genesis` }),
     'the Consortium has prepared the namespace',
   );
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
-  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
+  await applyDefaultAccount(client, namespace);
 });
 afterAll(async () => {
   await operator.stop();

@@ -5,13 +5,14 @@ import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts'
 import { sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import { CONFIGMAPS, JOBS, SECRETS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, JOBS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { reportAdoption } from '../../../../test/adoption/testing.ts';
+import { applyDefaultAccount } from '../../../../test/kube/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,
@@ -90,8 +91,7 @@ beforeAll(async () => {
   await client.create<UntypedObject>(CONSORTIUMS, { ...testConsortium(name), spec });
   await becomes(consortium, 'GenesisReady', 'GenesisSourceNotFound');
   await client.create(CONFIGMAPS, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name: 'source' } });
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
-  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
+  await applyDefaultAccount(client, namespace);
 });
 afterAll(async () => {
   await operator.stop();

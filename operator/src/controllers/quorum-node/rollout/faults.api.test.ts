@@ -3,18 +3,13 @@ import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
-import {
-  CONTROLLERREVISIONS,
-  PODS,
-  SECRETS,
-  SERVICEACCOUNTS,
-  STATEFULSETS,
-} from '@quorum-operator/common/kube/resources.ts';
+import { CONTROLLERREVISIONS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { FaultProxy, type RecordedRequest } from '@quorum-operator/common/test/fault-proxy.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { applyDefaultAccount } from '../../../../test/kube/namespace-setup.ts';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import { SealingGateways } from '../../../../test/rollout/sealing-gateways-fixture.ts';
 import {
@@ -146,8 +141,7 @@ beforeAll(async () => {
   const operator = await startProxiedOperator();
   await client.create(CONSORTIUMS, testConsortium(consortium));
   await until(() => client.get(SECRETS, { namespace, name: 'alpha-validator-nodekey' }), 'the namespace is prepared');
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
-  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
+  await applyDefaultAccount(client, namespace);
   for (const [name, role] of Object.entries(NODES)) {
     await client.create(
       QUORUMNODES,

@@ -11,7 +11,6 @@ import {
   PODDISRUPTIONBUDGETS,
   PODS,
   SECRETS,
-  SERVICEACCOUNTS,
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
@@ -19,6 +18,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilCached } from '../../../../test/kube/cached.ts';
+import { applyDefaultAccount } from '../../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import { testClaim } from '../../../../test/quorum-node/claim.ts';
@@ -142,8 +142,7 @@ beforeAll(async () => {
     const statefulSets = await Promise.all([VALIDATOR, MEMBER].map((name) => get(STATEFULSETS, name)));
     return statefulSets.every((one) => one !== undefined);
   }, 'both StatefulSets exist');
-  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace } };
-  await client.create(SERVICEACCOUNTS, account).catch(() => undefined);
+  await applyDefaultAccount(client, namespace);
   const address = async () => (await get(QUORUMNODES, VALIDATOR))?.status?.address;
   gateways.own = (await until(address, 'the validator has an address')).toLowerCase();
   for (const name of [VALIDATOR, MEMBER]) {
