@@ -22,7 +22,7 @@ import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
 import { instanceKeys } from '../../domain/workload/children/labels.ts';
 import { isStuckWithOldSettings, waitingSince } from '../../domain/workload/jobs/stuck-job.ts';
-import { podProblem } from '../../domain/workload/pod-status/pod.ts';
+import { containerStatuses, podProblem } from '../../domain/workload/pod-status/pod.ts';
 import { stallOf } from '../../domain/workload/pod-template/stall-watchdog.ts';
 import { COPY_CONTAINER } from './build/job.ts';
 import { RESTORE_TEST_COMPONENT } from './build/snapshot-restore-test.ts';
@@ -273,8 +273,7 @@ function copyState({ spec }: Job, pod: Pod | undefined): JobObservation['copy'] 
 }
 
 function terminationOutcome(pod: Pod): Outcome | undefined {
-  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
-  for (const { name, state } of statuses) {
+  for (const { name, state } of containerStatuses(pod)) {
     const terminated = state?.terminated;
     if (!terminated) continue;
     const stall = stallOf(state);

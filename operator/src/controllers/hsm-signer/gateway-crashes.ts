@@ -1,6 +1,7 @@
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { reasons } from '../../domain/reasons/hsm-signer.ts';
 import { crashOf } from '../../domain/workload/pod-status/crash.ts';
+import { containerStatuses } from '../../domain/workload/pod-status/pod.ts';
 import { getCondition, type Verdict } from '../../runtime/conditions.ts';
 import type { SignerObservation } from './observation.ts';
 
@@ -39,8 +40,7 @@ function withoutGeth(pod: Pod): Pod {
 }
 
 /** A gateway that runs out of memory serves for some seconds between its crashes. */
-function restartedRecently({ status }: Pod, now: Date): boolean {
-  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  const { state, lastState } = statuses.find(({ name }) => name === GATEWAY) ?? {};
+function restartedRecently(pod: Pod, now: Date): boolean {
+  const { state, lastState } = containerStatuses(pod).find(({ name }) => name === GATEWAY) ?? {};
   return !!lastState?.terminated && now.getTime() - Date.parse(state?.running?.startedAt ?? '') < RECOVERY_MS;
 }

@@ -1,6 +1,6 @@
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { containerStatuses, containersOf, hasFailed } from '../../domain/tessera/pod-state.ts';
-import { podIsReady, podProblem } from '../../domain/workload/pod-status/pod.ts';
+import { containersOf, hasFailed } from '../../domain/tessera/pod-state.ts';
+import { containerStatuses, podIsReady, podProblem } from '../../domain/workload/pod-status/pod.ts';
 import { requestedImages } from '../../domain/workload/pod-template/requested-images.ts';
 import type { Baseline } from './baseline.ts';
 import type { TesseraObservation } from './observation.ts';

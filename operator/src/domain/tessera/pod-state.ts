@@ -1,9 +1,9 @@
 import { labels } from '@quorum-operator/common/base/names.ts';
-import type { Container, ContainerStatus, Pod, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
+import type { Container, Pod, PodSpec } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { podIsReady, podProblem, readySince } from '../workload/pod-status/pod.ts';
+import { containerStatuses, podIsReady, podProblem, readySince } from '../workload/pod-status/pod.ts';
 
 /** How long other Tesseras wait for a pod. Tessera starts within a minute, but its image may be large. */
 export const POD_WAIT_MS = 5 * 60_000;
@@ -14,10 +14,6 @@ type ContainerWithImage = Container & { readonly image: string };
 export function containersOf(spec: PodSpec | undefined): readonly ContainerWithImage[] {
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
   return containers.filter((container): container is ContainerWithImage => container.image !== undefined);
-}
-
-export function containerStatuses({ status }: Pod): readonly ContainerStatus[] {
-  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
 }
 
 /** A terminating pod still reports Ready, but has left its Service. */

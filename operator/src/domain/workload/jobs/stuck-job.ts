@@ -1,6 +1,6 @@
 import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
 import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { podProblem } from '../pod-status/pod.ts';
+import { containerStatuses, podProblem } from '../pod-status/pod.ts';
 import { hasOtherSettings } from '../pod-template/pod-settings.ts';
 import { stallOf } from '../pod-template/stall-watchdog.ts';
 
@@ -21,9 +21,7 @@ export function waitingSince(job: Job, pods: readonly Pod[]): Date | undefined {
   const own = podsOf(job, pods);
   // A Job whose pod was deleted is about to fail.
   if (own.length === 0 && (job.status?.active || job.status?.failed)) return undefined;
-  const states = own
-    .flatMap(({ status }) => [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])])
-    .map(({ state }) => state);
+  const states = own.flatMap(containerStatuses).map(({ state }) => state);
   if (states.some((state) => state?.running)) return undefined;
   const times = [job.metadata.creationTimestamp!, ...states.flatMap((state) => state?.terminated?.finishedAt ?? [])];
   return new Date(Math.max(...times.map((time) => Date.parse(time))));

@@ -1,5 +1,5 @@
 import { FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
-import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import type { ContainerStatus, Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { removalOfAdditions } from '../../../runtime/additions.ts';
 import { crashMessage } from './crash.ts';
 
@@ -56,8 +56,7 @@ export function podProblem(pod: Pod): PodProblem | undefined {
   if (scheduled?.status === 'False' && scheduled.reason === 'Unschedulable') {
     return { kind: 'unschedulable', message: scheduled.message ?? 'no Kubernetes node can run it' };
   }
-  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
-  for (const status of statuses) {
+  for (const status of containerStatuses(pod)) {
     const waiting = status.state?.waiting;
     if (!waiting?.reason || STARTING.has(waiting.reason)) continue;
     const exitCode = status.lastState?.terminated?.exitCode;
@@ -73,4 +72,8 @@ export function podProblem(pod: Pod): PodProblem | undefined {
     };
   }
   return undefined;
+}
+
+export function containerStatuses({ status }: Pod): readonly ContainerStatus[] {
+  return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
 }
