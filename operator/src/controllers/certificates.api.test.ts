@@ -8,7 +8,7 @@ import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-opera
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { claimNamespace } from '../../test/kube/namespace-setup.ts';
+import { claimNamespace } from '../../test/workload/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,

@@ -21,8 +21,8 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createdToken } from '../../test/hsm-signer/fixtures.ts';
-import { applyDefaultAccount } from '../../test/kube/namespace-setup.ts';
 import { shortenRequeues } from '../../test/kube/requeues.ts';
+import { applyDefaultAccount } from '../../test/workload/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,

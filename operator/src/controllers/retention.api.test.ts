@@ -21,9 +21,9 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createdToken } from '../../test/hsm-signer/fixtures.ts';
 import { untilCached } from '../../test/kube/cached.ts';
-import { applyDefaultAccount } from '../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../test/kube/objects.ts';
 import { shortenRequeues } from '../../test/kube/requeues.ts';
+import { applyDefaultAccount } from '../../test/workload/namespace-setup.ts';
 import {
   podOf,
   prepareCluster,

@@ -25,10 +25,10 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createBackupsClaim } from '../../test/kube/namespace-setup.ts';
 import { deny } from '../../test/kube/policy-testing.ts';
 import { shortenRequeues } from '../../test/kube/requeues.ts';
 import { nodeStatus, servingPodStatus } from '../../test/quorum-node/testing.ts';
+import { createBackupsClaim } from '../../test/workload/namespace-setup.ts';
 import {
   podOf,
   prepareCluster,

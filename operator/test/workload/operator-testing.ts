@@ -25,7 +25,7 @@ import { Applier } from '../../src/runtime/apply.ts';
 import type { Controller } from '../../src/runtime/controller.ts';
 import { EventRecorder } from '../../src/runtime/events.ts';
 import { StatusWriter } from '../../src/runtime/status.ts';
-import { applyDefaultAccount, claimNamespace } from '../kube/namespace-setup.ts';
+import { applyDefaultAccount, claimNamespace } from './namespace-setup.ts';
 
 /** An in-process operator for tests against a real API server. */
 export interface TestOperator {

@@ -18,8 +18,8 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { untilCached } from '../../../test/kube/cached.ts';
-import { applyDefaultAccount, claimNamespace, createBackupsClaim } from '../../../test/kube/namespace-setup.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import { applyDefaultAccount, claimNamespace, createBackupsClaim } from '../../../test/workload/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,

@@ -8,11 +8,11 @@ import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { applyDefaultAccount, createBackupsClaim } from '../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { servingPodStatus } from '../../../test/quorum-node/testing.ts';
 import { SealingGateways } from '../../../test/rollout/sealing-gateways-fixture.ts';
+import { applyDefaultAccount, createBackupsClaim } from '../../../test/workload/namespace-setup.ts';
 import {
   podOf,
   prepareCluster,

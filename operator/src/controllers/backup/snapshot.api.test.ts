@@ -8,9 +8,9 @@ import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { applyDefaultAccount, createBackupsClaim } from '../../../test/kube/namespace-setup.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { installSnapshots, setSnapshot, VOLUMESNAPSHOTS } from '../../../test/snapshots/stand-in.ts';
+import { applyDefaultAccount, createBackupsClaim } from '../../../test/workload/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,

@@ -18,8 +18,8 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { createdToken } from '../../../test/hsm-signer/fixtures.ts';
-import { applyDefaultAccount } from '../../../test/kube/namespace-setup.ts';
 import { jwks } from '../../../test/quorum-node/testing.ts';
+import { applyDefaultAccount } from '../../../test/workload/namespace-setup.ts';
 import {
   podOf,
   prepareCluster,

@@ -8,7 +8,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { applyDefaultAccount } from '../../../test/kube/namespace-setup.ts';
+import { applyDefaultAccount } from '../../../test/workload/namespace-setup.ts';
 import { prepareCluster, testConsortium } from '../../../test/workload/operator-testing.ts';
 import { readConfig } from '../../base/config.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';

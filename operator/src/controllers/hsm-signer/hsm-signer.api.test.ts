@@ -39,7 +39,7 @@ import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createdToken } from '../../../test/hsm-signer/fixtures.ts';
 import { mirrored, mutatePods } from '../../../test/kube/mutating-webhook.ts';
-import { applyDefaultAccount } from '../../../test/kube/namespace-setup.ts';
+import { applyDefaultAccount } from '../../../test/workload/namespace-setup.ts';
 import {
   prepareCluster,
   startControllers,

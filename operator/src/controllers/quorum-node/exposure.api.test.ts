@@ -6,7 +6,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { claimNamespace } from '../../../test/kube/namespace-setup.ts';
+import { claimNamespace } from '../../../test/workload/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,

@@ -5,9 +5,9 @@ import { EVENTS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resourc
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { applyDefaultAccount, claimNamespace } from '../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import { applyDefaultAccount, claimNamespace } from '../../../test/workload/namespace-setup.ts';
 import {
   podOf,
   prepareCluster,

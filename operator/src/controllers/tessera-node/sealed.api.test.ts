@@ -10,8 +10,8 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { applyDefaultAccount, claimNamespace } from '../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
+import { applyDefaultAccount, claimNamespace } from '../../../test/workload/namespace-setup.ts';
 import {
   podOf,
   prepareCluster,

@@ -13,9 +13,9 @@ import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/au
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { applyDefaultAccount, claimNamespace } from '../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { settledWrites } from '../../../test/kube/writes.ts';
+import { applyDefaultAccount, claimNamespace } from '../../../test/workload/namespace-setup.ts';
 import {
   OTHER_CLUSTER,
   podOf,

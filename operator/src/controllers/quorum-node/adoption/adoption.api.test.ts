@@ -6,7 +6,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { reportAdoption } from '../../../../test/adoption/testing.ts';
-import { applyDefaultAccount } from '../../../../test/kube/namespace-setup.ts';
+import { applyDefaultAccount } from '../../../../test/workload/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,

@@ -12,7 +12,7 @@ import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { reportAdoption } from '../../../../test/adoption/testing.ts';
-import { applyDefaultAccount } from '../../../../test/kube/namespace-setup.ts';
+import { applyDefaultAccount } from '../../../../test/workload/namespace-setup.ts';
 import {
   prepareCluster,
   startOperator,

@@ -9,9 +9,9 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { FaultProxy, type RecordedRequest } from '@quorum-operator/common/test/fault-proxy.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { applyDefaultAccount } from '../../../../test/kube/namespace-setup.ts';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import { SealingGateways } from '../../../../test/rollout/sealing-gateways-fixture.ts';
+import { applyDefaultAccount } from '../../../../test/workload/namespace-setup.ts';
 import {
   podOf,
   prepareCluster,

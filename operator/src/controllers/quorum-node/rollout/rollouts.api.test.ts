@@ -18,11 +18,11 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilCached } from '../../../../test/kube/cached.ts';
-import { applyDefaultAccount } from '../../../../test/kube/namespace-setup.ts';
 import { objectsIn } from '../../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import { testClaim } from '../../../../test/quorum-node/claim.ts';
 import { SealingGateways } from '../../../../test/rollout/sealing-gateways-fixture.ts';
+import { applyDefaultAccount } from '../../../../test/workload/namespace-setup.ts';
 import {
   podOf,
   prepareCluster,

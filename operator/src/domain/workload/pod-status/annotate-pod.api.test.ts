@@ -5,7 +5,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
 import { expect, it } from 'vitest';
 import { mutatePods, withMirror } from '../../../../test/kube/mutating-webhook.ts';
-import { applyDefaultAccount } from '../../../../test/kube/namespace-setup.ts';
+import { applyDefaultAccount } from '../../../../test/workload/namespace-setup.ts';
 import { annotatePod } from './annotate-pod.ts';
 
 it('annotates a pod only if a registry rewrite leaves its images as they are', async () => {
