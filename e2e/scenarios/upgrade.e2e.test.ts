@@ -101,7 +101,9 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
       '{range .items[*]}{.metadata.name} {.spec.initContainers[*].image} {.spec.containers[*].image}{"\\n"}{end}';
     const unfinished = '--field-selector=status.phase!=Succeeded,status.phase!=Failed';
     const pods = (await kubectl('get', 'pods', '-A', unfinished, '-o', `jsonpath=${fields}`)).split('\n');
-    return pods.filter((pod) => release.images.some(({ image }) => pod.includes(image)));
+    // Tags are content hashes, so the Postgres image can be the same in both versions.
+    const replaced = release.images.filter(({ name, image }) => images.get(name)?.image !== image);
+    return pods.filter((pod) => replaced.some(({ image }) => pod.includes(image)));
   }
 
   async function installRelease(): Promise<void> {
@@ -163,7 +165,7 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
     if (process.env.QUORUM_E2E_KEEP !== '1') await cluster?.down();
   });
 
-  test('after helm upgrade every pod is replaced and every resource is Ready', async () => {
+  test('after helm upgrade no pod has an old image, and every resource is Ready', async () => {
     expect(await podsOfRelease()).not.toEqual([]);
     // The volumes were created by Debian's Postgres, which sorts text differently from the official image.
     await installOperator(cluster, images, { ...parts, postgres: { kind: 'stand-in', cause: 'existing volumes' } });
