@@ -5,7 +5,7 @@ import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { type Finding, reasons } from '../../domain/reasons/hsm-signer.ts';
 import { manifest } from '../../domain/workload/children/manifest.ts';
 import type { SignerObservation } from './observation.ts';
-import { type SignerParent, signerLabels } from './parent.ts';
+import { type SignerParent, signerChild } from './parent.ts';
 
 type PasswordReading = NonNullable<SignerObservation['databasePassword']>;
 
@@ -34,14 +34,7 @@ export function databasePasswordProvided({ signer, databasePassword }: SignerObs
  */
 export function fingerprintKeySecret(parent: SignerParent): Secret {
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'Secret',
-      name: objectNames.fingerprintKey(parent.name),
-      namespace: parent.namespace,
-      labels: signerLabels(parent, 'postgres'),
-      owner: parent.owner,
-    },
+    { kind: 'Secret', name: objectNames.fingerprintKey(parent.name), ...signerChild(parent, 'postgres') },
     { type: 'Opaque', data: secretData({ key: randomBytes(32).toString('base64url') }) },
   );
 }

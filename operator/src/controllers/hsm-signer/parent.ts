@@ -1,6 +1,7 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { type ChildIdentity, childLabels, selectorLabels } from '../../domain/workload/children/labels.ts';
+import type { ChildMetadata } from '../../domain/workload/children/manifest.ts';
 import type { Parent } from '../../domain/workload/children/parent.ts';
 
 /** Identity and ownership shared by all child objects of a signer. */
@@ -32,6 +33,10 @@ export function signerLabels(parent: SignerParent, component: SignerComponent): 
     organization: parent.organization,
     component,
   });
+}
+
+export function signerChild(parent: SignerParent, component: SignerComponent): ChildMetadata {
+  return { namespace: parent.namespace, labels: signerLabels(parent, component), owner: parent.owner };
 }
 
 export function signerSelector(parent: SignerParent, component: SignerComponent): Record<string, string> {

@@ -17,7 +17,7 @@ export function pinVersionKeySecret(parent: SignerParent): Secret {
   const { namespace, owner } = parent;
   const labels = signerLabels(parent, 'signer-token');
   return manifest(
-    { apiVersion: 'v1', kind: 'Secret', name: pinVersionKeyName(parent.name), namespace, labels, owner },
+    { kind: 'Secret', name: pinVersionKeyName(parent.name), namespace, labels, owner },
     { type: 'Opaque', data: secretData({ key: randomBytes(32).toString('base64url') }) },
   );
 }

@@ -50,8 +50,8 @@ function checkLabels({ metadata, spec }: HsmSigner): Record<string, string> {
   });
 }
 
-function head<Kind extends string>(signer: HsmSigner, apiVersion: string, kind: Kind, name: string) {
-  return { apiVersion, kind, name, namespace: signer.metadata.namespace, labels: checkLabels(signer), owner: signer };
+function head<Kind extends string>(signer: HsmSigner, kind: Kind, name: string) {
+  return { kind, name, namespace: signer.metadata.namespace, labels: checkLabels(signer), owner: signer };
 }
 
 /** @param pins trimmed PINs, empty if missing from the Secret */
@@ -97,19 +97,19 @@ export function checkConfig(
 /** Records rejected PINs. Also holds the Job's configuration, which contains the salt and fingerprints. */
 export function memorySecret(signer: HsmSigner, memory: PinMemory, config?: CheckConfig): Secret {
   const data = secretData({ [MEMORY_KEY]: JSON.stringify(memory), [CONFIG_KEY]: JSON.stringify(config ?? {}) });
-  return manifest(head(signer, 'v1', 'Secret', checkNames.memory(signer.metadata.name)), { type: 'Opaque', data });
+  return manifest(head(signer, 'Secret', checkNames.memory(signer.metadata.name)), { type: 'Opaque', data });
 }
 
 export function reportConfigMap(signer: HsmSigner, request: string, report: CheckReport): ConfigMap {
   const data = { request, report: JSON.stringify(report, null, 2) };
-  return manifest(head(signer, 'v1', 'ConfigMap', checkNames.report(signer.metadata.name)), { data });
+  return manifest(head(signer, 'ConfigMap', checkNames.report(signer.metadata.name)), { data });
 }
 
 /** Allows the Job egress only to the HSM, not even to the API server. */
 export function checkNetworkPolicy(signer: HsmSigner, module: ModulePlan): NetworkPolicy {
   const { name } = signer.metadata;
   const spec = policySpec({ [labels.instance]: name, [labels.component]: COMPONENT }, [], module.egress);
-  return manifest(head(signer, 'networking.k8s.io/v1', 'NetworkPolicy', checkNames.report(name)), { spec });
+  return manifest(head(signer, 'NetworkPolicy', checkNames.report(name)), { spec });
 }
 
 export interface CheckPlan {

@@ -30,14 +30,7 @@ export function destinationCheckNetworkPolicy(backup: QuorumBackup): NetworkPoli
   const { name, namespace, owner } = parentOf(backup);
   const selector = { [labels.instance]: name, [labels.component]: DESTINATION_CHECK_COMPONENT };
   return manifest(
-    {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'NetworkPolicy',
-      name: `${name}-look`,
-      namespace,
-      labels: checkLabels(backup),
-      owner,
-    },
+    { kind: 'NetworkPolicy', name: `${name}-look`, namespace, labels: checkLabels(backup), owner },
     { spec: policySpec(selector, [], egress) },
   );
 }
@@ -53,7 +46,6 @@ export function destinationCheckJob(backup: QuorumBackup, name: string, image: s
   };
   return manifest(
     {
-      apiVersion: 'batch/v1',
       kind: 'Job',
       name,
       namespace,

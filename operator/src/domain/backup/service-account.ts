@@ -19,7 +19,7 @@ export function backupServiceAccount(backup: QuorumBackup): ServiceAccount | und
   const parent = parentOf(backup);
   const { namespace, owner } = parent;
   return manifest(
-    { apiVersion: 'v1', kind: 'ServiceAccount', name, namespace, labels: backupLabels(parent), owner },
+    { kind: 'ServiceAccount', name, namespace, labels: backupLabels(parent), owner },
     { automountServiceAccountToken: false },
   );
 }

@@ -21,7 +21,6 @@ export interface PeerServiceNode {
 export function peerService(of: PeerServiceNode): Service {
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'Service',
       name: objectNames.peerService(of.node),
       namespace: of.namespace,

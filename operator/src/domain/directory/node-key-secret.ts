@@ -12,7 +12,6 @@ export function nodeKeySecret(scope: OrganizationScope & { readonly node: string
   const { node, namespace, consortium, organization } = scope;
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'Secret',
       name: objectNames.nodeKey(node),
       namespace,

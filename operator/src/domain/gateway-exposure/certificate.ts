@@ -111,7 +111,7 @@ async function serve(deps: ExposureDeps, parent: ExposureParent, source: Secret 
   if (!pair) return;
   const name = objectNames.externalTls(parent.owner.metadata.name);
   const data = secretData({ 'tls.crt': pair.certificatePem, 'tls.key': pair.keyPem });
-  const copy = manifest({ ...parent, apiVersion: 'v1', kind: 'Secret', name }, { type: 'Opaque', data });
+  const copy = manifest({ ...parent, kind: 'Secret', name }, { type: 'Opaque', data });
   await deps.applier.apply(SECRETS, copy, cachedSecret(deps, parent, name) ?? null);
 }
 
@@ -129,7 +129,7 @@ export async function removeChild(
   type: ResourceType,
   name: string,
 ): Promise<void> {
-  const sibling: KubeObject = manifest({ ...parent, apiVersion: 'v1', kind: 'Secret', name }, {});
+  const sibling: KubeObject = manifest({ ...parent, kind: 'Secret', name }, {});
   await deps.applier.remove(type, name, sibling);
 }
 

@@ -25,7 +25,7 @@ export function externalGatewayService(parent: ExposureParent, listener: Externa
   const { type, sourceRanges, proxy, port = HTTPS, nodePort } = listener.exposure;
   const isBalanced = type === 'LoadBalancer';
   const service = manifest(
-    { ...parent, apiVersion: 'v1', kind: 'Service', name: objectNames.externalGatewayService(listener.name) },
+    { ...parent, kind: 'Service', name: objectNames.externalGatewayService(listener.name) },
     {
       spec: {
         type: type === 'Proxy' ? 'ClusterIP' : type,

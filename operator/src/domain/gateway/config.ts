@@ -245,7 +245,6 @@ export function gatewayConfigSecret(parent: NodeParent, plan: GatewayPlan): Secr
   const config = gatewayConfig(parent, plan);
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'Secret',
       name: gatewayConfigName(parent.name, config),
       namespace: parent.namespace,

@@ -30,7 +30,7 @@ export function issuersSecret(owner: Namespaced, labels: Record<string, string>,
   const { name, namespace } = owner.metadata;
   const files = { [ISSUERS_KEY]: stableJson({ issuers: stored.issuers }), [FETCHES_KEY]: stableJson(stored.fetches) };
   return manifest(
-    { apiVersion: 'v1', kind: 'Secret', name: objectNames.issuers(name), namespace, labels, owner },
+    { kind: 'Secret', name: objectNames.issuers(name), namespace, labels, owner },
     { type: 'Opaque', data: secretData(files) },
   );
 }

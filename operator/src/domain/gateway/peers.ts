@@ -5,7 +5,7 @@ import { allNodes, type MemberDirectory } from '../directory/directory.ts';
 import { permissionedNodes, staticNodes } from '../directory/static-nodes.ts';
 import { stableJson } from '../workload/children/hash.ts';
 import { manifest } from '../workload/children/manifest.ts';
-import { type NodeParent, nodeLabels } from '../workload/children/node-parent.ts';
+import { type NodeParent, nodeChild } from '../workload/children/node-parent.ts';
 
 export const GATEWAYS_KEY = `${GATEWAY}s.json`;
 
@@ -46,14 +46,7 @@ export function peersConfigMap(
   tesseraFiles: Readonly<Record<string, string>> = {},
 ): ConfigMap {
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      name: objectNames.peers(parent.name),
-      namespace: parent.namespace,
-      labels: nodeLabels(parent),
-      owner: parent.owner,
-    },
+    { kind: 'ConfigMap', name: objectNames.peers(parent.name), ...nodeChild(parent) },
     {
       data: {
         'static-nodes.json': staticNodes(directory, { publicKey }),

@@ -48,6 +48,6 @@ export async function ensureMonitoringAccess(deps: MonitoringDeps): Promise<void
     .filter(({ metadata }) => metadata.name === objectNames.organizationCa)
     .flatMap(({ data }) => data?.['ca.crt'] ?? []);
   if (cas.length === 0) return;
-  const about = { apiVersion: 'v1', kind: 'ConfigMap', name: MONITORING_CA, namespace, labels: own } as const;
+  const about = { kind: 'ConfigMap', name: MONITORING_CA, namespace, labels: own } as const;
   await deps.applier.apply(CONFIGMAPS, manifest(about, { data: { 'ca.crt': bundle([...cas].sort()) } }));
 }

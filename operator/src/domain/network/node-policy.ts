@@ -11,7 +11,7 @@ import { moduleSettings } from '../gateway/module.ts';
 import { databaseAccess, inPodSigner } from '../gateway/signer.ts';
 import { selectorLabels } from '../workload/children/labels.ts';
 import { manifest } from '../workload/children/manifest.ts';
-import { type NodeParent, nodeLabels, nodePodSelector } from '../workload/children/node-parent.ts';
+import { type NodeParent, nodeChild, nodePodSelector } from '../workload/children/node-parent.ts';
 import {
   addressRange,
   consortiumPods,
@@ -61,14 +61,7 @@ export function nodeNetworkPolicy(parent: NodeParent, access: NodeAccess): Netwo
   const remote = access.exposed ? access.remote.cidrs.map(addressRange) : [];
   const clients = access.rpcClients.map((client) => podsIn(client.namespace, client.podLabels));
   return manifest(
-    {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'NetworkPolicy',
-      name: parent.name,
-      namespace: parent.namespace,
-      labels: nodeLabels(parent),
-      owner: parent.owner,
-    },
+    { kind: 'NetworkPolicy', name: parent.name, ...nodeChild(parent) },
     {
       spec: policySpec(
         nodePodSelector(parent),

@@ -52,14 +52,7 @@ export function tesseraNetworkPolicy(parent: TesseraParent, access: TesseraAcces
   const backups = podsInOwnNamespace({ [labels.component]: 'backup', [labels.organization]: parent.organization });
   const gateways = access.signers.map((signer) => inOrganizationNamespace({ [labels.signer]: signer }));
   return manifest(
-    {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'NetworkPolicy',
-      name,
-      namespace,
-      labels: tesseraLabels(parent),
-      owner,
-    },
+    { kind: 'NetworkPolicy', name, namespace, labels: tesseraLabels(parent), owner },
     {
       spec: policySpec(
         tesseraSelector(parent),

@@ -123,7 +123,7 @@ function certificateSecret(request: CertificateRequest, leaf: IssuedCertificate,
   const renewedFor = renewalRequest(request);
   const annotations = renewedFor === undefined ? undefined : { [RENEWED_ANNOTATION]: renewedFor };
   return manifest(
-    { apiVersion: 'v1', kind: 'Secret', name, namespace, labels, annotations, owner },
+    { kind: 'Secret', name, namespace, labels, annotations, owner },
     {
       type: 'kubernetes.io/tls',
       data: secretData({ 'tls.crt': leaf.certificatePem, 'tls.key': leaf.keyPem, 'ca.crt': trust }),

@@ -122,7 +122,7 @@ function untrustingConfigMaps({ informers, config }: OperatorCaDeps, pem: string
 async function createOperatorCa(deps: OperatorCaDeps, namespace: string, name: string): Promise<Secret> {
   const ca = await createCa({ commonName: COMMON_NAME, now: deps.now(), days: CA_DAYS });
   const secret = manifest(
-    { apiVersion: 'v1', kind: 'Secret', name, namespace, labels: { [labels.managedBy]: MANAGED_BY } },
+    { kind: 'Secret', name, namespace, labels: { [labels.managedBy]: MANAGED_BY } },
     {
       type: 'kubernetes.io/tls',
       data: secretData({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem }),

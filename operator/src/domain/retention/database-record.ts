@@ -12,5 +12,5 @@ export function databaseRecordName({ kind, metadata }: ObjectHead): string {
 
 export function databaseRecord(resource: Namespaced<ObjectHead>, labels: Record<string, string>): ConfigMap {
   const [name, namespace] = [databaseRecordName(resource), resource.metadata.namespace];
-  return manifest({ apiVersion: 'v1', kind: 'ConfigMap', name, namespace, labels, annotations: NO_PRUNE_MARKS }, {});
+  return manifest({ kind: 'ConfigMap', name, namespace, labels, annotations: NO_PRUNE_MARKS }, {});
 }

@@ -22,7 +22,6 @@ function keySecretOf(parent: TesseraIdentity, options: KeySecretOptions, texts: 
   const { secretName: name, lineage, request } = options;
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'Secret',
       name,
       namespace: parent.namespace,
@@ -70,7 +69,6 @@ export function tesseraSecrets({ metadata, spec, status }: TesseraNode): string[
 export function databasePasswordSecret(parent: TesseraParent, password: string): Secret {
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'Secret',
       name: databasePasswordName(parent.name),
       namespace: parent.namespace,
@@ -93,14 +91,7 @@ export const nodesCaName = (name: string) => `${name}-nodes-ca`;
 export function nodesCaSecret(parent: TesseraParent, ca: Ca): Secret {
   const { namespace, owner } = parent;
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'Secret',
-      name: nodesCaName(parent.name),
-      namespace,
-      labels: tesseraLabels(parent),
-      owner,
-    },
+    { kind: 'Secret', name: nodesCaName(parent.name), namespace, labels: tesseraLabels(parent), owner },
     { type: 'Opaque', data: secretData({ 'tls.crt': ca.certificatePem, 'tls.key': ca.keyPem }) },
   );
 }

@@ -32,13 +32,13 @@ const MEBIBYTE = parseQuantity('1Mi')!;
 /** Shorter than for the other containers, because the node is stopped during the copy. */
 const COPY_STALL_SECONDS = 300;
 
-function manifestHead<Kind extends string>(parent: BackupParent, apiVersion: string, kind: Kind, name: string) {
-  return { apiVersion, kind, name, namespace: parent.namespace, labels: backupLabels(parent), owner: parent.owner };
+function manifestHead<Kind extends string>(parent: BackupParent, kind: Kind, name: string) {
+  return { kind, name, namespace: parent.namespace, labels: backupLabels(parent), owner: parent.owner };
 }
 
 /** Builds the ConfigMap with the Job's configuration and the custom resources to back up. Holds no secrets. */
 export function backupConfigMap(parent: BackupParent, plan: BackupPlan): ConfigMap {
-  return manifest(manifestHead(parent, 'v1', 'ConfigMap', plan.config.name), {
+  return manifest(manifestHead(parent, 'ConfigMap', plan.config.name), {
     immutable: true,
     data: {
       'config.json': `${stableJson(plan.config, 2)}\n`,
@@ -49,7 +49,7 @@ export function backupConfigMap(parent: BackupParent, plan: BackupPlan): ConfigM
 
 /** Limits the Job's egress to the destination and to the gateways and databases that it reads. */
 export function backupNetworkPolicy(parent: BackupParent, plan: BackupPlan): NetworkPolicy {
-  return manifest(manifestHead(parent, 'networking.k8s.io/v1', 'NetworkPolicy', `${parent.name}-backup`), {
+  return manifest(manifestHead(parent, 'NetworkPolicy', `${parent.name}-backup`), {
     spec: policySpec(backupSelector(parent), [], plan.egress),
   });
 }
@@ -64,7 +64,7 @@ export function backupNetworkPolicy(parent: BackupParent, plan: BackupPlan): Net
 export function backupJob(parent: BackupParent, plan: BackupPlan): Job {
   const labels = backupLabels(parent);
   const nodeAffinity = architecturePreference(plan.embedded.map(({ image }) => image));
-  return manifest(manifestHead(parent, 'batch/v1', 'Job', plan.config.name), {
+  return manifest(manifestHead(parent, 'Job', plan.config.name), {
     spec: {
       backoffLimit: 0,
       template: {

@@ -69,7 +69,7 @@ export function snapshotRestoreTestJob(parent: BackupParent, plan: SnapshotResto
     resources: { requests: { storage: size } },
   };
   return manifest(
-    { apiVersion: 'batch/v1', kind: 'Job', name, namespace: parent.namespace, labels: jobLabels, owner: parent.owner },
+    { kind: 'Job', name, namespace: parent.namespace, labels: jobLabels, owner: parent.owner },
     {
       spec: {
         backoffLimit: 0,

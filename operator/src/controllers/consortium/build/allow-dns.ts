@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
+import { inOrganization, type OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 import type { ClusterDns } from '../../../domain/workload/networking/dns.ts';
 import { peersOfHost, podsIn } from '../../../domain/workload/networking/network-policy.ts';
 
@@ -19,13 +19,7 @@ export function allowDns(scope: OrganizationScope, { nameservers = [], rules = [
   const pods = ['kube-dns', 'node-local-dns'].map((app) => podsIn('kube-system', { 'k8s-app': app }));
   const openshift = podsIn('openshift-dns', { 'dns.operator.openshift.io/daemonset-dns': 'default' });
   return manifest(
-    {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'NetworkPolicy',
-      name: 'allow-dns',
-      namespace: scope.namespace,
-      labels: organizationLabels(scope.consortium, scope.organization),
-    },
+    { kind: 'NetworkPolicy', name: 'allow-dns', ...inOrganization(scope) },
     {
       spec: {
         podSelector: {},

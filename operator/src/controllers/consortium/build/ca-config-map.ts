@@ -5,7 +5,7 @@ import { bundle } from '../../../domain/pki/ca.ts';
 import { ISSUER_ANNOTATION, type IssuerRef, renderIssuer } from '../../../domain/pki/cert-manager/issuer.ts';
 import { trustedIn } from '../../../domain/pki/request.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
+import { inOrganization, type OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 
 /** ConfigMaps with key `ca.crt`: the organization's CA, the bundle of all organizations' CAs, and the operator's CA. */
 export const caConfigMaps = [objectNames.organizationCa, objectNames.membersCa, objectNames.operatorCa] as const;
@@ -18,11 +18,9 @@ export function caConfigMap(
 ): ConfigMap {
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'ConfigMap',
       name,
-      namespace: scope.namespace,
-      labels: organizationLabels(scope.consortium, scope.organization),
+      ...inOrganization(scope),
       annotations: issuer && { [ISSUER_ANNOTATION]: renderIssuer(issuer) },
     },
     { data: { 'ca.crt': pem } },

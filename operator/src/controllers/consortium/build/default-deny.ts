@@ -1,6 +1,6 @@
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
+import { inOrganization, type OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 
 /**
  * Has no owner: if it were garbage-collected with the Consortium, running nodes would be open to the whole cluster.
@@ -8,13 +8,7 @@ import { type OrganizationScope, organizationLabels } from '../../../domain/work
  */
 export function defaultDeny(scope: OrganizationScope): NetworkPolicy {
   return manifest(
-    {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'NetworkPolicy',
-      name: 'default-deny',
-      namespace: scope.namespace,
-      labels: organizationLabels(scope.consortium, scope.organization),
-    },
+    { kind: 'NetworkPolicy', name: 'default-deny', ...inOrganization(scope) },
     { spec: { podSelector: {}, policyTypes: ['Ingress', 'Egress'] } },
   );
 }

@@ -2,18 +2,12 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { genesisContent } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
+import { inOrganization, type OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 
 /** Every block depends on the genesis, so this ConfigMap is created once, is immutable and has no owner. */
 export function genesisConfigMap(scope: OrganizationScope, data: Record<string, string>): ConfigMap {
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      name: objectNames.genesis(scope.consortium),
-      namespace: scope.namespace,
-      labels: organizationLabels(scope.consortium, scope.organization),
-    },
+    { kind: 'ConfigMap', name: objectNames.genesis(scope.consortium), ...inOrganization(scope) },
     { immutable: true, ...genesisContent(data) },
   );
 }

@@ -1,6 +1,6 @@
 import type { LimitRange } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
+import { inOrganization, type OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 
 /**
  * Builds the default container requests and memory limit, so that an unrelated pod cannot starve the nodes. There is no
@@ -8,13 +8,7 @@ import { type OrganizationScope, organizationLabels } from '../../../domain/work
  */
 export function limitRange(scope: OrganizationScope): LimitRange {
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'LimitRange',
-      name: 'organization',
-      namespace: scope.namespace,
-      labels: organizationLabels(scope.consortium, scope.organization),
-    },
+    { kind: 'LimitRange', name: 'organization', ...inOrganization(scope) },
     {
       spec: {
         limits: [{ type: 'Container', default: { memory: '512Mi' }, defaultRequest: { cpu: '20m', memory: '64Mi' } }],

@@ -1,17 +1,11 @@
 import type { ResourceQuota } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
+import { inOrganization, type OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 
 /** Object counts for dozens of nodes. The platform team can limit CPU and memory with a second ResourceQuota. */
 export function quota(scope: OrganizationScope): ResourceQuota {
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'ResourceQuota',
-      name: 'organization',
-      namespace: scope.namespace,
-      labels: organizationLabels(scope.consortium, scope.organization),
-    },
+    { kind: 'ResourceQuota', name: 'organization', ...inOrganization(scope) },
     {
       spec: {
         hard: {

@@ -1,6 +1,6 @@
 import type { RoleBinding } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type OrganizationScope, organizationLabels } from '../../../domain/workload/children/organization-labels.ts';
+import { inOrganization, type OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 
 /** The chart's ClusterRole that allows the nonroot-v2 SCC. */
 const SCC_CLUSTER_ROLE = 'quorum-operator-scc';
@@ -9,13 +9,7 @@ const SCC_CLUSTER_ROLE = 'quorum-operator-scc';
 export function sccBinding(scope: OrganizationScope): RoleBinding {
   const apiGroup = 'rbac.authorization.k8s.io';
   return manifest(
-    {
-      apiVersion: `${apiGroup}/v1`,
-      kind: 'RoleBinding',
-      name: SCC_CLUSTER_ROLE,
-      namespace: scope.namespace,
-      labels: organizationLabels(scope.consortium, scope.organization),
-    },
+    { kind: 'RoleBinding', name: SCC_CLUSTER_ROLE, ...inOrganization(scope) },
     {
       roleRef: { apiGroup, kind: 'ClusterRole', name: SCC_CLUSTER_ROLE },
       subjects: [{ apiGroup, kind: 'Group', name: `system:serviceaccounts:${scope.namespace}` }],

@@ -9,20 +9,13 @@ import {
   policySettings,
 } from '@quorum-operator/common/policies/document.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type SignerParent, signerLabels } from '../parent.ts';
+import { type SignerParent, signerChild } from '../parent.ts';
 
 /** Mounted as a directory, so that gateways see changes without a restart. */
 export function policiesConfigMap(parent: SignerParent, spec: HsmSigner['spec']): ConfigMap {
   const policies = policiesDocument(spec.policies, policySettings(spec));
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      name: objectNames.policies(parent.name),
-      namespace: parent.namespace,
-      labels: signerLabels(parent, 'signer-token'),
-      owner: parent.owner,
-    },
+    { kind: 'ConfigMap', name: objectNames.policies(parent.name), ...signerChild(parent, 'signer-token') },
     { data: { [POLICIES_FILE]: policies, [ACCOUNTS_FILE]: accountsDocument(spec.keys) } },
   );
 }

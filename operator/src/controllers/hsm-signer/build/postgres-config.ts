@@ -2,7 +2,7 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { DATABASE, DATABASE_USER } from '../../../domain/gateway/signer.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type SignerParent, signerLabels } from '../parent.ts';
+import { type SignerParent, signerChild } from '../parent.ts';
 
 export const postgresPaths = {
   config: '/etc/quorum/postgres',
@@ -139,14 +139,7 @@ export function postgresFiles(parent: SignerParent): Record<string, string> {
 
 export function postgresConfigMap(parent: SignerParent): ConfigMap {
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      name: objectNames.postgres(parent.name),
-      namespace: parent.namespace,
-      labels: signerLabels(parent, 'postgres'),
-      owner: parent.owner,
-    },
+    { kind: 'ConfigMap', name: objectNames.postgres(parent.name), ...signerChild(parent, 'postgres') },
     { data: { ...postgresFiles(parent), 'pg_hba.conf': clientAuthentication + probeRule } },
   );
 }

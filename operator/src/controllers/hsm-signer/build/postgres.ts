@@ -8,7 +8,7 @@ import { REPORT_ERRORS } from '../../../domain/workload/pod-status/log-error.ts'
 import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
 import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
-import { type SignerParent, signerLabels, signerSelector } from '../parent.ts';
+import { type SignerParent, signerChild, signerLabels, signerSelector } from '../parent.ts';
 import { postgresFiles, postgresPaths } from './postgres-config.ts';
 
 export interface PostgresPlan {
@@ -21,19 +21,12 @@ export interface PostgresPlan {
 /** Pod annotation that changes the pod template whenever the settings change. */
 const CONFIG_ANNOTATION = 'quorum-operator.io/config-hash';
 
-function head<Kind extends string>(parent: SignerParent, apiVersion: string, kind: Kind) {
-  return {
-    apiVersion,
-    kind,
-    name: objectNames.postgres(parent.name),
-    namespace: parent.namespace,
-    labels: signerLabels(parent, 'postgres'),
-    owner: parent.owner,
-  };
+function head<Kind extends string>(parent: SignerParent, kind: Kind) {
+  return { kind, name: objectNames.postgres(parent.name), ...signerChild(parent, 'postgres') };
 }
 
 export function postgresService(parent: SignerParent): Service {
-  return manifest(head(parent, 'v1', 'Service'), {
+  return manifest(head(parent, 'Service'), {
     spec: {
       type: 'ClusterIP',
       selector: signerSelector(parent, 'postgres'),
@@ -43,14 +36,14 @@ export function postgresService(parent: SignerParent): Service {
 }
 
 export function postgresNetworkPolicy(parent: SignerParent): NetworkPolicy {
-  return manifest(head(parent, 'networking.k8s.io/v1', 'NetworkPolicy'), { spec: postgresPolicySpec(parent.name) });
+  return manifest(head(parent, 'NetworkPolicy'), { spec: postgresPolicySpec(parent.name) });
 }
 
 /** For Development only. Uses `OnDelete`, so this controller decides when the pod restarts. */
 export function postgresStatefulSet(parent: SignerParent, plan: PostgresPlan): StatefulSet {
   const podLabels = signerLabels(parent, 'postgres');
   const config = shortHash(stableJson(postgresFiles(parent)));
-  return manifest(head(parent, 'apps/v1', 'StatefulSet'), {
+  return manifest(head(parent, 'StatefulSet'), {
     spec: {
       replicas: 1,
       serviceName: objectNames.postgres(parent.name),

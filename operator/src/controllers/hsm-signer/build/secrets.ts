@@ -16,7 +16,6 @@ export function generatePin(): string {
 export function pinSecret(parent: SignerParent, pin: () => string = generatePin): Secret {
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'Secret',
       name: objectNames.pin(parent.name),
       namespace: parent.namespace,
@@ -32,7 +31,6 @@ export function pinSecret(parent: SignerParent, pin: () => string = generatePin)
 export function tokenSecret(parent: SignerParent): Secret {
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'Secret',
       name: objectNames.token(parent.name),
       namespace: parent.namespace,

@@ -1,19 +1,12 @@
 import { GATEWAY, labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type SignerParent, signerLabels } from '../parent.ts';
+import { type SignerParent, signerChild } from '../parent.ts';
 
 /** Selects all ready signing gateways, so that no client depends on one node. */
 export function signerService(parent: SignerParent): Service {
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'Service',
-      name: parent.name,
-      namespace: parent.namespace,
-      labels: signerLabels(parent, 'signer-token'),
-      owner: parent.owner,
-    },
+    { kind: 'Service', name: parent.name, ...signerChild(parent, 'signer-token') },
     {
       spec: {
         type: 'ClusterIP',
@@ -31,14 +24,7 @@ export function signerService(parent: SignerParent): Service {
  */
 export function signerOpsService(parent: SignerParent): Service {
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'Service',
-      name: objectNames.signerOps(parent.name),
-      namespace: parent.namespace,
-      labels: signerLabels(parent, 'signer-token'),
-      owner: parent.owner,
-    },
+    { kind: 'Service', name: objectNames.signerOps(parent.name), ...signerChild(parent, 'signer-token') },
     {
       spec: {
         type: 'ClusterIP',

@@ -3,27 +3,20 @@ import type { NetworkPolicy, Role, RoleBinding, ServiceAccount } from '@quorum-o
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { type PolicyRule, peersOfHost, policySpec } from '../../../domain/workload/networking/network-policy.ts';
 import type { ApiServerAddress } from '../observation.ts';
-import { type SignerParent, signerLabels, signerSelector } from '../parent.ts';
+import { type SignerParent, signerChild, signerSelector } from '../parent.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
-function head<Kind extends string>(parent: SignerParent, apiVersion: string, kind: Kind) {
-  return {
-    apiVersion,
-    kind,
-    name: objectNames.token(parent.name),
-    namespace: parent.namespace,
-    labels: signerLabels(parent, 'signer-token'),
-    owner: parent.owner,
-  };
+function head<Kind extends string>(parent: SignerParent, kind: Kind) {
+  return { kind, name: objectNames.token(parent.name), ...signerChild(parent, 'signer-token') };
 }
 
 export function tokenServiceAccount(parent: SignerParent): ServiceAccount {
-  return manifest(head(parent, 'v1', 'ServiceAccount'), { automountServiceAccountToken: false });
+  return manifest(head(parent, 'ServiceAccount'), { automountServiceAccountToken: false });
 }
 
 export function tokenRole(parent: SignerParent): Role {
-  return manifest(head(parent, `${RBAC}/v1`, 'Role'), {
+  return manifest(head(parent, 'Role'), {
     rules: [
       {
         apiGroups: [''],
@@ -37,7 +30,7 @@ export function tokenRole(parent: SignerParent): Role {
 
 export function tokenRoleBinding(parent: SignerParent): RoleBinding {
   const name = objectNames.token(parent.name);
-  return manifest(head(parent, `${RBAC}/v1`, 'RoleBinding'), {
+  return manifest(head(parent, 'RoleBinding'), {
     roleRef: { apiGroup: RBAC, kind: 'Role', name },
     subjects: [{ kind: 'ServiceAccount', name, namespace: parent.namespace }],
   });
@@ -51,7 +44,7 @@ export function tokenNetworkPolicy(
   const server = apiServer.map(
     ({ address, port }): PolicyRule => ({ peers: address ? peersOfHost(address) : [], anyPeer: !address, port }),
   );
-  return manifest(head(parent, 'networking.k8s.io/v1', 'NetworkPolicy'), {
+  return manifest(head(parent, 'NetworkPolicy'), {
     spec: policySpec(signerSelector(parent, 'signer-token'), [], [...server, ...hsm]),
   });
 }

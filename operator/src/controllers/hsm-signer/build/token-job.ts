@@ -10,7 +10,7 @@ import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-
 import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
 import { containerResources } from '../../../domain/workload/sizing/resources.ts';
 import { GENERATION_ANNOTATION, PIN_RECORD_ANNOTATION, PIN_VERSION_ANNOTATION } from '../observation.ts';
-import { type SignerParent, signerLabels } from '../parent.ts';
+import { type SignerParent, signerChild, signerLabels } from '../parent.ts';
 
 /** Identifies a PKCS#11 token. Without a serial, the label must be unique. */
 interface TokenName {
@@ -85,14 +85,7 @@ function tokenName({ label, serial }: TokenName): { label: string; serial?: stri
 
 export function tokenConfigMap(parent: SignerParent, plan: TokenPlan): ConfigMap {
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      name: objectNames.token(parent.name),
-      namespace: parent.namespace,
-      labels: signerLabels(parent, 'signer-token'),
-      owner: parent.owner,
-    },
+    { kind: 'ConfigMap', name: objectNames.token(parent.name), ...signerChild(parent, 'signer-token') },
     { data: { 'config.json': `${stableJson(tokenConfig(parent, plan), 2)}\n` } },
   );
 }
@@ -108,7 +101,6 @@ export function tokenJob(parent: SignerParent, plan: TokenPlan): Job {
   const labels = signerLabels(parent, 'signer-token');
   return manifest(
     {
-      apiVersion: 'batch/v1',
       kind: 'Job',
       name: objectNames.token(parent.name),
       namespace: parent.namespace,

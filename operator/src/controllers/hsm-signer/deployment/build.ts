@@ -48,7 +48,7 @@ import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
 import { sidecarContainer } from '../../../domain/workload/pod-template/sidecar.ts';
 import type { Requirements } from '../../../domain/workload/sizing/resources.ts';
-import { type SignerParent, signerLabels, signerSelector } from '../parent.ts';
+import { type SignerParent, signerChild, signerLabels, signerSelector } from '../parent.ts';
 
 /** The gateway exits within 29 s. It keeps serving after SIGTERM until its endpoint is removed, so it needs no preStop hook. */
 const GRACE_SECONDS = 30;
@@ -65,9 +65,8 @@ export interface DeploymentPlan {
   readonly regions: readonly string[];
 }
 
-function head<Kind extends string>(parent: SignerParent, apiVersion: string, kind: Kind, name = parent.name) {
-  const { namespace, owner } = parent;
-  return { apiVersion, kind, name, namespace, labels: signerLabels(parent, 'signer'), owner };
+function head<Kind extends string>(parent: SignerParent, kind: Kind, name = parent.name) {
+  return { kind, name, ...signerChild(parent, 'signer') };
 }
 
 /** Lists the organization's node gateways and the member directory. Both can change without a restart. */
@@ -77,7 +76,7 @@ export function gatewaysConfigMap(
   directory: MemberDirectory | undefined,
   tesseraStates?: readonly TesseraState[],
 ): ConfigMap {
-  return manifest(head(parent, 'v1', 'ConfigMap', objectNames.gateways(parent.name)), {
+  return manifest(head(parent, 'ConfigMap', objectNames.gateways(parent.name)), {
     data: {
       [GATEWAYS_KEY]: gatewaysJson(gateways),
       ...(directory ? { [MEMBERS_KEY]: membersJson(directory) } : {}),
@@ -103,7 +102,7 @@ export function signerGatewaySecret(parent: SignerParent, plan: GatewayPlan): Se
       ],
     },
   };
-  const metadata = head(parent, 'v1', 'Secret', gatewayConfigName(parent.name, signerConfig));
+  const metadata = head(parent, 'Secret', gatewayConfigName(parent.name, signerConfig));
   return manifest(
     { ...metadata, labels: { ...metadata.labels, [GATEWAY_CONFIG_LABEL]: GATEWAY } },
     { type: 'Opaque', immutable: true, data: secretData({ [`${GATEWAY}.json`]: stableJson(signerConfig) }) },
@@ -116,7 +115,7 @@ export function signerDeployment(
   gatewaySecret: string,
 ): Deployment {
   const podLabels = { ...signerLabels(parent, 'signer'), [labels.signer]: parent.name };
-  return manifest(head(parent, 'apps/v1', 'Deployment'), {
+  return manifest(head(parent, 'Deployment'), {
     spec: {
       replicas: plan.replicas ?? DEFAULT_REPLICAS,
       revisionHistoryLimit: 1,
@@ -185,11 +184,11 @@ function affinity(parent: SignerParent, regions: readonly string[]): Affinity {
 }
 
 export function signerNetworkPolicy(parent: SignerParent, inputs: SignerAccessInputs): NetworkPolicy {
-  return manifest(head(parent, 'networking.k8s.io/v1', 'NetworkPolicy'), { spec: signerPolicySpec(inputs) });
+  return manifest(head(parent, 'NetworkPolicy'), { spec: signerPolicySpec(inputs) });
 }
 
 export function signerDisruptionBudget(parent: SignerParent): PodDisruptionBudget {
-  return manifest(head(parent, 'policy/v1', 'PodDisruptionBudget'), {
+  return manifest(head(parent, 'PodDisruptionBudget'), {
     spec: {
       maxUnavailable: 1,
       // By default, a signer without a Ready pod would block every drain.

@@ -39,14 +39,7 @@ export function adoptionJob(parent: NodeParent, plan: AdoptionPlan): Job {
   const labels = jobLabels(parent);
   const { data, genesis, scratch, report } = adoptionPaths;
   return manifest(
-    {
-      apiVersion: 'batch/v1',
-      kind: 'Job',
-      name: adoptionJobName(parent, plan),
-      namespace: parent.namespace,
-      labels,
-      owner: parent.owner,
-    },
+    { kind: 'Job', name: adoptionJobName(parent, plan), namespace: parent.namespace, labels, owner: parent.owner },
     {
       spec: {
         backoffLimit: 2,

@@ -7,7 +7,6 @@ import { claimLabels, type NodeParent } from '../../../domain/workload/children/
 export function databaseClaim(parent: NodeParent, name: string, storageClassName?: string): PersistentVolumeClaim {
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
       name,
       namespace: parent.namespace,

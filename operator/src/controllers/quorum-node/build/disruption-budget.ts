@@ -1,18 +1,11 @@
 import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type NodeParent, nodeLabels, nodePodSelector } from '../../../domain/workload/children/node-parent.ts';
+import { type NodeParent, nodeChild, nodePodSelector } from '../../../domain/workload/children/node-parent.ts';
 
 /** Blocks a drain until the node holds the rollout lock for an eviction, which sets `open`. */
 export function disruptionBudget(parent: NodeParent, open = false): PodDisruptionBudget {
   return manifest(
-    {
-      apiVersion: 'policy/v1',
-      kind: 'PodDisruptionBudget',
-      name: parent.name,
-      namespace: parent.namespace,
-      labels: nodeLabels(parent),
-      owner: parent.owner,
-    },
+    { kind: 'PodDisruptionBudget', name: parent.name, ...nodeChild(parent) },
     {
       spec: {
         maxUnavailable: open ? 1 : 0,

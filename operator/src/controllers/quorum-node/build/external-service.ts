@@ -2,7 +2,7 @@ import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import { serviceSelector } from '../../../domain/workload/children/labels.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
-import { type NodeParent, nodeLabels } from '../../../domain/workload/children/node-parent.ts';
+import { type NodeParent, nodeChild } from '../../../domain/workload/children/node-parent.ts';
 import { normalizeCidrs } from '../../../domain/workload/networking/cidr.ts';
 import { type ServiceSettings, withSettings } from '../../../domain/workload/networking/external-service.ts';
 
@@ -19,14 +19,7 @@ export function externalPeerService(
   live?: Service,
 ): Service {
   const service = manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'Service',
-      name: objectNames.externalPeerService(parent.name),
-      namespace: parent.namespace,
-      labels: nodeLabels(parent),
-      owner: parent.owner,
-    },
+    { kind: 'Service', name: objectNames.externalPeerService(parent.name), ...nodeChild(parent) },
     {
       spec: {
         type,

@@ -9,7 +9,6 @@ import { scrapeAnnotations } from '../../../domain/workload/pod-template/scrape.
 export function gatewayService(parent: NodeParent): Service {
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'Service',
       name: parent.name,
       namespace: parent.namespace,

@@ -105,7 +105,6 @@ const GENESIS_ANNOTATION = 'quorum-operator.io/genesis-sha256';
 export function nodeStatefulSet(parent: NodeParent, plan: PodPlan): StatefulSet {
   return manifest(
     {
-      apiVersion: 'apps/v1',
       kind: 'StatefulSet',
       name: parent.name,
       namespace: parent.namespace,

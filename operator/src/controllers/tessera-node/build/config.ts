@@ -128,7 +128,6 @@ export function configSecret(parent: TesseraParent, plan: TesseraPlan): Secret {
   const hash = shortHash(stableJson({ ...texts, ...binary }));
   return manifest(
     {
-      apiVersion: 'v1',
       kind: 'Secret',
       name: `${parent.name}-config-${hash}`,
       namespace: parent.namespace,

@@ -16,7 +16,7 @@ export function disruptionBudget(
 ): PodDisruptionBudget {
   const { name, namespace, owner } = parent;
   return manifest(
-    { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name, namespace, labels: tesseraLabels(parent), owner },
+    { kind: 'PodDisruptionBudget', name, namespace, labels: tesseraLabels(parent), owner },
     {
       spec: {
         maxUnavailable: open ? 1 + stranded : replicas > 1 ? 1 : 0,

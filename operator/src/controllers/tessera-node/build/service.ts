@@ -29,7 +29,7 @@ export function externalTesseraService(
   const name = objectNames.externalPeerService(parent.name);
   const port = external?.port ?? ports.tesseraPeer;
   return manifest(
-    { apiVersion: 'v1', kind: 'Service', name, namespace, labels: tesseraLabels(parent), owner },
+    { kind: 'Service', name, namespace, labels: tesseraLabels(parent), owner },
     {
       spec: {
         type: type === 'Address' ? 'ClusterIP' : type,
@@ -46,15 +46,7 @@ export function externalTesseraService(
 export function tesseraService(parent: TesseraParent): Service {
   const { name, namespace, owner } = parent;
   return manifest(
-    {
-      apiVersion: 'v1',
-      kind: 'Service',
-      name,
-      namespace,
-      labels: tesseraLabels(parent),
-      annotations: scrapeAnnotations,
-      owner,
-    },
+    { kind: 'Service', name, namespace, labels: tesseraLabels(parent), annotations: scrapeAnnotations, owner },
     {
       spec: {
         type: 'ClusterIP',

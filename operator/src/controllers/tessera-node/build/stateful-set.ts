@@ -29,15 +29,7 @@ export function tesseraStatefulSet(parent: TesseraParent, plan: TesseraPodPlan):
   };
   const recorded = plan.password?.record ? { [PASSWORD_RECORD_ANNOTATION]: plan.password.record } : undefined;
   return manifest(
-    {
-      apiVersion: 'apps/v1',
-      kind: 'StatefulSet',
-      name,
-      namespace,
-      labels: tesseraLabels(parent),
-      annotations: recorded,
-      owner,
-    },
+    { kind: 'StatefulSet', name, namespace, labels: tesseraLabels(parent), annotations: recorded, owner },
     {
       spec: {
         replicas: plan.replicas,

@@ -1,5 +1,6 @@
 import { serviceNames } from '../networking/service-names.ts';
 import { childLabels, selectorLabels } from './labels.ts';
+import type { ChildMetadata } from './manifest.ts';
 import type { Parent } from './parent.ts';
 
 /** The fields of a QuorumNode that all of its children's builders share. */
@@ -19,6 +20,10 @@ export function nodeLabels(parent: NodeParent): Record<string, string> {
     role: parent.role,
     signer: parent.signer,
   });
+}
+
+export function nodeChild(parent: NodeParent): ChildMetadata {
+  return { namespace: parent.namespace, labels: nodeLabels(parent), owner: parent.owner };
 }
 
 /** Labels for immutable objects such as the claim template. Omits role and signer, which can change. */
