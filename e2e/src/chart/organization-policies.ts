@@ -1,3 +1,4 @@
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import {
   type ApiClient,
   type Call,
@@ -32,11 +33,7 @@ export const controller = (name: string) => ({
 });
 
 export function message(reply: { text: string }): string {
-  try {
-    return JSON.parse(reply.text).message ?? reply.text;
-  } catch {
-    return reply.text;
-  }
+  return (parseJson(reply.text) as { message?: string } | undefined)?.message ?? reply.text;
 }
 
 export function unmanagedPod(namespace: string, labels: Record<string, string> = {}, spec: object = {}): Manifest {

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { targetFlags } from '@quorum-operator/common/test/programs/cluster-commands.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
@@ -100,11 +100,9 @@ export async function portForward(
     child.once('error', reject);
     child.once('exit', (code) => reject(new Error(`kubectl port-forward ended with code ${code}`)));
   });
-  const late = sleep(30_000, undefined, { ref: false }).then(() => {
-    throw new Error('kubectl port-forward said nothing in 30 s');
-  });
+  const late = (): Error => new Error('kubectl port-forward printed no port in 30 s');
   try {
-    return { port: await Promise.race([forwarded, late]), stop: () => void child.kill() };
+    return { port: await withTimeout(forwarded, 30_000, late), stop: () => void child.kill() };
   } catch (error) {
     child.kill();
     throw error;

@@ -6,9 +6,9 @@
 
 import { createServer, type Server } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { quorumOf } from '../../src/domain/ledger/header.ts';
 import {
   readTransaction,
   receiptOf,
@@ -144,7 +144,7 @@ export class SealedChain {
       await sleep(periodMs);
       for (let round = 0; !this.#stopped; ) {
         const alive = this.nodes.filter(({ server, key }) => server && this.#validators.includes(key.address));
-        const quorum = quorumOf(this.#validators.length);
+        const quorum = quorumSize(this.#validators.length);
         const proposer = this.#turn(round);
         if (alive.length < quorum) await sleep(100);
         else if (alive.some(({ key }) => key.address === proposer)) {

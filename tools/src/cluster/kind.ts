@@ -1,4 +1,5 @@
-import { access, mkdir, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
@@ -34,7 +35,7 @@ export async function openKind(name: string, log: Log): Promise<Cluster> {
   const waiting = (pid: number) => log(`waiting for process ${pid}, which has locked cluster ${name}`);
   return withLock(`${directory}.lock`, waiting, async () => {
     if (await exists(name, kind)) {
-      if (!(await fileExists(unfinished))) {
+      if (!existsSync(unfinished)) {
         await mkdir(directory, { recursive: true });
         await run(kind, ['export', 'kubeconfig', `--name=${kindName(name)}`, `--kubeconfig=${cluster.kubeconfig}`]);
         log(`${name}: already up`);
@@ -112,13 +113,6 @@ async function remove(name: string, kind: string): Promise<void> {
   const directory = clusterDirectory(name);
   await run(kind, ['delete', 'cluster', `--name=${kindName(name)}`, `--kubeconfig=${join(directory, 'kubeconfig')}`]);
   await rm(directory, { recursive: true, force: true });
-}
-
-async function fileExists(file: string): Promise<boolean> {
-  return access(file).then(
-    () => true,
-    () => false,
-  );
 }
 
 function kindName(name: string): string {

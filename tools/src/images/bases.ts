@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { cp, mkdir, mkdtemp, readdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { cp, mkdir, mkdtemp, readdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
@@ -81,7 +82,7 @@ export async function localBases(engine: Engine, cache: string, compiler: boolea
 }
 
 async function buildDebianBase(engine: Engine, image: string, rootfs: string, log: Log): Promise<void> {
-  if (!(await exists(rootfs))) {
+  if (!existsSync(rootfs)) {
     // Ubuntu neither installs nor trusts Debian's archive keys.
     const found = await ensureSystemPrograms(['mmdebstrap', 'debian-archive-keyring.gpg'], log);
     const flags = ['--quiet', '--variant=apt', `--keyring=${found['debian-archive-keyring.gpg']}`];
@@ -125,11 +126,4 @@ async function npmFolder(): Promise<string> {
 
 function hash(parts: string[]): string {
   return createHash('sha256').update(parts.join('\n')).digest('hex').slice(0, 12);
-}
-
-async function exists(file: string): Promise<boolean> {
-  return stat(file).then(
-    () => true,
-    () => false,
-  );
 }

@@ -54,11 +54,6 @@ const ISTANBUL = '0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e
 const EMPTY = new Uint8Array(0);
 const COMMIT = Uint8Array.of(2);
 
-/** Returns ⌈2n/3⌉, GoQuorum's quorum size since ceil2Nby3Block. */
-export function quorumOf(validators: number): number {
-  return Math.ceil((2 * validators) / 3);
-}
-
 /**
  * Never throws: unreadable extraData is returned as a fault. The genesis block needs no seals.
  * @param selected the validators that a contract selected, for a header that lists none; empty if they are unknown

@@ -1,7 +1,7 @@
 /** Label values are fixed or bounded, so chain activity cannot create unlimited series. */
+import { quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { BlockEvents, TransactionKind } from './events.ts';
-import { quorumOf } from './header.ts';
 import type { RemovedBlocks } from './store-types.ts';
 import { TopAccounts } from './top-accounts.ts';
 
@@ -227,7 +227,7 @@ export class LedgerMetrics {
     this.#recent.push(proposer);
     this.#recent = this.#recent.slice(-TURNS * validators.length);
     this.#gauges.set.set(validators.length);
-    this.#gauges.quorum.set(quorumOf(validators.length));
+    this.#gauges.quorum.set(quorumSize(validators.length));
     const proposers = new Set(this.#recent);
     // Until the window is full, count every validator as sealing.
     const known = this.#recent.length >= TURNS * validators.length;

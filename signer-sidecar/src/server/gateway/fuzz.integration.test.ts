@@ -1,9 +1,11 @@
 /** Bad input must get a clean, timely error and never a signature. The variables CASES and SEED select cases. */
+
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
 import { Agent, request } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import fc from 'fast-check';
@@ -199,12 +201,8 @@ function fault({ status, type, text }: Reply): string | undefined {
   if (text.length > 20_000) return 'an answer that long';
   if (secrets().some((secret) => text.includes(secret))) return 'a token in the answer';
   if (/\n\s+at |node_modules|\.ts:\d|undefined|\[object/.test(text)) return 'innards in the answer';
-  let body: unknown;
-  try {
-    body = JSON.parse(text);
-  } catch {
-    return 'no JSON';
-  }
+  const body = parseJson(text);
+  if (body === undefined) return 'no JSON';
   if (type === 'application/problem+json') return problemFault(status, body as Record<string, unknown>);
   if (type !== 'application/json') return `content type ${type}`;
   if (Array.isArray(body)) return body.map(rpcFault).find((found) => found !== undefined);
