@@ -7,8 +7,10 @@ const MESSAGES: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'the response did not finish in time',
 };
 
-/** Rethrows an error of `httpRequest` with the message that a status shows. */
+/** Rethrows an error of `httpRequest` with the message that a status shows, and with Node's code. */
 export function rethrowRequestFailure(cause: NodeJS.ErrnoException): never {
   const message = cause.syscall === undefined ? MESSAGES[cause.code ?? ''] : undefined;
-  throw message === undefined ? cause : new Error(message, { cause });
+  if (message === undefined) throw cause;
+  const code = cause.code === 'UND_ERR_SOCKET' ? 'ECONNRESET' : 'ETIMEDOUT';
+  throw Object.assign(new Error(message, { cause }), { code });
 }
