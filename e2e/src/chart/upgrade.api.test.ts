@@ -199,10 +199,10 @@ describe('install.yaml on a real API server', () => {
     ]);
   });
 
-  test('the header comment names both placeholder images', async () => {
+  test("the header's sed patterns match both placeholder images", async () => {
     const text = readFileSync(INSTALL_YAML, 'utf8');
-    const images = [...text.matchAll(/registry\.example\/[-a-z/]+:[0-9.]+/g)].map(([image]) => image);
-    expect(new Set(images).size).toBe(2);
-    for (const image of new Set(images)) expect(images.filter((one) => one === image).length).toBeGreaterThan(1);
+    const patterns = [...text.matchAll(/'s\|([^|]+)\|/g)].map(([, pattern]) => new RegExp(`^${pattern}$`));
+    const images = new Set(text.match(/(?<=")registry\.example\/[^"]+/g));
+    expect([...images].map((image) => patterns.findIndex((pattern) => pattern.test(image))).sort()).toEqual([0, 1]);
   });
 });
