@@ -15,5 +15,6 @@ test.each(RELEASES)('the ChecklistReport of release $name is valid and renders w
   expect(view.summary).toMatchObject({ Pass: report.summary.pass, Fail: report.summary.fail });
   const page = renderHtml(view);
   expect(page.match(/<section class="control"/g)).toHaveLength(report.controls.length);
-  expect(page).toContain('<dt>Emergencies</dt><dd>Not recorded');
+  const describesNetwork = !['0.1.0', '0.2.0', '0.3.0'].includes(release.name);
+  expect(page.includes('<dt>Emergencies</dt><dd>Not recorded')).toBe(!describesNetwork);
 });

@@ -22,6 +22,10 @@ export interface Release {
   readonly logLines: number;
   /** Last block that the block filter delivered. The other filters are further behind. */
   readonly filteredBlock?: number;
+  /** UTC day of the recorded ledger reports. */
+  readonly ledgerDay?: string;
+  /** Next nonce of the first key, if other keys have signed too. */
+  readonly nextNonce?: number;
 }
 
 export const RELEASES: readonly Release[] = [
@@ -50,6 +54,18 @@ export const RELEASES: readonly Release[] = [
     auditEntries: 40,
     logLines: 97,
     filteredBlock: 20,
+    ledgerDay: '2026-12-29',
+  },
+  {
+    name: '0.4.0',
+    migration: 28,
+    backup: 'nightly-20261231020000',
+    backupRows: { transactions: 11, payments: 7, payment_outcomes: 2, signed_transfers: 1, deleted_users: 1 },
+    auditEntries: 61,
+    logLines: 96,
+    filteredBlock: 52,
+    ledgerDay: '2026-12-31',
+    nextNonce: 10,
   },
 ];
 
@@ -128,12 +144,14 @@ export interface PaymentFacts extends LaterFacts {
   /** The account that created the token with nonce 0. */
   readonly tokenDeployer: string;
   readonly policyVersion: string;
+  /** From migration 0028: hash of a transaction that a node accepted, and that was not mined. */
+  readonly sentTransaction?: string;
 }
 
 /** Contents of answers.json: what the release's gateway answered about the recorded rows. */
 export interface Answers {
   readonly payments: Record<string, unknown>[];
-  readonly approvals: { id: string; state: string; expiresAt: string }[];
+  readonly approvals: { id: string; reference: string; expiresAt: string; nextStep?: string }[];
   /** Report rows for the day of the recording. */
   readonly ledger: Readonly<Record<string, object[]>>;
 }

@@ -1,9 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { TokenFile, TokenRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
+import { listTransactions } from '@quorum-operator/signer-sidecar/adapters/store/transaction-views.ts';
 import { postgresClient } from '@quorum-operator/signer-sidecar/domain/backup/postgres.ts';
 import { queryReport } from '@quorum-operator/signer-sidecar/domain/ledger/queries.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
+import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import {
   makeIssuer,
@@ -18,7 +20,7 @@ import {
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
-import { hexlify, toQuantity, toUtf8Bytes, verifyMessage } from 'ethers';
+import { hexlify, id, toQuantity, toUtf8Bytes, verifyMessage } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import {
@@ -45,6 +47,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   /** Whether the recording has data for the schema that migrations 0017 to 0021 added. */
   const hasLaterData = release.migration >= 21;
   const hasPayments = release.migration >= 23;
+  const hasSettlements = release.migration >= 28;
   let issuer: Awaited<ReturnType<typeof makeIssuer>>;
   let pki: TestPki;
   let postgres: TestPostgres;
@@ -62,8 +65,11 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     address = tokens.keys[0]!.address.toLowerCase();
     issuer = await makeIssuer();
     [pki, postgres, chain] = await Promise.all([TestPki.create(), TestPostgres.start(), TestChain.start('istanbul')]);
-    await chain.rpc('anvil_setNonce', [address, toQuantity(release.backupRows.transactions!)]);
     await execute(readFileSync(path('signer.sql'), 'utf8'));
+    const mined = await execute<{ address: string; count: string }>(
+      "SELECT address, count(*) FROM transactions WHERE status = 'mined' GROUP BY address",
+    );
+    for (const { address, count } of mined) await chain.rpc('anvil_setNonce', [address, toQuantity(Number(count))]);
     await execute('CREATE DATABASE untouched TEMPLATE postgres', 'template1');
     if (hasLaterData) {
       // Filters and failure counts expire after an hour. Refresh them as if the upgrade happened immediately.
@@ -152,7 +158,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     expect(body).toHaveProperty('result');
     const mined = {
       from: address,
-      nonce: toQuantity(release.backupRows.transactions!),
+      nonce: toQuantity(release.nextNonce ?? release.backupRows.transactions!),
       blockNumber: expect.any(String),
     };
     await expect.poll(() => chain.rpc('eth_getTransactionByHash', [body.result])).toMatchObject(mined);
@@ -255,6 +261,8 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   if (hasPayments) {
     const paid = () => facts as PaymentFacts;
     const answers = () => json<Answers>('answers.json');
+    const approveRoute = (wanted: string) =>
+      `/v1/approvals/${answers().approvals.find(({ reference }) => reference === wanted)!.id}/approve`;
 
     /** Sends a GET request if there is no body. */
     async function as(subject: keyof PaymentFacts['sessions'], route: string, body?: object): Promise<Reply['body']> {
@@ -267,15 +275,20 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       beforeAll(async () => {
         const { tokenDeployer: from } = paid();
         await chain.rpc('anvil_impersonateAccount', [from]);
-        await chain.rpc('eth_sendTransaction', [{ from, data: tokenCreation(address, 1_000n), gasPrice: '0x0' }]);
+        const odd = hasSettlements ? (['standard', 'queued'] as const) : [];
+        const creations = [
+          tokenCreation(address, 1_000n),
+          ...odd.map((kind) => oddTokenCreation(kind, address, 1_000n)),
+        ];
+        for (const data of creations) await chain.rpc('eth_sendTransaction', [{ from, data, gasPrice: '0x0' }]);
         await chain.rpc('anvil_mine');
       });
 
       test('payments and approval requests are listed as the release listed them', async () => {
         // The outcome comes from the receipts of the recorded chain, which is not running.
-        const payments = answers().payments.map(({ outcome: _, received: __, ...stored }) => stored);
+        const payments = answers().payments.map(({ outcome: _, received: __, receivedText: ___, ...stored }) => stored);
         expect((await as('bob', '/v1/transactions?payments=true')).transactions).toMatchObject(payments);
-        const approvals = answers().approvals.map(({ expiresAt: _, ...stored }) => stored);
+        const approvals = answers().approvals.map(({ expiresAt: _, nextStep: __, ...stored }) => stored);
         expect((await as('bob', '/v1/approvals')).approvals).toMatchObject(approvals);
       });
 
@@ -285,6 +298,17 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
         ['pending', 'reference_conflict'],
         ['rejected', 'allowed'],
         ['withdrawn', 'allowed'],
+        ...(hasSettlements
+          ? [
+              ['settled-paid', 'reference_conflict'],
+              ['settled-unpaid', 'allowed'],
+              // Stored with a non-breaking hyphen.
+              ['INV-1', 'reference_conflict'],
+              // Signed by the account's next key. Only the stored lineage joins the two keys here.
+              ['minted', 'reference_conflict'],
+              ['mint-pending', 'reference_conflict'],
+            ]
+          : []),
       ])('paying the reference of the %s payment again is answered with %s', async (reference, expected) => {
         const { token, policyVersion } = paid();
         const transfer = { account: 'default', token, receiver: address, amount: '1', reference, dryRun: true };
@@ -293,10 +317,34 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       });
 
       test('the released vote counts once, and a second approver completes the request', async () => {
-        const route = `/v1/approvals/${answers().approvals.find(({ state }) => state === 'pending')!.id}/approve`;
+        const route = approveRoute('pending');
         expect(await as('carol', route, {})).toMatchObject({ state: 'awaiting_approval' });
         expect(await as('adele', route, { wait: 60 })).toMatchObject({ state: 'mined', amount: '101' });
       });
+
+      if (hasSettlements) {
+        test('the settlements keep their outcomes', async () => {
+          const { transactions } = await as('bob', '/v1/transactions?payments=true');
+          expect(transactions.filter((payment: object) => 'settlement' in payment)).toMatchObject([
+            { reference: 'settled-unpaid', outcome: 'not_moved' },
+            { reference: 'settled-paid', outcome: 'moved' },
+          ]);
+        });
+
+        test('the waiting mint is signed as a mint', async () => {
+          await as('carol', approveRoute('mint-pending'), {});
+          const { hash } = await as('adele', approveRoute('mint-pending'), { wait: 60 });
+          const input = expect.stringMatching(`^${id('mint(address,uint256)').slice(0, 10)}`);
+          expect(await chain.rpc('eth_getTransactionByHash', [hash])).toMatchObject({ input });
+        });
+
+        test('the deleted user stays shut out, and their vote does not count', async () => {
+          const token = await issuer.token('dave', 'rpc://eth_*', { roles: ['approver'] });
+          const { body } = await requestWithRetry({}, { method: 'GET', path: '/v1/approvals', token });
+          expect(body.reason).toBe('user_deleted');
+          expect(await as('carol', approveRoute('revoked'), {})).toMatchObject({ state: 'awaiting_approval' });
+        });
+      }
 
       test('the frozen account stays frozen', async () => {
         const { body } = await call('personal_sign', ['0x01', tokens.keys[1]!.address]);
@@ -308,13 +356,27 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       const store = new PostgresStore({ ...postgres.config, database: 'untouched' }, log);
       onTestFinished(() => store.close());
       await store.whenReady();
-      const day = { since: '2026-12-29T00:00:00Z', until: '2026-12-30T00:00:00Z', limit: 100 };
+      const since = `${release.ledgerDay}T00:00:00Z`;
+      const day = { since, until: new Date(Date.parse(since) + 86_400_000).toISOString(), limit: 100 };
       expect(await store.query('SELECT hours FROM ledger_periods($1, $2)', [day.since, day.until])).toEqual([
         { hours: 24 },
       ]);
       for (const name of ['accounts', 'rates', 'contracts', 'consensus'] as const) {
         expect((await queryReport(store, 'alpha', name, day)).rows, name).toMatchObject(answers().ledger[name]!);
       }
+    });
+  }
+
+  if (hasSettlements) {
+    test('the transaction that a node accepted reads as sent, and is sent again until it is mined', async () => {
+      const hash = (facts as PaymentFacts).sentTransaction;
+      const stored = await execute(`SELECT status FROM transactions WHERE hash = '${hash}'`, 'untouched');
+      expect(stored).toEqual([{ status: 'signed' }]);
+      const store = new PostgresStore({ ...postgres.config, database: 'untouched' }, log);
+      onTestFinished(() => store.close());
+      await store.whenReady();
+      expect(await listTransactions(store, undefined, { state: 'sent', limit: 10 })).toMatchObject([{ hash }]);
+      await expect.poll(() => chain.rpc('eth_getTransactionReceipt', [hash])).toMatchObject({ status: '0x1' });
     });
   }
 
