@@ -1,4 +1,4 @@
-# expect: must have exactly one of provision, postgres and embedded
+# expect: must not have both provision and postgres
 apiVersion: quorum-operator.io/v1alpha1
 kind: HsmSigner
 metadata:
@@ -8,4 +8,4 @@ spec:
   consortiumRef: { name: demo }
   organization: alpha
   environment: Development
-  database: { provision: {}, embedded: {} }
+  database: { provision: {}, postgres: { host: db.example, name: signer, user: signer, certificate: {} } }

@@ -6,7 +6,6 @@ import {
   databaseRanges,
   deletionPolicy,
   dnsLabel,
-  image,
   imagePinned,
   immutable,
   integer,
@@ -16,7 +15,6 @@ import {
   membership,
   NAME_LENGTH,
   neverAddedOrRemoved,
-  postgres,
   type Resource,
   rules,
   statusBase,
@@ -34,7 +32,8 @@ import { nameRules } from './name-rules.ts';
 import { pod } from './pod.ts';
 import { policies, policyDefault, policyStatus } from './policies.ts';
 import { gatewayAccess } from './quorum-node.ts';
-import { notEmpty, onlyGrows, storage, volumeSize } from './storage.ts';
+import { isEmbedded, signerDatabase, signerDatabaseStatus } from './signer-database.ts';
+import { notEmpty, onlyGrows, volumeSize } from './storage.ts';
 
 export const DEFAULT_REPLICAS = 2;
 /** The pods share eight audit chains, and a replacement may start before its predecessor has released one. */
@@ -125,32 +124,6 @@ const signerKey = z.strictObject({
     ),
 });
 
-const kinds = ['provision', 'postgres', 'embedded'] as const;
-
-const database = rules(
-  z.strictObject({
-    provision: z
-      .strictObject({
-        image: image.optional().describe('Postgres image. Defaults to the Helm value images.postgres.'),
-        storage: storage('5Gi'),
-      })
-      .optional()
-      .describe('A Postgres server that the operator runs. Development only.'),
-    postgres: postgres.optional().describe('An existing Postgres server. Connections use TLS with verify-full.'),
-    embedded: z
-      .strictObject({})
-      .optional()
-      .describe("An embedded Postgres on the node's volume, for a signer that only one node uses."),
-  }),
-  {
-    rule: '[has(self.provision), has(self.postgres), has(self.embedded)].filter(kind, kind).size() == 1',
-    message: 'must have exactly one of provision, postgres and embedded',
-    check: (self) => kinds.filter((kind) => self[kind] !== undefined).length === 1,
-  },
-)
-  .default({ embedded: {} })
-  .describe('Database for users, nonces and the audit log. All nodes that use this signer share it.');
-
 const specShape = z.strictObject({
   ...membership,
   module: hsmModule,
@@ -176,7 +149,7 @@ const specShape = z.strictObject({
     .describe(
       'Signing sessions. A user opens a session with their password, then signs without sending the password again.',
     ),
-  database,
+  database: signerDatabase,
   audit: z
     .strictObject({
       anchor: z
@@ -268,10 +241,10 @@ export const hsmSignerSpec = rules(
     reason: 'FieldValueRequired',
   },
   {
-    rule: "self.placement == 'Sidecar' || !has(self.database.embedded)",
+    rule: "self.placement == 'Sidecar' || has(self.database.provision) || has(self.database.postgres)",
     message:
       'placement Deployment needs database.postgres (or database.provision in Development): its pods share accounts and nonces',
-    check: (self) => self.placement === 'Sidecar' || self.database.embedded === undefined,
+    check: (self) => self.placement === 'Sidecar' || !isEmbedded(self.database),
   },
   {
     rule: "self.environment == 'Development' || !has(self.database.provision)",
@@ -429,16 +402,7 @@ export const hsmSignerStatus = z.object({
     })
     .optional()
     .describe('The service token, with the key that signs audit log checkpoints and the key that seals Tessera keys.'),
-  database: z
-    .object({
-      kind: z.enum(['Provision', 'Postgres', 'Embedded']).describe('Type of the database.'),
-      host: text(253).optional().describe('Host name of the server.'),
-      port: integer(1, 65535).optional().describe('TCP port of the server.'),
-      name: text(63).optional().describe('Name of the database.'),
-      ready: z.boolean().optional().describe('Whether the server is ready, if the operator runs it.'),
-    })
-    .optional()
-    .describe('The database in use.'),
+  database: signerDatabaseStatus,
   policies: policyStatus,
 });
 

@@ -2,6 +2,7 @@
 import type { DnsStatus } from './dns.ts';
 import type { HsmKeyAttributes } from './hsm-keys.ts';
 import type { PermissioningStatus } from './permissioning.ts';
+import type { DatabaseIdentity } from './signer-database.ts';
 
 /** Replicas of the signer's Postgres. */
 export interface ReplicationObservation {
@@ -41,6 +42,8 @@ export interface SignerStatus {
   keys?: { id: string; address: string; attributes: HsmKeyAttributes }[];
   /** The database that the running process uses. Absent from an older sidecar. */
   database?: { kind: 'embedded' } | { kind: 'postgres'; host: string };
+  /** Absent until the gateway has read the database, and from an older sidecar. */
+  identity?: DatabaseIdentity;
   /** Absent for an embedded database, or if there is no recent observation. */
   replication?: ReplicationObservation;
   /** Absent without a service token, and from an older sidecar. */

@@ -1,6 +1,7 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { isEmbedded } from '@quorum-operator/common/api/signer-database.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
@@ -62,7 +63,7 @@ function watches(deps: ControllerDeps): Watch[] {
     {
       informer: deps.informers.of(QUORUMNODES),
       keys: (node: QuorumNode) =>
-        reportedRestoreProblem(node) ? all(node.metadata.namespace, ({ spec }) => Boolean(spec.database.embedded)) : [],
+        reportedRestoreProblem(node) ? all(node.metadata.namespace, ({ spec }) => isEmbedded(spec.database)) : [],
     },
     {
       // Signers with their own Deployment call the gateways of their organization's nodes.

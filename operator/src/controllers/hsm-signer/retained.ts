@@ -3,6 +3,7 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { isEmbedded } from '@quorum-operator/common/api/signer-database.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, PERSISTENTVOLUMECLAIMS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -57,7 +58,7 @@ export async function readRetained(deps: Deps, signer: HsmSigner): Promise<Retai
 
 export function embeddedDatabaseNodes({ informers }: Pick<Deps, 'informers'>, signer: HsmSigner): QuorumNode[] {
   const { name, namespace } = signer.metadata;
-  const nodes = signer.spec.database.embedded ? informers.of(QUORUMNODES).list(namespace) : [];
+  const nodes = isEmbedded(signer.spec.database) ? informers.of(QUORUMNODES).list(namespace) : [];
   return nodes.filter(({ spec }) => spec.signerRef?.name === name);
 }
 

@@ -1,4 +1,5 @@
 import { membershipFinding, organizationOf, tesseraNamespaceOf } from '@quorum-operator/common/api/membership.ts';
+import { isEmbedded } from '@quorum-operator/common/api/signer-database.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
@@ -138,7 +139,11 @@ export const signerUsable: Policy = ({ node, consortium, signer, signerDatabaseN
   }
   // The signer runs in its own pods, so the node does not depend on it.
   if (signer.spec.placement === 'Deployment') return undefined;
-  if (signer.spec.database.embedded && signerDatabaseNode !== undefined && signerDatabaseNode !== node.metadata.name) {
+  if (
+    isEmbedded(signer.spec.database) &&
+    signerDatabaseNode !== undefined &&
+    signerDatabaseNode !== node.metadata.name
+  ) {
     return stalled(
       'template',
       reasons.SignerMismatch,

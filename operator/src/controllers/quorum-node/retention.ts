@@ -1,6 +1,7 @@
 /** The key and the claims of a node, which can outlive it. */
 
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { isEmbedded } from '@quorum-operator/common/api/signer-database.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
@@ -56,7 +57,8 @@ export function volumesOf({ node, signer, claims }: Pick<NodeObservation, 'node'
   const { name } = node.metadata;
   // An existing database counts without its signer, because the node would mount it as soon as it has one.
   const hasDatabase =
-    signer?.spec.database.embedded || claims?.some(({ metadata }) => metadata.name === embeddedDatabaseClaim(name));
+    (signer && isEmbedded(signer.spec.database)) ||
+    claims?.some(({ metadata }) => metadata.name === embeddedDatabaseClaim(name));
   return { statefulSet: name, claims: hasDatabase ? ownClaims(node) : [chainDataClaim(node)], observed: claims };
 }
 

@@ -1,5 +1,6 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { isEmbedded } from '@quorum-operator/common/api/signer-database.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import { selectorLabels } from '../workload/children/labels.ts';
 import { databasePeers } from '../workload/networking/database-pods.ts';
@@ -85,7 +86,7 @@ export function signerVolumesFor(
 ): SignerVolumes {
   const { database, token } = signer.spec;
   const name = signer.metadata.name;
-  const embedded = !database.provision && !database.postgres;
+  const embedded = isEmbedded(database);
   const password = database.postgres?.passwordSecretRef;
   return {
     module: modulePlan(signer, defaultModuleImage),

@@ -24,7 +24,7 @@ export const hsmRedundancy: Control = {
 function verify(signer: SignerObservation, observed: Observations): Verdict {
   const gateways = readSignerStatuses(signer);
   if (!gateways.known) return gateways.verdict;
-  const { provision, embedded, postgres } = signer.declared.spec.database;
+  const { postgres } = signer.declared.spec.database;
   const databases = [...new Set(gateways.value.flatMap(({ database }) => (database ? hostOrKind(database) : [])))];
   const down = gateways.value.filter(({ databaseReady }) => !databaseReady).map(({ node }) => node);
   const replication = bestReplication(gateways.value.flatMap((gateway) => gateway.replication ?? []));
@@ -51,7 +51,7 @@ function verify(signer: SignerObservation, observed: Observations): Verdict {
       evidence,
       gateways.at,
     );
-  if ((provision ?? embedded) !== undefined) {
+  if (postgres === undefined) {
     return failUnmetRequirement(
       'databases',
       'its database is not replicated',

@@ -1,0 +1,32 @@
+/** How a gateway tells the signer's database from any other. See docs/adr/0062-a-signer-database-has-an-identity.md. */
+import { z } from 'zod';
+
+/** File beside policies.json. Absent if an operator of an earlier release wrote the ConfigMap. */
+export const DATABASE_FILE = 'database.json';
+
+export const expectedDatabaseSchema = z.object({
+  /** Absent until a gateway has reported the identity. */
+  id: z.string().min(1).optional(),
+  /** Whether a gateway may initialize an empty database. True only for a new signer, or after a fresh start. */
+  create: z.boolean(),
+  /** Whether the database must accept no more writes, so that its next backup is complete. */
+  closed: z.boolean(),
+});
+
+export type ExpectedDatabase = z.output<typeof expectedDatabaseSchema>;
+
+/** The database that a gateway is connected to. The gateway signs only in state `serving`. */
+export type DatabaseIdentity =
+  /** The database has no schema, and the gateway may not create one. It accepts a dump. */
+  | { readonly state: 'empty' }
+  /** The database is not the expected one. `id` is absent if it has no identity. */
+  | { readonly state: 'foreign'; readonly id?: string }
+  | {
+      readonly state: 'serving' | 'closed';
+      readonly id: string;
+      /** Set on a database that was loaded from a dump: the id that was expected when a gateway accepted it. */
+      readonly replaces?: string;
+    };
+
+/** Ops port route. A PUT loads the dump in its body into an empty database. Only a backup certificate may call it. */
+export const LOAD_DATABASE_PATH = '/database';
