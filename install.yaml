@@ -3684,11 +3684,55 @@ spec:
                         - rule: has(self.passwordSecretRef) != has(self.certificate)
                           message: "must authenticate in exactly one way: set either certificate or passwordSecretRef"
                     embedded:
-                      description: An embedded Postgres on the node's volume, for a signer that only one node uses.
+                      description: An embedded Postgres on the node's volume, for a signer that only one node uses. This is the default, and is ignored if `provision` or `postgres` is set.
                       type: object
+                    restore:
+                      description: Loads a backup into the database if it is empty. A database that has data is never overwritten.
+                      type: object
+                      required:
+                        - backupRef
+                        - identitySecretRef
+                      properties:
+                        backupRef:
+                          description: The QuorumBackup whose destination holds the backup.
+                          type: object
+                          required:
+                            - name
+                          properties:
+                            name:
+                              description: Name of the object, in the same namespace.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        backup:
+                          description: Name of the backup. Defaults to the newest one. A move to another database takes the newest one only if it was taken after the database was closed.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        identitySecretRef:
+                          description: Secret with the age identity that decrypts the backup. Delete it after the restore.
+                          type: object
+                          required:
+                            - name
+                          properties:
+                            name:
+                              description: Name of the Secret, in the same namespace.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            key:
+                              description: Key in the Secret.
+                              type: string
+                              default: identity.txt
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[-._a-zA-Z0-9]+$
                   x-kubernetes-validations:
-                    - rule: "[has(self.provision), has(self.postgres), has(self.embedded)].filter(kind, kind).size() == 1"
-                      message: must have exactly one of provision, postgres and embedded
+                    - rule: "!has(self.provision) || !has(self.postgres)"
+                      message: must not have both provision and postgres
                 audit:
                   description: Audit log settings.
                   type: object
@@ -4354,7 +4398,7 @@ spec:
                 - rule: self.environment == 'Development' || has(self.token.pinSecretRef)
                   message: "token.pinSecretRef must be set outside environment Development: name a Secret with keys service-pin and account-pin"
                   reason: FieldValueRequired
-                - rule: self.placement == 'Sidecar' || !has(self.database.embedded)
+                - rule: self.placement == 'Sidecar' || has(self.database.provision) || has(self.database.postgres)
                   message: "placement Deployment needs database.postgres (or database.provision in Development): its pods share accounts and nonces"
                 - rule: self.environment == 'Development' || !has(self.database.provision)
                   message: "database.provision is allowed only in environment Development: set database.postgres to a server that is replicated and backed up"
@@ -4845,7 +4889,7 @@ spec:
                       minLength: 1
                       maxLength: 1024
                 database:
-                  description: The database in use.
+                  description: The database that the spec names.
                   type: object
                   required:
                     - kind
@@ -4873,9 +4917,32 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 63
+                    node:
+                      description: The QuorumNode that runs the embedded database.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
                     ready:
                       description: Whether the server is ready, if the operator runs it.
                       type: boolean
+                    id:
+                      description: Identity of the signer's database. Gateways sign with no other.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    state:
+                      description: "What the gateways find: the signer's database (Serving or Closed), another or an empty one (Missing), or an empty one that waits for `spec.database.restore` (Loading)."
+                      type: string
+                      enum:
+                        - Serving
+                        - Closed
+                        - Missing
+                        - Loading
+                    movedFrom:
+                      description: Where the signer's data is, if the spec names another place.
+                      type: string
+                      minLength: 1
+                      maxLength: 512
                 policies:
                   description: State of the signing policies on each gateway.
                   type: object
@@ -11344,6 +11411,7 @@ spec:
         [?params.?metadata.?name].map(name, ["Secret " + string(name), "^-(pin|token)$"]) +
         [?params.?spec.?token.?pinSecretRef.?name].map(name, ["Secret " + string(name), "^$"]) +
         [?params.?spec.?module.?config.?secretRef.?name].map(name, ["Secret " + string(name), "^$"]) +
+        [?params.?spec.?database.?restore.?identitySecretRef.?name].map(name, ["Secret " + string(name), "^$"]) +
         [?params.?spec.?rpc.?exposure.?tlsSecretRef.?name].map(name, ["Secret " + string(name), "^$"]) +
         [?params.?spec.?database.?postgres.?passwordSecretRef.?name].map(name, !variables.isDatabase, ["Secret " + string(name), "^$"]) +
         [?params.?spec.?database.?postgres.?certificate.?secretRef.?name].map(name, ["Secret " + string(name), "^$"]) +

@@ -22,6 +22,7 @@ One-time tasks:
   backup-unpack --config FILE  Unpack the copied chain data so that geth can open it
   backup-prove --config FILE   Run the restore test of a backup
   backup-look                  Report the contents of BACKUP_DESTINATION
+  backup-load                  Send a signer's database from a backup to a gateway, as BACKUP_LOAD says
   load-database --config FILE  Load a backup's dump into an empty database
   outsider                     Test the connections listed in OUTSIDER_TARGETS
 
@@ -45,6 +46,9 @@ async function run(argv: string[]): Promise<void> {
     return (await import('./programs/backup-destination-check.ts')).runDestinationCheck(
       process.env.BACKUP_DESTINATION ?? '',
     );
+  }
+  if (subcommand === 'backup-load') {
+    return (await import('./programs/backup.ts')).runBackupLoad(process.env.BACKUP_LOAD ?? '');
   }
   const { values } = parseArgs({ args: rest, options: { config: { type: 'string' } } });
   const { config } = values;

@@ -10,6 +10,7 @@ params.?spec.?pod.?imagePullSecrets.orValue([]).map(e, e.?name.hasValue(), e.nam
 [?params.?metadata.?name].map(name, ["Secret " + string(name), "^-(pin|token)$"]) +
 [?params.?spec.?token.?pinSecretRef.?name].map(name, ["Secret " + string(name), "^$"]) +
 [?params.?spec.?module.?config.?secretRef.?name].map(name, ["Secret " + string(name), "^$"]) +
+[?params.?spec.?database.?restore.?identitySecretRef.?name].map(name, ["Secret " + string(name), "^$"]) +
 [?params.?spec.?rpc.?exposure.?tlsSecretRef.?name].map(name, ["Secret " + string(name), "^$"]) +
 [?params.?spec.?database.?postgres.?passwordSecretRef.?name].map(name, !variables.isDatabase, ["Secret " + string(name), "^$"]) +
 [?params.?spec.?database.?postgres.?certificate.?secretRef.?name].map(name, ["Secret " + string(name), "^$"]) +

@@ -30,7 +30,7 @@ const KEY = Buffer.from('11'.repeat(32)).toString('base64');
 const object = (kind: string, name: string, data: object) => ({
   apiVersion: 'v1',
   kind,
-  metadata: { name, namespace, labels: { a: 'b' } },
+  metadata: { name, namespace, labels: { a: 'b' }, annotations: { 'quorum-operator.io/database': '{"id":"1"}' } },
   data,
 });
 const objects = [
@@ -113,7 +113,10 @@ describe('kubectl quorum restore', () => {
     expect(text).not.toContain(KEY);
     expect(await get('Secret', 'member-nodekey')).toMatchObject({
       data: { nodekey: KEY },
-      metadata: { labels: { a: 'b' } },
+      metadata: {
+        labels: { a: 'b' },
+        annotations: { 'quorum-operator.io/database': '{"id":"1"}', 'quorum-operator.io/restored-from': 'b2' },
+      },
     });
     expect(await get('Secret', 'organization-ca')).toBeUndefined();
   });
@@ -126,6 +129,7 @@ describe('kubectl quorum restore', () => {
   it('recreates all objects of a deleted organization, the CA last', async () => {
     await client.delete(SECRETS, { namespace, name: 'member-nodekey' }, {});
     const { code, text } = await run('b2', '--identity', identity, '--apply');
+    expect(text.match(/HsmSigner s .*spec\.database\.restore/g)).toHaveLength(1);
     // The CA must be last: once it exists, the operator generates any missing keys.
     expect([code, text.split('\n').at(-1)]).toEqual([0, `created ${namespace}/Secret/organization-ca`]);
     for (const { kind, metadata, data } of objects)

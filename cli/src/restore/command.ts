@@ -1,18 +1,16 @@
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
+import { RESTORED_FROM } from '@quorum-operator/common/api/backup.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
-import { ARCHIVE_FILE, bytes, type IndexEntry, readArchive } from '@quorum-operator/common/formats/backup/archive.ts';
+import { bytes, type IndexEntry, SIGNER_DUMP } from '@quorum-operator/common/formats/backup/archive.ts';
 import { unpackChain } from '@quorum-operator/common/formats/backup/chain.ts';
-import { DamagedArchiveError, IdentityError } from '@quorum-operator/common/formats/backup/decrypt.ts';
-import { type Destination, readManifest, survey } from '@quorum-operator/common/formats/backup/destination.ts';
-import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
-import type { Manifest, Stored } from '@quorum-operator/common/formats/backup/manifest.ts';
+import { type Destination, survey } from '@quorum-operator/common/formats/backup/destination.ts';
+import type { Stored } from '@quorum-operator/common/formats/backup/manifest.ts';
+import { type Advice, openArchive, readBackup, readIdentities } from '@quorum-operator/common/formats/backup/read.ts';
 import type { TarFile } from '@quorum-operator/common/formats/backup/tar.ts';
-import { decodeSecret } from '@quorum-operator/common/formats/secret-file.ts';
 import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
@@ -21,56 +19,10 @@ import { cluster, clusterOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
 import { bucketOptions, openBackupSource } from './source.ts';
 
-/** Ignores lines that are not age identities. Errors do not reveal the file's content. */
-export function readIdentities(file: string): string[] {
-  const lines = decodeSecret(readFileSync(file))
-    .split('\n')
-    .map((line) => line.trim());
-  const found = lines.filter((line) => /^AGE-SECRET-KEY-/.test(line));
-  if (found.length === 0)
-    throw new Error(`${file} contains no age identity. Expected a line that begins with AGE-SECRET-KEY-`);
-  return found;
-}
-
-/**
- * Reads a whole backup and verifies it against the manifest and the index.
- * @param visit receives each file and may leave its body unread; the content is verified only when this function
- * returns
- * @throws Error with the cause and a remedy
- */
-export async function readBackup(
-  source: Destination,
-  name: string,
-  identities: readonly string[],
-  visit: (file: TarFile) => Promise<void>,
-): Promise<{ manifest: Manifest; index: IndexEntry[] }> {
-  const manifest = await readManifest(source, name);
-  try {
-    const index = await readArchive(await openArchive(source, name, ARCHIVE_FILE), identities, visit, manifest.archive);
-    return { manifest, index };
-  } catch (error) {
-    // Connection and local file system errors do not mean that the backup is damaged.
-    if (error instanceof BackupError || (error as NodeJS.ErrnoException).syscall !== undefined) throw error;
-    const advice =
-      error instanceof IdentityError
-        ? `Use --identity with the private key of one of these recipients: ${manifest.recipients.join(', ')}`
-        : 'Copy it again, or choose another backup from --list';
-    throw new Error(`backup ${name} cannot be used: ${messageOf(error)}. ${advice}`, { cause: error });
-  }
-}
-
-/** @throws DamagedArchiveError when the manifest names a file that does not exist */
-async function openArchive(source: Destination, name: string, file: string): Promise<AsyncIterable<Uint8Array>> {
-  try {
-    return await source.read(`${name}/${file}`);
-  } catch (cause) {
-    const isMissing = await source.size(`${name}/${file}`).then(
-      (size) => size === undefined,
-      () => false,
-    );
-    throw isMissing ? new DamagedArchiveError(`${file} is missing`, { cause }) : cause;
-  }
-}
+const ADVICE: Advice = {
+  identity: 'Use --identity with',
+  damaged: 'Copy it again, or choose another backup from --list',
+};
 
 /** Returns a visitor that extracts files into a new directory. Numbered pieces of a stream are joined into one file. */
 async function writeTo(folder: string): Promise<(file: TarFile) => Promise<void>> {
@@ -89,6 +41,13 @@ async function writeTo(folder: string): Promise<(file: TarFile) => Promise<void>
 }
 
 type BackupObject = Secret | ConfigMap;
+
+/** A new QuorumBackup takes no backup until the resources of the marked Secrets exist. */
+function marked(object: BackupObject, backup: string): BackupObject {
+  if (object.kind !== 'Secret') return object;
+  const { metadata } = object;
+  return { ...object, metadata: { ...metadata, annotations: { ...metadata.annotations, [RESTORED_FROM]: backup } } };
+}
 
 interface Target {
   readonly kubeconfig?: string | undefined;
@@ -174,6 +133,21 @@ async function resolveBackupName(source: Destination, requested: string): Promis
   return newest.name;
 }
 
+/** Says how to restore the databases in a backup, which --apply leaves out. */
+function databaseAdvice(index: readonly IndexEntry[]): string[] {
+  const owners = (pattern: RegExp) => [...new Set(index.flatMap(({ path }) => pattern.exec(path)?.[1] ?? []))];
+  return [
+    ...owners(SIGNER_DUMP).map(
+      (signer) =>
+        `The database of HsmSigner ${signer} is not restored by --apply. If it is lost, put your identity in a Secret, and apply the QuorumBackup and the HsmSigner with spec.database.restore. See docs/RESTORE.md.`,
+    ),
+    ...owners(/^databases\/tessera-([^./]+)/).map(
+      (tessera) =>
+        `The database of TesseraNode ${tessera} is not restored by --apply. If it is lost, extract it with --to, and load it before Tessera starts. See docs/RESTORE.md.`,
+    ),
+  ];
+}
+
 /** Names and manifests come from the destination, which others may be able to write to. */
 const print = (line: string): void => console.log(printable(line));
 
@@ -229,9 +203,10 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
       if (values.to !== undefined) rmSync(values.to, { recursive: true });
       throw error;
     };
-    const { manifest, index } = await readBackup(source, name, identities, async (file) => {
+    const { manifest, index } = await readBackup(source, name, identities, ADVICE, async (file) => {
       if (write) await write(file);
-      else if (file.path.startsWith('objects/')) objects.push(JSON.parse((await bytes(file.body)).toString('utf8')));
+      else if (file.path.startsWith('objects/'))
+        objects.push(marked(JSON.parse((await bytes(file.body)).toString('utf8')), name));
     }).catch(discard);
     print(`Backup ${name} from ${manifest.time} is intact: ${index.length} files, ${manifest.contents.join(', ')}.`);
     if (manifest.snapshot) {
@@ -251,6 +226,7 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
     }
     if (values.to !== undefined)
       print(`Extracted to ${values.to}. The directory contains unencrypted keys. Delete it when you are done.`);
+    if (values.apply && selectedIds.length === 0) for (const line of databaseAdvice(index)) print(line);
     if (values.apply) for (const created of await apply(objects, selectedIds, values)) print(`created ${created}`);
     return 0;
   },

@@ -319,3 +319,12 @@ export const quorumBackupDefinition: KindDefinition = {
 
 /** Setting this annotation to a new value requests an immediate backup. */
 export const REQUEST_ANNOTATION = `${GROUP}/backup-requested`;
+
+/** Annotation of a Secret that `kubectl quorum restore` created. Its value is the backup's name. */
+export const RESTORED_FROM = `${GROUP}/restored-from`;
+
+/** Allows the first backup although a restore is unfinished. Its value is the QuorumBackup's name. */
+export const CONFIRM_FIRST_BACKUP = `${GROUP}/confirm-first-backup`;
+
+/** Condition that reports the load of a backup into the database of an HsmSigner with `spec.database.restore`. */
+export const DATABASE_LOADED = 'DatabaseLoaded';

@@ -145,3 +145,17 @@ export function readBackupConfig(path: string): BackupConfig {
 }
 
 export type BackupStep = 'copy' | 'write' | 'unpack' | 'prove';
+
+/** Configuration of the Job that loads a signer's database. It contains file paths, never secret content. */
+export const loadConfigSchema = z.strictObject({
+  destination: destinationSchema,
+  known: z.array(name),
+  /** Defaults to the newest tested backup that has the signer's database. */
+  backup: name.optional(),
+  /** The mounted age identity, and the name of its Secret. */
+  identity: z.strictObject({ file, secret: name }),
+  signer: z.strictObject({ name, url: z.url({ protocol: /^https$/ }), serverName: name, tls }),
+  /** Set for a move: the id of the database, which must have been closed before the backup. */
+  closed: name.optional(),
+});
+export type LoadConfig = z.output<typeof loadConfigSchema>;

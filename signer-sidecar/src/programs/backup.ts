@@ -4,12 +4,17 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
-import { type BackupStep, readBackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
+import {
+  type BackupStep,
+  loadConfigSchema,
+  readBackupConfig,
+} from '@quorum-operator/common/contracts/backup-config.ts';
 import { removeLeftovers } from '@quorum-operator/common/formats/backup/destination.ts';
-import { BackupError, type Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
+import { BackupError, type LoadOutcome, type Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import { openDestination } from '@quorum-operator/common/formats/backup/open-destination.ts';
 import { dnsProblem } from '../adapters/dns.ts';
 import { createLogger } from '../base/log.ts';
+import { sendDump } from '../domain/backup/send-dump.ts';
 import { steps } from '../domain/backup/steps.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
@@ -32,14 +37,32 @@ export async function runBackup(step: BackupStep, configFile: string, terminatio
     log.info({ outcome }, doneMessages[step]);
     if (outcome) writeTerminationMessage(terminationLog, outcome);
   } catch (error) {
-    const reason = error instanceof BackupError ? error.reason : 'BackupFailed';
-    const cause = messageOf(error);
-    const dns = step === 'copy' ? undefined : await dnsProblem();
-    const message = dns ? `${dns}. ${cause}` : cause;
-    writeTerminationMessage(terminationLog, { ok: false, reason, message: message.slice(0, 2000) });
-    log.error({ reason, err: error }, 'the backup failed');
+    const failure = failureOf(error, step === 'copy' ? undefined : await dnsProblem());
+    writeTerminationMessage(terminationLog, failure);
+    log.error({ reason: failure.reason, err: error }, 'the backup failed');
     throw error;
   }
+}
+
+/** `backup-load`, configured by the JSON in BACKUP_LOAD. Reports as `runBackup` does. */
+export async function runBackupLoad(configText: string, terminationLog = TERMINATION_LOG): Promise<void> {
+  const log = createLogger('info', 'backup-load');
+  try {
+    const config = loadConfigSchema.parse(JSON.parse(configText));
+    const backup = await sendDump(config, openDestination(config.destination));
+    log.info({ backup }, 'database loaded');
+    writeTerminationMessage(terminationLog, { ok: true, backup });
+  } catch (error) {
+    writeTerminationMessage(terminationLog, failureOf(error, await dnsProblem()));
+    log.error({ err: error }, 'the load failed');
+    throw error;
+  }
+}
+
+function failureOf(error: unknown, dns: string | undefined): Extract<Outcome, { ok: false }> {
+  const reason = error instanceof BackupError ? error.reason : 'BackupFailed';
+  const message = dns ? `${dns}. ${messageOf(error)}` : messageOf(error);
+  return { ok: false, reason, message: message.slice(0, 2000) };
 }
 
 const doneMessages: Readonly<Record<BackupStep, string>> = {
@@ -49,6 +72,6 @@ const doneMessages: Readonly<Record<BackupStep, string>> = {
   prove: 'restore test finished',
 };
 
-function writeTerminationMessage(file: string, outcome: Outcome): void {
+function writeTerminationMessage(file: string, outcome: Outcome | LoadOutcome): void {
   if (existsSync(file)) writeFileSync(file, JSON.stringify(outcome));
 }

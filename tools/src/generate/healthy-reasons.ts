@@ -6,6 +6,8 @@ export const HEALTHY_REASONS: Readonly<Record<string, string>> = {
     'A [CA rotation](AuthorityRotating.md) is complete, and backups that contain only the old CA are obsolete. Also reported when a CA certificate was signed again because of a [wrong clock](../certificates.md#wrong-clocks).',
   BackupCurrent:
     'The last backup is at its destination, is on schedule, and passed a restore test. That test uses its own key, so occasionally [restore](../RESTORE.md) with your identity file.',
+  BackupLoaded:
+    "The named backup was [loaded](../RESTORE.md) into the signer's database. Delete the Secret with the age identity, if you have a copy outside the cluster.",
   BlocksArrive:
     'The chain is producing blocks again after a [halt](../consensus-safety.md#halts). The condition is absent if the chain has never halted.',
   BlocksFinal:

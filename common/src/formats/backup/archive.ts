@@ -13,6 +13,8 @@ import { readTar, type TarFile, writeTar } from './tar.ts';
 
 export const ARCHIVE_FILE = 'backup.tar.gz.age';
 const INDEX = 'index.json';
+/** Path of a piece of a signer's dump. Captures the signer's name. */
+export const SIGNER_DUMP = /^databases\/signer-(.+)\.ndjson\.\d{6}$/;
 
 export interface ArchiveFile extends TarFile {
   /** The backup content that the file belongs to, such as NodeKeys. */

@@ -60,3 +60,8 @@ export type Outcome =
       /** VolumeSnapshots of backups that retention has deleted. */
       readonly snapshots?: readonly string[];
     };
+
+/** Termination message of the container that loads a signer's database. */
+export type LoadOutcome =
+  | Extract<Outcome, { ok: false }>
+  | { readonly ok: true; readonly backup: { readonly name: string; readonly time: string } };

@@ -3,7 +3,7 @@ import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
-import type { ConfigMap, Job } from '@quorum-operator/common/kube/manifests.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   EVENTS,
@@ -17,6 +17,7 @@ import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/type
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { finishJob } from '../../../test/backup/finish-job.ts';
 import { untilCached } from '../../../test/kube/cached.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { applyDefaultAccount, claimNamespace, createBackupsClaim } from '../../../test/workload/namespace-setup.ts';
@@ -27,7 +28,6 @@ import {
   testConsortium,
   testMember,
 } from '../../../test/workload/operator-testing.ts';
-import { timestamp } from '../../base/timestamp.ts';
 import { backupSelector } from '../../domain/backup/parent.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
 import { getCondition } from '../../runtime/conditions.ts';
@@ -64,48 +64,6 @@ const jobsOf = async (name = 'nightly') => {
 };
 const secret = (name: string, data: Record<string, string> = { a: 'YQ==' }) =>
   client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, data });
-
-/** Stands in for the kubelet and the Job controller: finishes the Job with a pod that has this termination message. */
-async function finishJob(job: Job, report: object, container: 'write' | 'prove'): Promise<void> {
-  const name = job.metadata.name;
-  const template = job.spec.template;
-  await client.create(PODS, {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name, namespace, labels: { ...template.metadata!.labels, 'batch.kubernetes.io/job-name': name } },
-    spec: { ...template.spec, containers: template.spec.containers },
-  });
-  // A destination check that completes before its pod is cached counts as lost, and is repeated.
-  await untilCached(operator, PODS, { namespace, name });
-  const ok = (report as { ok?: boolean }).ok !== false;
-  const now = timestamp(new Date());
-  const message = JSON.stringify(report);
-  const terminated = { exitCode: ok ? 0 : 1, reason: ok ? 'Completed' : 'Error', finishedAt: now, message };
-  const status = { name: container, image: 'i', imageID: '', ready: false, restartCount: 0, state: { terminated } };
-  const field = container === 'write' ? 'initContainerStatuses' : 'containerStatuses';
-  await client.patch(
-    PODS,
-    { namespace, name },
-    { status: { phase: ok ? 'Succeeded' : 'Failed', [field]: [status] } },
-    { subresource: 'status' },
-  );
-  const at = { status: 'True', lastProbeTime: now, lastTransitionTime: now, reason: 'Test', message: '' };
-  const conditions = ok
-    ? [
-        { type: 'SuccessCriteriaMet', ...at },
-        { type: 'Complete', ...at },
-      ]
-    : [
-        { type: 'FailureTarget', ...at },
-        { type: 'Failed', ...at },
-      ];
-  await client.patch(
-    JOBS,
-    { namespace, name },
-    { status: { startTime: now, ...(ok ? { completionTime: now, succeeded: 1 } : { failed: 1 }), conditions } },
-    { subresource: 'status' },
-  );
-}
 
 const succeeded = (name: string) => ({
   ok: true,
@@ -215,7 +173,7 @@ describe('a QuorumBackup', () => {
   it("sets Ready and current after a successful restore test, even before the cache shows the Job's pod", async () => {
     const [job] = await jobsOf();
     using _staleCache = vi.spyOn(operator.deps.informers.of(PODS), 'list').mockReturnValue([]);
-    await finishJob(job!, succeeded(job!.metadata.name), 'prove');
+    await finishJob(client, operator, job!, succeeded(job!.metadata.name), 'prove');
     await becomes('BackupCurrent');
     expect((await becomes('BackupCurrent', 'BackupsCurrent')).status).toBe('True');
     expect(await state()).toMatchObject({
@@ -232,7 +190,7 @@ describe('a QuorumBackup', () => {
     const { containers, volumes } = job!.spec.template.spec;
     expect(volumes).toEqual([{ name: 'destination', persistentVolumeClaim: { claimName: 'backups' } }]);
     expect(containers[0]!.volumeMounts).toMatchObject([{ name: 'destination', readOnly: true }]);
-    await finishJob(job!, { damaged: ['nightly-1'] }, 'prove');
+    await finishJob(client, operator, job!, { damaged: ['nightly-1'] }, 'prove');
     await untilCached(operator, JOBS, { namespace, name: job!.metadata.name });
     const observed = await until(() => observeDestination(operator.deps, backup), 'the result of the check', 30_000);
     expect(observed).toEqual({ at: expect.any(Date), value: { damaged: ['nightly-1'] } });
@@ -249,7 +207,7 @@ describe('a QuorumBackup', () => {
     const checks = await client.list(JOBS, { namespace, labelSelector: DESTINATION_CHECKS });
     const job = checks.items.find(({ status }) => !status?.conditions)!;
     const { name, time, contents } = (await state())!.lastVerified!;
-    await finishJob(job, { newest: { name, time, contents, verified: true }, damaged: [] }, 'prove');
+    await finishJob(client, operator, job, { newest: { name, time, contents, verified: true }, damaged: [] }, 'prove');
     expect((await becomes('BackupCurrent', 'BackupsCurrent')).status).toBe('True');
   });
 
@@ -265,7 +223,13 @@ describe('a QuorumBackup', () => {
       'another Job',
       30_000,
     );
-    await finishJob(job, { ok: false, reason: 'DestinationFull', message: 'claim backups is full' }, 'write');
+    await finishJob(
+      client,
+      operator,
+      job,
+      { ok: false, reason: 'DestinationFull', message: 'claim backups is full' },
+      'write',
+    );
     const condition = await becomes('DestinationFull');
     expect(condition).toMatchObject({ status: 'False' });
     expect(condition.message).toContain('claim backups is full');
@@ -287,7 +251,7 @@ describe('a QuorumBackup', () => {
       30_000,
     );
     const retention = { retentionFailure: '1 old backup could not be deleted', keptCount: 40 };
-    await finishJob(job, { ...succeeded(job.metadata.name), ...retention }, 'prove');
+    await finishJob(client, operator, job, { ...succeeded(job.metadata.name), ...retention }, 'prove');
     await becomes('BackupCurrent');
     expect(await state()).toMatchObject(retention);
     expect((await state())?.conditions).toContainEqual(expect.objectContaining({ type: 'RetentionFailed' }));

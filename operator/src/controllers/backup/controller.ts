@@ -1,5 +1,4 @@
 import type { QuorumBackup, QuorumBackupStatus } from '@quorum-operator/common/api/backup.ts';
-import { namespaceOf, organizationOf } from '@quorum-operator/common/api/membership.ts';
 import {
   CONSORTIUMS,
   HSMSIGNERS,
@@ -7,17 +6,15 @@ import {
   QUORUMNODES,
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
-import { certificateUri } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
-import { CONFIGMAPS, JOBS, NETWORKPOLICIES, PODS, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, JOBS, PODS, SERVICEACCOUNTS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { timestamp } from '../../base/timestamp.ts';
-import { backupLabels, backupSelector, parentOf } from '../../domain/backup/parent.ts';
+import { backupSelector, parentOf } from '../../domain/backup/parent.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import { retentionEvent } from '../../domain/backup/retention.ts';
 import { backupServiceAccount } from '../../domain/backup/service-account.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { CaMissingError, ensureCertificate } from '../../domain/pki/certificate.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { followNamespace } from '../../domain/workload/children/follow.ts';
 import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
@@ -27,12 +24,15 @@ import { Controller, type Outcome } from '../../runtime/controller.ts';
 import { waiting } from '../../runtime/finding.ts';
 import { rejectionOf } from '../../runtime/rejection.ts';
 import { Rejections } from '../../runtime/rejections.ts';
-import { backupConfigMap, backupJob, backupNetworkPolicy } from './build/job.ts';
+import { ensureNetworkPolicy, ensureOwnCertificate } from './access.ts';
+import { backupConfigMap, backupJob } from './build/job.ts';
 import { abortJob, activeStopRequest, jobRefused, requestNodeStop } from './cold-copy.ts';
 import { decide, type Finding, findings, nextBackupName, type Step } from './decide.ts';
 import { gather, instanceOf } from './gather.ts';
+import { holdOf } from './hold.ts';
+import { reconcileLoads } from './load.ts';
 import type { BackupObservation, JobObservation } from './observation.ts';
-import { type BackupPlan, backupTlsName, needsClientCertificate, planOf } from './plan.ts';
+import { type BackupPlan, needsClientCertificate, planOf } from './plan.ts';
 import { awaitSnapshot, removeSnapshots, unneededSnapshots } from './snapshot.ts';
 import { removeRestoreTests, testSnapshot } from './snapshot-restore-test.ts';
 import { recorded, status, verdict } from './status.ts';
@@ -101,11 +101,16 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
   let copy = activeStopRequest(observation);
   let awaited = prepared ? undefined : found.status?.snapshotAwaited;
   let step: Step = problems.length > 0 ? { kind: 'wait' } : decide({ backup, jobs: observation.jobs }, now);
+  const hold = holdOf({ ...observation, backup }, step);
+  if (hold) {
+    problems.push(hold);
+    step = { kind: 'wait' };
+  }
   let handled = record.requestHandled;
   const begin = async (): Promise<void> => {
     if (step.kind !== 'start') return;
     // Check the last prerequisite before stopping a node.
-    const missing = await ensureOwnCertificate(deps, observation);
+    const missing = needsClientCertificate(observation) ? await ensureOwnCertificate(deps, observation) : undefined;
     const coldCopy = missing ? { finding: missing } : await requestNodeStop(deps, observation, now);
     copy = coldCopy.copy;
     const snapshotProgress = coldCopy.finding ? {} : await awaitSnapshot(deps, observation, now);
@@ -165,7 +170,8 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
     ...(awaited && step.kind !== 'running' ? { snapshotAwaited: awaited } : {}),
     ...(copy ? { copy } : {}),
   };
-  const next = status(observation, updatedRecord, problems, step, now);
+  const loads = (await rejections.attempt(() => reconcileLoads(deps, observation, now))) ?? [];
+  const next = status(observation, updatedRecord, problems, step, now, loads);
   if (prepared) {
     await rejections.attempt(() => removeSnapshots(deps, found, unneededSnapshots(observation, record, awaited)));
     await rejections.attempt(() => removeRestoreTests(deps, found, step.kind === 'running' ? undefined : awaited));
@@ -176,6 +182,9 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
     if (warning) deps.events.event(found, warning);
   }
   for (const event of settingEvents(found.status, next)) deps.events.event(found, event);
+  // A load is retried also while a problem stalls backups.
+  if (loads.some(({ reason }) => reason !== reasons.BackupLoaded))
+    return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.missing };
   return outcome(problems, step, next.nextSchedule, now);
 }
 
@@ -209,34 +218,6 @@ async function ensureServiceAccount({ informers, applier }: ControllerDeps, back
   if (account) await applier.apply(SERVICEACCOUNTS, account, informers.serviceAccounts.get(keyOf(account)) ?? null);
 }
 
-/** Issues the client certificate that the Job presents to gateways. */
-async function ensureOwnCertificate(
-  deps: ControllerDeps,
-  observation: BackupObservation,
-): Promise<Finding | undefined> {
-  if (!needsClientCertificate(observation)) return undefined;
-  const { backup, consortium } = observation;
-  const parent = parentOf(backup);
-  const organization = organizationOf(backup, consortium);
-  try {
-    await ensureCertificate(deps, {
-      namespace: parent.namespace,
-      // A dedicated Tessera namespace has no CA.
-      ...(consortium && organization ? { caNamespace: namespaceOf(consortium, organization) } : {}),
-      secretName: backupTlsName(parent.name),
-      commonName: parent.name,
-      uris: [certificateUri(parent.consortium, parent.organization, 'backup', parent.name)],
-      usages: ['client'],
-      labels: backupLabels(parent),
-      owner: parent.owner,
-    });
-  } catch (error) {
-    if (!(error instanceof CaMissingError)) throw error;
-    return waiting('children', reasons.CertificateNotReady, `${error.message}.`);
-  }
-  return undefined;
-}
-
 async function createJob(
   deps: ControllerDeps,
   { backup }: BackupObservation,
@@ -244,9 +225,7 @@ async function createJob(
   createdAt: string,
 ): Promise<JobObservation> {
   const parent = parentOf(backup);
-  const policy = backupNetworkPolicy(parent, plan);
-  const live = deps.informers.of(NETWORKPOLICIES).get(keyOf(policy));
-  await deps.applier.apply(NETWORKPOLICIES, policy, live ?? null);
+  await ensureNetworkPolicy(deps, backup, plan);
   await deps.applier.createOnly(CONFIGMAPS, backupConfigMap(parent, plan), null);
   const job = await deps.client.create(JOBS, withPodSettings(backupJob(parent, plan), backupPodSettings(deps, backup)));
   return {

@@ -1,4 +1,4 @@
-import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import { type QuorumBackup, RESTORED_FROM } from '@quorum-operator/common/api/backup.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CONFIRM_DELETION } from '@quorum-operator/common/api/marks.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
@@ -25,8 +25,9 @@ import { isStuckWithOldSettings, waitingSince } from '../../domain/workload/jobs
 import { containerStatuses, podProblem } from '../../domain/workload/pod-status/pod.ts';
 import { stallOf } from '../../domain/workload/pod-template/stall-watchdog.ts';
 import { COPY_CONTAINER } from './build/job.ts';
+import { attemptOf } from './build/load-job.ts';
 import { RESTORE_TEST_COMPONENT } from './build/snapshot-restore-test.ts';
-import type { BackupObservation, JobObservation, SourceObject } from './observation.ts';
+import type { BackupObservation, JobObservation, LoadAttempt, SourceObject } from './observation.ts';
 import { type BackupSource, backupSources, type GeneratedObjectNames, isTransitionGenesis } from './sources.ts';
 
 const JOB_NAME_LABEL = 'batch.kubernetes.io/job-name';
@@ -64,6 +65,7 @@ export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: b
         backupSources({ ...members, consortium, invalid }, generatedObjectNames(deps, backup)),
       )
     : { sources: [], missing: [] };
+  const jobs = prepared ? await jobsOf(deps, backup) : [];
   return {
     ...members,
     consortium,
@@ -75,9 +77,29 @@ export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: b
     prepared,
     sources: read.sources,
     missing: [...read.missing, ...(prepared ? await missingReferences(deps, backup) : [])],
-    jobs: prepared ? await jobsOf(deps, backup) : [],
+    jobs: jobs.filter(({ attempt }) => !attempt),
+    loads: jobs.flatMap(({ attempt, ...job }) => (attempt ? [{ ...job, attempt }] : [])),
+    restored: prepared ? restoredOwners(deps, backup) : [],
     destination: prepared ? lastDestinationObservation(deps.informers, backup) : undefined,
   };
+}
+
+/** Kinds of the resources that own key Secrets, by the Secrets' component label. */
+const KEY_OWNERS: Readonly<Record<string, string>> = {
+  node: 'QuorumNode',
+  tessera: 'TesseraNode',
+  'signer-token': 'HsmSigner',
+};
+
+function restoredOwners({ informers }: GatherDeps, backup: QuorumBackup): string[] {
+  return informers
+    .of(SECRETS)
+    .list(backup.metadata.namespace)
+    .flatMap(({ metadata }) => {
+      const kind = KEY_OWNERS[metadata.labels?.[labels.component] ?? ''];
+      return kind && metadata.annotations?.[RESTORED_FROM] ? `${kind} ${metadata.labels?.[labels.instance]}` : [];
+    })
+    .sort();
 }
 
 function isLeaving({ metadata }: KubeObject): boolean {
@@ -198,7 +220,10 @@ async function missingReferences(
   return missing;
 }
 
-async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobObservation[]> {
+async function jobsOf(
+  deps: GatherDeps,
+  backup: QuorumBackup,
+): Promise<(JobObservation & { attempt?: LoadAttempt | undefined })[]> {
   const { name } = backup.metadata;
   const { namespace } = backup.metadata;
   const selector = Object.entries(backupSelector({ name }));
@@ -219,6 +244,7 @@ async function jobsOf(deps: GatherDeps, backup: QuorumBackup): Promise<JobObserv
     .filter((job) => belongsToBackup(job) && owned(job))
     .map(async (job) => ({
       ...jobReading(job, await podOfJob(deps, job, pods)),
+      attempt: attemptOf(job),
       outdated: isStuckWithOldSettings(job, pods, backupPodSettings(deps, backup)),
     }));
   return (await Promise.all(observations)).sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
@@ -257,6 +283,7 @@ function jobReading(job: Job, pod: Pod | undefined): JobObservation {
     createdAt: job.metadata.creationTimestamp!,
     state,
     outcome: result,
+    finishedAt: pod?.status?.containerStatuses?.[0]?.state?.terminated?.finishedAt,
     trouble: pod && state === 'running' ? podProblem(pod)?.message : undefined,
     waitingSince: state === 'running' ? waitingSince(job, pod ? [pod] : []) : undefined,
     copy: state === 'running' ? copyState(job, pod) : undefined,

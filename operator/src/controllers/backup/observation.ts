@@ -3,7 +3,7 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
+import type { LoadOutcome, Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { ResourceRequirements, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { DestinationObservation } from '../../domain/backup/destination-checks.ts';
@@ -29,6 +29,10 @@ export interface BackupObservation {
   readonly missing: readonly { readonly what: 'destination' | 'source' | 'terminating'; readonly message: string }[];
   /** Jobs of this resource, newest first. */
   readonly jobs: readonly JobObservation[];
+  /** Jobs that load a signer's database, newest first. */
+  readonly loads?: readonly LoadJobObservation[] | undefined;
+  /** Resources whose Secrets were restored from a backup, as `<kind> <name>`. They may not exist yet. */
+  readonly restored?: readonly string[] | undefined;
   readonly destination?: DestinationObservation | undefined;
   readonly snapshot?: VolumeSnapshot | undefined;
   /** Result of the snapshot's restore test, as text for the backup's list of contents. */
@@ -72,6 +76,8 @@ export interface JobObservation {
   readonly state: 'running' | 'succeeded' | 'failed';
   /** Parsed termination message of the Job's pod. */
   readonly outcome?: Outcome | undefined;
+  /** RFC 3339 time at which the pod's main container exited. */
+  readonly finishedAt?: string | undefined;
   /** Reason why the pod of a running Job cannot start. */
   readonly trouble?: string | undefined;
   /** Time since which a running Job has waited for a container to start. */
@@ -80,4 +86,21 @@ export interface JobObservation {
   readonly outdated?: boolean | undefined;
   /** State of the `copy` container. Set only for a running Job with a cold copy. */
   readonly copy?: 'pending' | 'running' | 'done' | undefined;
+}
+
+/** What a load Job was created for. Stored in an annotation of the Job. */
+export interface LoadAttempt {
+  readonly signer: string;
+  /** Hash of the signer's UID and the id of the database to replace. */
+  readonly database: string;
+  /** Hash of everything that can change the result. */
+  readonly inputs: string;
+  /** Number of failed Jobs with these inputs, and the message of the last. */
+  readonly failures: number;
+  readonly failure?: string | undefined;
+}
+
+export interface LoadJobObservation extends Omit<JobObservation, 'outcome'> {
+  readonly attempt: LoadAttempt;
+  readonly outcome?: LoadOutcome | undefined;
 }

@@ -1,6 +1,8 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
-import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
+import type { BackupConfig, LoadConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import type { ResourceRequirements } from '@quorum-operator/common/kube/manifests.ts';
 import { backupPaths, destinationOf, type PlannedVolume, secretVolume } from '../../domain/backup/destination.ts';
 import { knownBackups } from '../../domain/backup/retention.ts';
@@ -41,6 +43,24 @@ const tlsFiles = {
 
 export function backupTlsName(backup: string): string {
   return `${backup}-backup-tls`;
+}
+
+export function tlsVolume({ metadata }: QuorumBackup): PlannedVolume {
+  return secretVolume('tls', backupTlsName(metadata.name), backupPaths.tls);
+}
+
+export function gatewayEgress({ spec }: QuorumBackup): PolicyRule {
+  return {
+    port: ports.ops,
+    peers: ['node', 'signer'].map((component) =>
+      podsInOwnNamespace({ [labels.component]: component, [labels.organization]: spec.organization }),
+    ),
+  };
+}
+
+/** Returns how a Job connects to the ops ports of a signer's gateways, ready or not. */
+export function gatewaysOf({ metadata: { name, namespace } }: HsmSigner): LoadConfig['signer'] {
+  return { name, url: keyOpeningUrl(name, namespace), serverName: `${name}.${namespace}.svc`, tls: tlsFiles };
 }
 
 /** Equal observations give equal plans. */
@@ -120,9 +140,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
       ...observation.sources.map((source, index) => objectVolume(source, index)),
       ...destination.volumes,
       ...databases.flatMap(databaseVolumes),
-      ...(needsClientCertificate(observation)
-        ? [secretVolume('tls', backupTlsName(metadata.name), backupPaths.tls)]
-        : []),
+      ...(needsClientCertificate(observation) ? [tlsVolume(backup)] : []),
       ...(spec.logs
         ? [
             {
@@ -137,16 +155,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
     ],
     egress: [
       ...destination.egress,
-      ...(signers.length > 0
-        ? [
-            {
-              port: ports.ops,
-              peers: ['node', 'signer'].map((component) =>
-                podsInOwnNamespace({ [labels.component]: component, [labels.organization]: spec.organization }),
-              ),
-            },
-          ]
-        : []),
+      ...(signers.length > 0 ? [gatewayEgress(backup)] : []),
       ...(embedded.length > 0
         ? [
             {
@@ -186,10 +195,7 @@ function signersOf(observation: BackupObservation): BackupConfig['signers'] {
   return signers
     .filter((signer) => hasGateway(signer, observation))
     .map((signer) => ({
-      name: signer.metadata.name,
-      url: keyOpeningUrl(signer.metadata.name, signer.metadata.namespace),
-      serverName: `${signer.metadata.name}.${signer.metadata.namespace}.svc`,
-      tls: tlsFiles,
+      ...gatewaysOf(signer),
       publicKeys: [
         signer.status?.service,
         ...(signer.status?.accounts ?? []).filter(({ imported }) => !imported),

@@ -7,6 +7,8 @@ import { implausibleResources, withSettingWarnings } from '../../domain/workload
 import { readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { lastUntil, nextAfter } from './cron.ts';
 import { type Finding, type Step, scheduleOf } from './decide.ts';
+import type { LoadReport } from './load-decide.ts';
+import { withLoads } from './load-status.ts';
 import type { BackupObservation, JobObservation } from './observation.ts';
 
 type BackupRecord = Omit<QuorumBackupStatus, 'conditions' | 'observedGeneration'>;
@@ -180,6 +182,7 @@ export function status(
   found: readonly Finding[],
   step: Step,
   now: Date,
+  loads: readonly LoadReport[] = [],
 ): QuorumBackupStatus {
   const { backup } = observation;
   const generation = backup.metadata.generation ?? 0;
@@ -209,7 +212,7 @@ export function status(
   const next = schedule && !backup.spec.suspend ? nextAfter(schedule, now) : undefined;
   const { running: _, nextSchedule: __, ...rest } = record;
   const warnings = { QuantityImplausible: implausibleResources('spec.resources', backup.spec.resources) };
-  const warned = withSettingWarnings(conditions, warnings, generation, now);
+  const warned = withSettingWarnings(withLoads(conditions, loads, generation, now), warnings, generation, now);
   return {
     ...rest,
     ...(step.kind === 'running' ? { running: { name: step.job.name, since: step.job.createdAt } } : {}),

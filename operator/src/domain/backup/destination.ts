@@ -24,6 +24,7 @@ export const backupPaths = {
   scratch: '/run/backup/scratch',
   destination: '/run/backup/destination',
   credentials: '/run/backup/credentials',
+  identity: '/run/backup/identity',
   ca: '/run/backup/authority',
   chain: '/run/backup/chain',
   restoreTest: '/run/backup/trial',

@@ -20,7 +20,7 @@ function stringFields({ type, description = '', properties = {}, items }: Schema
 
 /** Fields that look like references and need no guard. */
 const UNGUARDED: Record<string, RegExp> = {
-  'names a ConfigMap or a custom resource': /([cC]onfigMap|consortium|issuer|tessera|signer|node)Ref\.\w+$/,
+  'names a ConfigMap or a custom resource': /([cC]onfigMap|consortium|issuer|tessera|signer|node|backup)Ref\.\w+$/,
   'names a key within a Secret': /Ref\.(key|passwordKey)$/,
   'names a database or its user': /clusterRef\.(database|user)$/,
   'names a claim of a JWT': /issuers\[\]\.claims\./,

@@ -33,6 +33,7 @@ export const REFERENCES: Readonly<Record<ReferringKind, readonly Reference[]>> =
     { to: 'Secret', path: 'metadata.name', suffix: '-(pin|token)' },
     { to: 'Secret', path: 'spec.token.pinSecretRef.name' },
     { to: 'Secret', path: 'spec.module.config.secretRef.name' },
+    { to: 'Secret', path: 'spec.database.restore.identitySecretRef.name' },
     EXTERNAL_TLS,
     ...POSTGRES,
     PULL_SECRETS,

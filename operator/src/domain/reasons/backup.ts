@@ -8,6 +8,12 @@ export const reasons = {
   BackupPending: 'BackupPending',
   BackupRunning: 'BackupRunning',
   BackupSuspended: 'BackupSuspended',
+  /** A backup now would be incomplete, and could replace the backup that a restore or a move needs. */
+  BackupHeld: 'BackupHeld',
+  /** The reasons of condition DatabaseLoaded. */
+  BackupLoading: 'BackupLoading',
+  BackupLoaded: 'BackupLoaded',
+  BackupLoadFailed: 'BackupLoadFailed',
   /** The latest successful backup is older than the schedule allows. */
   BackupTooOld: 'BackupTooOld',
   /** The latest successful backup is missing or incomplete at its destination. */

@@ -94,7 +94,7 @@ async function* pieces(path: string, content: string, source: AsyncIterable<Uint
 type SignerSource = BackupConfig['signers'][number];
 type EmbeddedSource = BackupConfig['embedded'][number];
 
-function agentOf({ serverName, tls }: Pick<EmbeddedSource, 'serverName' | 'tls'>): Agent {
+export function agentOf({ serverName, tls }: Pick<EmbeddedSource, 'serverName' | 'tls'>): Agent {
   return new Agent({
     connect: {
       ca: readFileSync(tls.caFile, 'utf8'),

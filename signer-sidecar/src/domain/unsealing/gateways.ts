@@ -70,7 +70,7 @@ export async function requestUnseal(
   }
 }
 
-async function addressesOf(url: string, failures: string[]): Promise<string[]> {
+export async function addressesOf(url: string, failures: string[]): Promise<string[]> {
   const { hostname } = new URL(url);
   try {
     const found = await lookup(hostname.replace(/^\[|\]$/g, ''), { all: true });

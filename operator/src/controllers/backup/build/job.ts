@@ -48,7 +48,7 @@ export function backupConfigMap(parent: BackupParent, plan: BackupPlan): ConfigM
 }
 
 /** Limits the Job's egress to the destination and to the gateways and databases that it reads. */
-export function backupNetworkPolicy(parent: BackupParent, plan: BackupPlan): NetworkPolicy {
+export function backupNetworkPolicy(parent: BackupParent, plan: Pick<BackupPlan, 'egress'>): NetworkPolicy {
   return manifest(manifestHead(parent, 'NetworkPolicy', `${parent.name}-backup`), {
     spec: policySpec(backupSelector(parent), [], plan.egress),
   });
