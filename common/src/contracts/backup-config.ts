@@ -81,6 +81,8 @@ export const backupConfigSchema = z.strictObject({
       /** All keys that may have signed checkpoints, as hex with 0x04. */
       publicKeys: z.array(z.string()),
       database: z.boolean(),
+      /** The id that the dump must have. Absent until a gateway has reported it. */
+      databaseId: name.optional(),
       audit: z.boolean(),
     }),
   ),

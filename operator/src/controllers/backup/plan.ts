@@ -201,6 +201,7 @@ function signersOf(observation: BackupObservation): BackupConfig['signers'] {
         ...(signer.status?.accounts ?? []).filter(({ imported }) => !imported),
       ].flatMap((key) => (key?.publicKey ? [key.publicKey] : [])),
       database,
+      databaseId: signer.status?.database?.id,
       audit,
     }));
 }

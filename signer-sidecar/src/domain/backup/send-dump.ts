@@ -18,7 +18,7 @@ const NAME_A_BACKUP = 'name a backup in spec.database.restore.backup';
 
 /** Remedies for a dump that a gateway refuses, by the reason in its response. */
 const REMEDIES: Readonly<Record<string, string>> = {
-  not_closed: `Put the former spec.database back, close the database and take a backup. Or ${NAME_A_BACKUP}, which loses everything recorded after that backup`,
+  not_closed: `Put the former spec.database (or the former node's signerRef) back, close the database and take a backup. Or ${NAME_A_BACKUP}, which loses everything recorded after that backup`,
   other_signer: `Restore the token Secret from the same backup, or ${NAME_A_BACKUP} that was taken with the signer's current keys`,
   invalid_dump: `To use an older backup, which loses everything recorded after it, ${NAME_A_BACKUP}`,
 };

@@ -8,6 +8,7 @@ import type { ArchiveFile } from '@quorum-operator/common/formats/backup/archive
 import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
 import { Agent, type Dispatcher, request } from 'undici';
 import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
+import { linesOf } from './lines.ts';
 import { postgresClient } from './postgres.ts';
 
 /**
@@ -22,18 +23,15 @@ const EMBEDDED_MS = 120_000;
 /** Time that a signer's database gets to restart or fail over. */
 const UNAVAILABLE_MS = 60_000;
 
+const IDENTITY_ROW = '{"t":"database_identity",';
+
 /** Reads each file when the archive reaches it. Throws BackupError SourceUnreadable naming the source. */
 export async function* backupFiles(config: BackupConfig): AsyncGenerator<ArchiveFile> {
   yield* objects(config);
   const resources = readFileSync(config.resourcesFile);
   yield { path: 'resources.json', content: 'Resources', size: resources.length, body: [resources] };
   for (const signer of config.signers) {
-    if (signer.database)
-      yield* pieces(
-        `databases/signer-${signer.name}.ndjson`,
-        'SignerDatabase',
-        streamFromGateway(signer, '/backup/database'),
-      );
+    if (signer.database) yield* pieces(`databases/signer-${signer.name}.ndjson`, 'SignerDatabase', signerDump(signer));
     if (signer.audit)
       yield* pieces(
         `audit/${signer.name}.ndjson`,
@@ -138,7 +136,21 @@ async function requestWhenAvailable(url: string, dispatcher: Agent): Promise<Dis
   }
 }
 
-async function* streamFromGateway(signer: SignerSource, path: string): AsyncGenerator<Uint8Array> {
+/** Checks the dump's identity, because a gateway of an earlier release dumps whichever database it finds. */
+async function* signerDump(signer: SignerSource): AsyncGenerator<Uint8Array> {
+  let id: string | undefined;
+  for await (const line of linesOf(streamFromGateway(signer, '/backup/database'))) {
+    if (line.startsWith(IDENTITY_ROW)) id = (JSON.parse(line) as { r: { id: string } }).r.id;
+    yield Buffer.from(`${line}\n`);
+  }
+  if (signer.databaseId === undefined || id === signer.databaseId) return;
+  throw new BackupError(
+    'SourceUnreadable',
+    `the database of signer ${signer.name} is ${signer.databaseId}, but a gateway sent ${id ?? 'one without an id'}. See the status of the HsmSigner`,
+  );
+}
+
+async function* streamFromGateway(signer: SignerSource, path: string): AsyncGenerator<Buffer> {
   const { name, url } = signer;
   const agent = agentOf(signer);
   const description = `${path.startsWith('/audit') ? 'the audit log' : 'the database'} of signer ${name}`;

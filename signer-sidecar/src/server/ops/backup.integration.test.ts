@@ -10,7 +10,7 @@ import { backupFiles } from '../../domain/backup/sources.ts';
 import { type DumpSource, OpsServer } from './server.ts';
 
 /** Backs up a signer's database through a real ops server. `dump` stands in for the database. */
-async function backUp(dump: DumpSource): Promise<string> {
+async function backUp(dump: DumpSource, databaseId?: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-ops-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = (name: string, text: string) => {
@@ -41,7 +41,7 @@ async function backUp(dump: DumpSource): Promise<string> {
   const url = `https://127.0.0.1:${await server.listen()}`;
   onTestFinished(() => server.close());
   const tls = { caFile: file('ca', ca.certificatePem), certFile: file('cert', cert), keyFile: file('key', key) };
-  const signers = [{ name: 'signer', url, serverName: 'localhost', tls, database: true }];
+  const signers = [{ name: 'signer', url, serverName: 'localhost', tls, database: true, databaseId }];
   const config = { objects: [], databases: [], embedded: [], signers, resourcesFile: file('resources', '{}') };
   let text = '';
   for await (const { content, body } of backupFiles(config as never))
@@ -59,4 +59,14 @@ it('a backup fails at once on any other error of the dump', async () => {
   const dump = vi.fn<DumpSource>().mockRejectedValue(new Error('permission denied'));
   await expect(backUp(dump)).rejects.toMatchObject({ reason: 'SourceUnreadable' });
   expect(dump).toHaveBeenCalledOnce();
+});
+
+it("a backup accepts only a dump with the id in the signer's status", async () => {
+  const text = '{"t":"database_identity","r":{"single":true,"id":"own"}}\n{"end":{}}\n';
+  const dump: DumpSource = async (write) => write(text);
+  expect(await backUp(dump, 'own')).toBe(text);
+  await expect(backUp(dump, 'other')).rejects.toMatchObject({ reason: 'SourceUnreadable' });
+  await expect(backUp(async (write) => write('{"end":{}}\n'), 'own')).rejects.toMatchObject({
+    reason: 'SourceUnreadable',
+  });
 });
