@@ -39,7 +39,7 @@ const SECRETS =
   `hsm-pins hsm-client signer-login signer-identity my.key my.key-g2 wrapped wrapped-g12 dropped cluster-identity
 payloads-app payloads-ca payloads-superuser hashicorp-login vault-identity azure-login aws-login remote-login tessera-identity
 bucket-login node-registry signer-registry tessera-registry backup-registry member-nodekey hsm-token
-node-public signer-public`.split(/\s/);
+node-public signer-public age-identity`.split(/\s/);
 const CLAIMS = ['chain-geth-0', 'backups', 'logs', 'payloads-1', 'payloads-2-wal'];
 
 const WAYS: [string, (name: string) => object][] = [
@@ -141,6 +141,10 @@ describe.skipIf(findHelm() === undefined)('referenced Secrets and claims, with h
       manifest('batch/v1', 'CronJob', { schedule: '0 3 * * *', jobTemplate: { spec: job } }),
     ];
     for (const one of workloads) expect(await tryCreate(one), one.kind).toMatch(outcome);
+  });
+
+  test("refuses the manual's identity Secret by its name, before an HsmSigner references it", async () => {
+    expect(await tryCreate(pod(secret('backup-identity-keys')))).toMatch(/the ledger's Secrets/);
   });
 
   test('refuses a StatefulSet that would adopt a claim by its name', async () => {

@@ -47,7 +47,12 @@ export const REFERRING_RESOURCES: readonly Manifest[] = [
     pod: pod('signer-registry'),
     rpc: exposedWith('signer-public'),
   }),
-  testMember('net', 'HsmSigner', 'second', { database: postgres(certificate('signer-identity')) }),
+  testMember('net', 'HsmSigner', 'second', {
+    database: {
+      ...postgres(certificate('signer-identity')),
+      restore: { backupRef: { name: 'nightly' }, identitySecretRef: { name: 'age-identity' } },
+    },
+  }),
   tessera(
     'box',
     [
