@@ -37,7 +37,7 @@ export async function readPages<Item>(
 }
 
 /** A long list can exhaust the user's rate limit. */
-async function readPage<Page>(gateway: GatewayClient, path: string): Promise<Page> {
+export async function readPage<Page>(gateway: GatewayClient, path: string): Promise<Page> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await gateway.call<Page>('GET', path);

@@ -100,7 +100,7 @@ export interface Balances {
     readonly name: string;
     readonly address: string;
     readonly retired?: true;
-    readonly frozen?: object;
+    readonly frozen?: { readonly missingTransactions?: number };
     readonly balances: readonly Balance[];
   }[];
 }

@@ -1,14 +1,30 @@
 import { command, type Runnable } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
+import { table } from '../base/table.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
+import { readPage } from '../gateway/pages.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
-import type { User } from '../gateway/responses.ts';
+import type { Balances, User } from '../gateway/responses.ts';
 
 interface Account {
   readonly name: string;
   readonly address: string;
-  readonly frozen?: { readonly since: string; readonly by: User; readonly reason?: string };
+  readonly frozen?: {
+    readonly since: string;
+    readonly by: User;
+    readonly reason?: string;
+    readonly missingTransactions?: number;
+  };
+}
+
+const MISSING_COLUMNS = ['hash', 'nonce', 'block', 'to', 'recipient', 'amount'] as const;
+
+interface Missing {
+  readonly count: number;
+  readonly pending: number;
+  readonly transactions: readonly Partial<Record<(typeof MISSING_COLUMNS)[number], string | number>>[];
+  readonly next?: number;
 }
 
 const PERMISSIONS =
@@ -40,11 +56,28 @@ export const unfreeze: Runnable = command({
   usage: ['ACCOUNT [options]'],
   description: `Resume signing for a frozen account, given by name or address. The command needs your password or session.
 
+A restored database that is behind the chain freezes the account. List the transactions that it lacks with --show-missing first: after the unfreeze, the signer would pay their references again.
+
 ${PERMISSIONS}`,
-  examples: { 'Unfreeze the account named default': 'default -n demo-alpha --token-file token.jwt' },
+  examples: {
+    'Unfreeze the account named default': 'default -n demo-alpha --token-file token.jwt',
+    'List the transactions that a restored database lacks':
+      'default --show-missing -n demo-alpha --token-file token.jwt',
+  },
   arguments: '<account>',
-  options: { ...outputOption, ...proofOptions, ...signerGatewayOptions },
+  options: {
+    '--show-missing': "Only list the account's transactions that a restored database lacks",
+    ...outputOption,
+    ...proofOptions,
+    ...signerGatewayOptions,
+  },
   async run(values, [account = '']) {
+    if (values['show-missing']) {
+      const path = `${pathOf(account)}/missing-transactions`;
+      const missing = await withGateway(values, (gateway) => allPages((query) => readPage(gateway, path + query)));
+      process.stdout.write(values.output === 'json' ? printableJson(missing) : renderMissing(missing));
+      return 0;
+    }
     const path = `${pathOf(account)}/unfreeze`;
     const changed = await withGateway(values, (gateway) =>
       withProof(values, (proof) => gateway.call<Account>('POST', path, undefined, proof)),
@@ -60,9 +93,35 @@ function pathOf(account: string): string {
   return `/v1/accounts/${account}`;
 }
 
+/** Returns the transactions oldest first. */
+async function allPages(get: (query: string) => Promise<Missing>): Promise<Missing> {
+  let page = await get('');
+  const transactions = [...page.transactions];
+  while (page.next !== undefined) {
+    page = await get(`?block=${page.next}`);
+    transactions.push(...page.transactions);
+  }
+  return { ...page, transactions: transactions.reverse() };
+}
+
+function renderMissing({ count, pending, transactions }: Missing): string {
+  if (count === 0) return 'No restore has found missing transactions of this account.\n';
+  const rows = transactions.map((each) => MISSING_COLUMNS.map((column) => printable(String(each[column] ?? '-'))));
+  const unlisted = pending === 0 ? '' : ` Not listed, because they are in no block yet: ${pending}.`;
+  const summary = `Transactions that the database lacks: ${count}.${unlisted} Amounts are in base units.`;
+  return `${table([MISSING_COLUMNS.map((column) => column.toUpperCase()), ...rows])}\n${summary}\n`;
+}
+
 function renderAccount({ name, address, frozen }: Account): string {
   const reason = frozen?.reason === undefined ? '' : ` Reason: ${frozen.reason}`;
   const state =
     frozen === undefined ? 'is not frozen.' : `was frozen by ${frozen.by.subject} at ${frozen.since}.${reason}`;
-  return `${printable(`Account ${name} (${address}) ${state}`)}\n`;
+  return `${printable(`Account ${name} (${address}) ${state}`)}\n${missingHint({ name, frozen })}`;
+}
+
+/** Returns a line for a frozen account whose transactions a restored database lacks, or nothing. */
+export function missingHint({ name, frozen }: Pick<Balances['accounts'][number], 'name' | 'frozen'>): string {
+  if (frozen?.missingTransactions === undefined) return '';
+  const list = `kubectl quorum unfreeze ${name} --show-missing`;
+  return `${printable(`The restored database lacks ${frozen.missingTransactions} of the transactions of account ${name}. List them with: ${list}`)}\n`;
 }

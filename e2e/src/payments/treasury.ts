@@ -2,6 +2,8 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { policy } from '@quorum-operator/common/api/policies.ts';
+import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { DATABASE_FILE, type ExpectedDatabase } from '@quorum-operator/common/contracts/signer-database.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import {
@@ -100,6 +102,7 @@ export class Treasury {
   #issuer!: Awaited<ReturnType<typeof makeIssuer>>;
   #users!: TestUsers;
   #url!: string;
+  #database: DatabaseConfig | undefined;
   #agent!: Agent;
   #outsider!: NonceManager;
   #keys: readonly Key[] = [{ name: 'default' }];
@@ -164,21 +167,21 @@ export class Treasury {
     return `http://127.0.0.1:${network.nodes[0]!.httpPort}`;
   }
 
-  async #startGateway(index: number): Promise<void> {
+  async #startGateway(index: number, url = this.#url): Promise<void> {
     const name = `node-${index}`;
     const signer = tokenSigner(this.hsm, {
       accounts: this.#keys.map((key) => {
         const { id, address } = this.hsm.record.keys.find((held) => held.name === key.name)!;
         return { ...key, address, keyId: id };
       }),
-      database: this.postgres.config,
+      database: this.#database ?? this.postgres.config,
       policiesFile: this.pki.file('policies.json'),
     });
     signer.hsm.softhsm = { ...signer.hsm.softhsm!, directory: `${this.hsm.directory}/${name}` };
     const config = testConfig(this.pki, {
       node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' },
       issuers: this.#issuer.config,
-      upstream: { http: this.#url },
+      upstream: { http: url },
       limits: { requestsPerSecond: 1_000, burst: 1_000 },
       signer,
     });
@@ -190,6 +193,22 @@ export class Treasury {
     await Promise.all(this.gateways.map((gateway) => gateway.stop()));
     await Promise.all([0, 1].map((index) => this.#startGateway(index)));
     for (const index of [0, 1]) await until(async () => (await this.status(index)).ready);
+  }
+
+  /**
+   * Restarts the gateways with another database, and only one of them if it is embedded.
+   * @param node URL of another node than the chain's own
+   */
+  async switchDatabase(database: DatabaseConfig, node?: string): Promise<void> {
+    this.#database = database;
+    this.#agent.destroy();
+    await Promise.all(this.gateways.splice(0).map((gateway) => gateway.stop()));
+    await Promise.all((database.kind === 'embedded' ? [0] : [0, 1]).map((index) => this.#startGateway(index, node)));
+  }
+
+  /** Writes database.json, as the operator does. */
+  expectDatabase(expected: Partial<ExpectedDatabase>): void {
+    this.#write(JSON.stringify({ create: false, closed: false, ...expected }), DATABASE_FILE);
   }
 
   /** Changes `spec.keys`, and restarts `gateways` one at a time. Like a Service, `call` uses the other gateway meanwhile. */

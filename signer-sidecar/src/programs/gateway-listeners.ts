@@ -96,6 +96,7 @@ export function createOpsListener(
     chain: own,
     audit: signing?.audit,
     dump: signing?.dump,
+    load: signing?.load,
     keyOpening: signing?.keyOpening,
     log,
   });

@@ -4,7 +4,6 @@ import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contra
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
 import type { Logger } from 'pino';
-import { openStore } from '../adapters/store/open.ts';
 import type { Store } from '../adapters/store/store.ts';
 import type { Metrics } from '../base/metrics.ts';
 import type { RestRoute } from '../base/rest-route.ts';
@@ -12,10 +11,12 @@ import { checkpointKeys } from '../domain/accounts/imported.ts';
 import { accountCheckpointKey, type CheckpointOptions } from '../domain/audit/checkpoints.ts';
 import { exportAudit } from '../domain/audit/export.ts';
 import type { AuditLog } from '../domain/audit/log.ts';
-import { dumpStore } from '../domain/backup/store-dump.ts';
+import { dumpStore, loadStore } from '../domain/backup/store-dump.ts';
 import type { DisabledUsers } from '../domain/credentials/disabled-users.ts';
 import { type Credentials, openCredentials } from '../domain/credentials/open.ts';
 import { SeparationWatch } from '../domain/credentials/separation-watch.ts';
+import { ChainComparison } from '../domain/database/compare.ts';
+import { SignerDatabase } from '../domain/database/signer-database.ts';
 import type { Forwarding } from '../domain/forward/open.ts';
 import { AuditCheck } from '../domain/ledger/audit-check.ts';
 import { ledgerRoutes } from '../domain/ledger/routes.ts';
@@ -33,11 +34,12 @@ import { Tickets } from '../server/gateway/tickets.ts';
 import { ApprovalMetrics } from '../server/ops/approval-metrics.ts';
 import { ControlsWatch } from '../server/ops/controls.ts';
 import { ReplicationWatch } from '../server/ops/replication.ts';
-import type { AuditSource, DumpSource } from '../server/ops/server.ts';
+import type { AuditSource, DumpSource, DumpTarget } from '../server/ops/server.ts';
 import { withObserved } from '../server/ops/signer-status.ts';
 import { accountOf, type HsmOverrides, registerAccountTokenMetrics, startTokens, type Tokens } from './gateway-hsm.ts';
 
 export interface SignerOverrides extends HsmOverrides {
+  /** Is used as it is, without a check of its identity. */
   store?: Store;
   repair?: RepairOptions;
   checkpoints?: CheckpointOptions;
@@ -50,6 +52,7 @@ export interface Signing {
   signer: Signer;
   audit: AuditSource;
   dump: DumpSource;
+  load: DumpTarget | undefined;
   keyOpening: KeyOpening | undefined;
   store: Store;
   tickets: Tickets;
@@ -64,6 +67,7 @@ interface SignerParts extends Tokens {
   config: GatewayConfig;
   signerConfig: SignerConfig;
   forwarding: Forwarding;
+  database: SignerDatabase | undefined;
   store: Store;
   metrics: Metrics;
   log: Logger;
@@ -79,11 +83,24 @@ export async function startSigner(
 ): Promise<Signing> {
   const signerConfig = config.signer!;
   const { organization } = config.node;
-  const store = overrides.store ?? openStore(signerConfig.database, log);
+  const database = overrides.store === undefined ? new SignerDatabase(signerConfig, log) : undefined;
+  const store = overrides.store ?? database!.store;
+  const { beforeComparison = store, forBackup = store } = database ?? {};
   // `signer` and `credentials` are created below, before the first call of the callbacks that use them.
   const audit = (): AuditLog => signer.context.audit;
-  const { hsm, service } = await startTokens(signerConfig, { store, audit, metrics, log }, overrides);
-  const parts: SignerParts = { config, signerConfig, forwarding, store, hsm, service, metrics, log, overrides };
+  const { hsm, service } = await startTokens(signerConfig, { store: beforeComparison, audit, metrics, log }, overrides);
+  const parts: SignerParts = {
+    config,
+    signerConfig,
+    forwarding,
+    database,
+    store,
+    hsm,
+    service,
+    metrics,
+    log,
+    overrides,
+  };
   const policies = followPolicies(signerConfig.policiesFile, metrics, log);
   const signer: Signer = createSigner(parts, policies?.engine, () => credentials!);
   if (policies) policies.file.onLoad = () => void signer.context.policies?.history.record().catch(() => undefined);
@@ -92,6 +109,8 @@ export async function startSigner(
   const credentials = startCredentials(parts, signer);
   const auditing = startAuditing(parts, signer);
   signer.start();
+  const comparison = database && new ChainComparison(database, signer.context);
+  comparison?.start();
   const accounts = signer.context.accounts.all();
   const separation = service && new SeparationWatch({ service: service.hsm, accounts, audit: audit(), log });
   separation?.start();
@@ -103,8 +122,9 @@ export async function startSigner(
   const written = overrides.chained && { log: overrides.chained, folder: tmpdir() };
   return {
     signer,
-    audit: (write, options) => exportAudit(store, write, options),
-    dump: (write) => dumpStore(store, write),
+    audit: (write, options) => exportAudit(forBackup, write, options),
+    dump: (write) => dumpStore(forBackup, write),
+    load: database && ((lines, closed) => loadStore(database, lines, closed)),
     keyOpening,
     store,
     tickets,
@@ -123,6 +143,7 @@ export async function startSigner(
       controls.stop();
       approvalMetrics.stop();
       policies?.file.close();
+      await comparison?.stop();
       await auditing.stop();
       await signer.stop();
       await Promise.all([hsm.stop(), service?.hsm.stop()]);
@@ -132,7 +153,7 @@ export async function startSigner(
 }
 
 function createSigner(
-  { config, signerConfig, forwarding, store, hsm, service, metrics, log, overrides }: SignerParts,
+  { config, signerConfig, forwarding, database, store, hsm, service, metrics, log, overrides }: SignerParts,
   policies: PolicyEngine | undefined,
   credentials: () => Credentials,
 ): Signer {
@@ -145,6 +166,7 @@ function createSigner(
     organization: config.node.organization,
     hsm,
     store,
+    auditStore: database?.beforeComparison,
     chain: nodes,
     privates,
     state,
@@ -231,7 +253,7 @@ function restRoutes(
 }
 
 function statusReader(
-  { signerConfig: { database }, store, hsm, overrides }: SignerParts,
+  { signerConfig: { database }, database: signerDatabase, store, hsm, overrides }: SignerParts,
   signer: Signer,
   policies: PolicyFile | undefined,
   separation: SeparationWatch | undefined,
@@ -242,6 +264,7 @@ function statusReader(
     withObserved(withPolicies({ ...signer.status(), controls: controls.latest() }, policies), {
       hsm,
       database,
+      identity: signerDatabase?.identity(),
       replication,
       separation: separation?.latest(),
     });

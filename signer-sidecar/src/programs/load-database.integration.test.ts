@@ -30,7 +30,8 @@ async function dumpOf(database: DatabaseConfig): Promise<string> {
     text += lines;
   });
   await store.close();
-  return text;
+  // Each load changes the identity.
+  return text.replace(/^\{"t":"database_identity".*\n/m, '');
 }
 
 beforeAll(async () => {

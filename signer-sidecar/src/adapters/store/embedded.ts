@@ -4,12 +4,12 @@ import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { Logger } from 'pino';
 import { migrate } from './migrate.ts';
 import { openPglite } from './pglite.ts';
-import { type Queries, type Store, StoreUnavailableError, type Transaction } from './store.ts';
+import { type Driver, type Exec, type Queries, StoreUnavailableError, type Transaction } from './store.ts';
 
 const WAL_CHECK_MS = 10_000;
 const MAX_WAL_BYTES = 32 * 2 ** 20;
 
-export class EmbeddedStore implements Store {
+export class EmbeddedStore implements Driver {
   readonly kind = 'embedded';
   readonly #opened: Promise<PGlite>;
   readonly #walCheck: NodeJS.Timeout;
@@ -17,8 +17,8 @@ export class EmbeddedStore implements Store {
   #lastError: string | undefined = 'the embedded database is being opened';
 
   /** @param directory folder of the files, or `memory://` */
-  constructor(directory: string, log: Logger) {
-    this.#opened = this.#open(directory, log);
+  constructor(directory: string, log: Logger, { migrates = true } = {}) {
+    this.#opened = this.#open(directory, log, migrates);
     this.#opened.catch((error: unknown) => {
       this.#lastError = messageOf(error);
       log.error({ err: error, directory }, 'the embedded database cannot be opened');
@@ -36,14 +36,10 @@ export class EmbeddedStore implements Store {
     if (due.length > 0 && this.ready()) await this.query('CHECKPOINT');
   }
 
-  async #open(directory: string, log: Logger): Promise<PGlite> {
+  async #open(directory: string, log: Logger, migrates: boolean): Promise<PGlite> {
     const database = await openPglite(directory);
     exitAtPanic(database, directory, log);
-    const applied = await database.transaction((tx) => {
-      const query: Queries['query'] = async <Row>(sql: string, parameters: unknown[] = []) =>
-        (await tx.query<Row>(sql, parameters)).rows;
-      return migrate({ query }, (sql) => tx.exec(sql));
-    });
+    const applied = migrates ? await inTransaction(database, migrate) : undefined;
     log.info({ applied }, 'embedded database opened');
     this.#database = database;
     this.#lastError = undefined;
@@ -67,18 +63,23 @@ export class EmbeddedStore implements Store {
   }
 
   async transaction<T>(work: (queries: Transaction) => Promise<T>): Promise<T> {
-    return this.#use().transaction((tx) => {
-      const query: Queries['query'] = async <Row>(sql: string, parameters: unknown[] = []) =>
-        (await tx.query<Row>(sql, parameters)).rows;
+    return this.unguarded(({ query }, exec) => {
       const apart: Queries['query'] = async <Row extends object>(sql: string, parameters?: unknown[]) => {
         const rows = await query<Row>(sql, parameters);
         // No other query can interleave, because PGlite queues them until `work` has finished.
-        await tx.exec('COMMIT; BEGIN');
+        await exec('COMMIT; BEGIN');
         return rows;
       };
       return work({ query, apart: { query: apart } });
     });
   }
+
+  async unguarded<T>(work: (queries: Queries, exec: Exec) => Promise<T>): Promise<T> {
+    return inTransaction(this.#use(), work);
+  }
+
+  /** `migrate` builds them all, because no other gateway writes meanwhile. */
+  async buildIndexes(): Promise<void> {}
 
   #use(): PGlite {
     if (this.#database === undefined) throw new StoreUnavailableError(this.#lastError ?? 'the database is closed');
@@ -93,6 +94,14 @@ export class EmbeddedStore implements Store {
     this.#lastError = 'the database is closed';
     await database?.close();
   }
+}
+
+function inTransaction<T>(database: PGlite, work: (queries: Queries, exec: Exec) => Promise<T>): Promise<T> {
+  return database.transaction((tx) => {
+    const query: Queries['query'] = async <Row>(sql: string, parameters: unknown[] = []) =>
+      (await tx.query<Row>(sql, parameters)).rows;
+    return work({ query }, (sql) => tx.exec(sql));
+  });
 }
 
 /**

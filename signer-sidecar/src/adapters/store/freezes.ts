@@ -7,20 +7,30 @@ export interface Freeze {
   readonly since: string;
   readonly by: AuditActor;
   readonly reason?: string | undefined;
+  /** Number of the account's transactions that a restored database lacks. */
+  readonly missingTransactions?: number | undefined;
 }
+
+type FreezeRow = AuditActor & { address: string; reason: string | null; created_at: Date; missing: number | null };
 
 /** By address. The earliest freeze of any key applies to all keys of its account. */
 export async function readFreezes(queries: Queries): Promise<Map<string, Freeze>> {
-  const rows = await queries.query<AuditActor & { address: string; reason: string | null; created_at: Date }>(
-    `SELECT unnest(coalesce(a.lineage, ARRAY[a.address])) AS address, issuer, subject, reason, f.created_at
+  const rows = await queries.query<FreezeRow>(
+    `SELECT unnest(coalesce(a.lineage, ARRAY[a.address])) AS address, issuer, subject, reason, f.created_at,
+       (SELECT sum(count) FROM missing_nonces m WHERE m.address = ANY (coalesce(a.lineage, ARRAY[a.address])))::float8 AS missing
      FROM freezes f JOIN accounts a ON a.address = f.address ORDER BY f.created_at DESC`,
     [],
     'freezes-read',
   );
   return new Map(
-    rows.map(({ address, issuer, subject, reason, created_at: since }) => [
+    rows.map(({ address, issuer, subject, reason, created_at: since, missing }) => [
       address,
-      { since: since.toISOString(), by: { issuer, subject }, reason: reason ?? undefined },
+      {
+        since: since.toISOString(),
+        by: { issuer, subject },
+        reason: reason ?? undefined,
+        missingTransactions: missing ?? undefined,
+      },
     ]),
   );
 }

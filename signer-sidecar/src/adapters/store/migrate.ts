@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { sql as signer } from './migrations/0001-signer.ts';
 import { sql as audit } from './migrations/0002-audit.ts';
 import { sql as users } from './migrations/0003-users.ts';
@@ -23,9 +24,8 @@ import { sql as lineages } from './migrations/0025-lineages.ts';
 import { sql as mints } from './migrations/0026-mints.ts';
 import { sql as removedUsers } from './migrations/0027-removed-users.ts';
 import { sql as sentInPlace } from './migrations/0028-sent-in-place.ts';
-import type { Queries } from './store.ts';
-
-type Exec = (sql: string) => Promise<unknown>;
+import { sql as identity } from './migrations/0029-identity.ts';
+import type { Exec, Queries } from './store.ts';
 
 /** In order. Never change a released migration: add a new one instead. */
 const migrations: { version: number; name: string; sql: string }[] = [
@@ -54,6 +54,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 26, name: 'mints', sql: mints },
   { version: 27, name: 'removed-users', sql: removedUsers },
   { version: 28, name: 'sent-in-place', sql: sentInPlace },
+  { version: 29, name: 'identity', sql: identity },
 ];
 
 /**
@@ -102,6 +103,8 @@ export async function migrate(queries: Queries, exec: Exec, concurrently = false
     ]);
     applied.push(migration.name);
   }
+  // Postgres 12 has no function for a random UUID.
+  if (!done.has(29)) await queries.query('INSERT INTO database_identity (id) VALUES ($1)', [randomUUID()]);
   const [row] = await queries.query<{ some: boolean }>('SELECT EXISTS (SELECT 1 FROM transactions) AS some');
   if (!concurrently || !row!.some) await buildIndexes(queries, exec);
   return applied;

@@ -2,9 +2,10 @@ import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-c
 import type { Logger } from 'pino';
 import { EmbeddedStore } from './embedded.ts';
 import { PostgresStore } from './postgres.ts';
-import type { Store } from './store.ts';
+import type { ConnectionGuard, Driver } from './store.ts';
 
 /** Starts opening the database and returns immediately. See `Store.ready`. */
-export function openStore(config: DatabaseConfig, log: Logger): Store {
-  return config.kind === 'postgres' ? new PostgresStore(config, log) : new EmbeddedStore(config.directory, log);
+export function openStore(config: DatabaseConfig, log: Logger, guard?: ConnectionGuard): Driver {
+  if (config.kind === 'postgres') return new PostgresStore(config, log, { guard });
+  return new EmbeddedStore(config.directory, log, { migrates: guard === undefined });
 }

@@ -6,7 +6,15 @@ import { PostgresClient } from './postgres-client.ts';
 import { describeError, isConnectionLoss, isUnprepared, sqlState } from './postgres-errors.ts';
 import { type PostgresConfig, PostgresLogin } from './postgres-login.ts';
 import { type PoolName, PostgresPools } from './postgres-pools.ts';
-import { CommitUnknownError, type Queries, type Store, StoreUnavailableError, type Transaction } from './store.ts';
+import {
+  CommitUnknownError,
+  type ConnectionGuard,
+  type Driver,
+  type Exec,
+  type Queries,
+  StoreUnavailableError,
+  type Transaction,
+} from './store.ts';
 import { assertWritable, DISK_FULL } from './writable.ts';
 
 export interface PostgresOptions {
@@ -16,16 +24,18 @@ export interface PostgresOptions {
   checkMs?: number;
   /** Client-side query timeout in milliseconds. The server cancels a statement after three quarters of it. */
   queryTimeoutMs?: number;
+  guard?: ConnectionGuard | undefined;
 }
 
-export class PostgresStore implements Store {
+export class PostgresStore implements Driver {
   readonly kind = 'postgres';
   readonly #login: PostgresLogin;
   readonly #pools: PostgresPools;
   readonly #log: Logger;
   readonly #checkMs: number;
   readonly #waiting: { resolve: () => void; reject: (error: Error) => void }[] = [];
-  #migrated = false;
+  readonly #guard: ConnectionGuard | undefined;
+  #migrated: boolean;
   #ready = false;
   #full = false;
   #lastError: string | undefined;
@@ -37,6 +47,8 @@ export class PostgresStore implements Store {
 
   constructor(config: PostgresConfig, log: Logger, options: PostgresOptions = {}) {
     const { connections = 8, checkMs = 2_000, queryTimeoutMs = 20_000 } = options;
+    this.#guard = options.guard;
+    this.#migrated = options.guard !== undefined;
     this.#log = log;
     this.#checkMs = checkMs;
     this.#login = new PostgresLogin(config);
@@ -60,51 +72,70 @@ export class PostgresStore implements Store {
 
   async query<Row extends object>(sql: string, parameters: unknown[] = [], name?: string): Promise<Row[]> {
     this.#assertMigrated();
-    return this.#alone('main', sql, parameters, name);
+    return this.#guarded('main', (client) => this.#alone(client).query(sql, parameters, name));
   }
 
   async transaction<T>(work: (queries: Transaction) => Promise<T>): Promise<T> {
     this.#assertMigrated();
-    const apart: Queries['query'] = (sql, parameters, name) => this.#alone('apart', sql, parameters, name);
-    return this.#inTransaction(({ query }) => work({ query, apart: { query: apart } }));
-  }
-
-  #alone<Row extends object>(pool: PoolName, sql: string, parameters?: unknown[], name?: string): Promise<Row[]> {
-    return this.#pools.use(pool, (client) =>
-      client.runAlone<Row>(this.#statement(client, sql, parameters, name)).catch(this.#fail),
+    const apart: Queries['query'] = (sql, parameters, name) =>
+      this.#guarded('apart', (client) => this.#alone(client).query(sql, parameters, name));
+    return this.#guarded('main', (client) =>
+      this.#inTransaction(client, ({ query }) => work({ query, apart: { query: apart } })),
     );
   }
+
+  unguarded<T>(work: (queries: Queries, exec: Exec) => Promise<T>): Promise<T> {
+    return this.#pools.use('main', (client) =>
+      this.#inTransaction(client, (queries) => work(queries, (sql) => queries.query(sql))),
+    );
+  }
+
+  #guarded<T>(pool: PoolName, work: (client: PostgresClient) => Promise<T>): Promise<T> {
+    return this.#pools.use(pool, async (client) => {
+      await this.#guard?.(client, this.#alone(client));
+      return work(client);
+    });
+  }
+
+  /** Runs each statement as its own transaction. */
+  #alone(client: PostgresClient): Queries {
+    return {
+      query: <Row extends object>(sql: string, parameters?: unknown[], name?: string) =>
+        client.runAlone<Row>(this.#statement(client, sql, parameters, name)).catch(this.#fail),
+    };
+  }
+
+  readonly #unguardedQuery: Queries['query'] = (sql, parameters) =>
+    this.#pools.use('main', (client) => this.#alone(client).query(sql, parameters));
 
   #statement(client: PostgresClient, text: string, values: unknown[] = [], name?: string): pg.QueryConfig {
     return name === undefined || client.pooled || !this.#prepares ? { text, values } : { name, text, values };
   }
 
-  #inTransaction<T>(work: (queries: Queries) => Promise<T>): Promise<T> {
-    return this.#pools.use('main', async (client) => {
-      const query = <Row extends object>(sql: string, parameters?: unknown[], name?: string) =>
-        client.run<Row>(this.#statement(client, sql, parameters, name)).catch(this.#fail);
-      await client.begin().catch(this.#fail);
-      let result: T;
-      try {
-        result = await work({ query });
-      } catch (error) {
-        await client.run({ text: 'ROLLBACK' }).catch(() => client.destroy());
-        throw error;
-      }
-      await client.run({ text: 'COMMIT' }).catch((error: Error) => {
-        if (!isConnectionLoss(error)) this.#fail(error);
-        this.#lost(error);
-        throw new CommitUnknownError('COMMIT was not confirmed', { cause: error });
-      });
-      return result;
+  async #inTransaction<T>(client: PostgresClient, work: (queries: Queries) => Promise<T>): Promise<T> {
+    const query = <Row extends object>(sql: string, parameters?: unknown[], name?: string) =>
+      client.run<Row>(this.#statement(client, sql, parameters, name)).catch(this.#fail);
+    await client.begin().catch(this.#fail);
+    let result: T;
+    try {
+      result = await work({ query });
+    } catch (error) {
+      await client.run({ text: 'ROLLBACK' }).catch(() => client.destroy());
+      throw error;
+    }
+    await client.run({ text: 'COMMIT' }).catch((error: Error) => {
+      if (!isConnectionLoss(error)) this.#fail(error);
+      this.#lost(error);
+      throw new CommitUnknownError('COMMIT was not confirmed', { cause: error });
     });
+    return result;
   }
 
   async #check(): Promise<void> {
     if (this.#closed) return;
     try {
       const wasFull = this.#full;
-      if (this.#migrated) await assertWritable(this, wasFull);
+      if (this.#migrated) await assertWritable({ query: this.#unguardedQuery }, wasFull);
       else await this.#migrate();
       if (this.#full === wasFull) this.#up();
     } catch (error) {
@@ -115,19 +146,19 @@ export class PostgresStore implements Store {
   }
 
   async #migrate(): Promise<void> {
-    const applied = await this.#inTransaction((queries) => migrate(queries, (sql) => queries.query(sql), true));
+    const applied = await this.unguarded((queries, exec) => migrate(queries, exec, true));
     if (applied.length > 0) this.#log.info({ applied }, 'database migrated');
-    await this.#buildIndexes();
+    await this.buildIndexes();
     this.#migrated = true;
   }
 
-  async #buildIndexes(): Promise<void> {
-    const query: Queries['query'] = (sql, parameters) => this.#alone('main', sql, parameters);
+  async buildIndexes(): Promise<void> {
+    const query = this.#unguardedQuery;
     const missing = (await missingIndexes({ query })).map(({ name }) => name);
     if (missing.length === 0) return;
     // This transaction holds the lock until all are built. It stays idle, because a build waits for transactions that
     // read or write.
-    await this.#inTransaction(async (held) => {
+    await this.unguarded(async (held) => {
       await held.query('SET LOCAL idle_in_transaction_session_timeout = 0');
       if (!(await mayBuildIndexes(held))) throw new Error('another gateway is building indexes');
       this.#lastError = 'indexes are being built';

@@ -30,6 +30,22 @@ export interface Store extends Queries {
   close(): Promise<void>;
 }
 
+/** Runs several SQL statements without parameters. */
+export type Exec = (sql: string) => Promise<unknown>;
+
+/**
+ * Runs before each use of a connection to a server, and throws to refuse it. A driver that has a guard leaves the
+ * migration to the guard's owner.
+ */
+export type ConnectionGuard = (connection: object, queries: Queries) => Promise<void>;
+
+export interface Driver extends Store {
+  /** Runs a transaction on whichever database is connected, without asking the guard. */
+  unguarded<T>(work: (queries: Queries, exec: Exec) => Promise<T>): Promise<T>;
+  /** Builds the indexes that `migrate` has left out. */
+  buildIndexes(): Promise<void>;
+}
+
 /** The database is unavailable, and the operation stored nothing. */
 export class StoreUnavailableError extends Error {
   override name = 'StoreUnavailableError';

@@ -113,7 +113,7 @@ export function wrongAccountEntry(
 /** Origin of an action that the signer starts itself. `rule` gives the reason. */
 export function ownOrigin(
   node: string,
-  method: 'anchor' | 'checkpoint' | 'filler' | 'gap' | 'self-test',
+  method: 'anchor' | 'checkpoint' | 'filler' | 'gap' | 'restore' | 'self-test',
   rule: string,
 ): Origin {
   const who = { issuer: 'quorum-operator', subject: `node/${node}` };

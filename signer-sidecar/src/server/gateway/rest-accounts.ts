@@ -3,6 +3,7 @@ import { readFreezes } from '../../adapters/store/freezes.ts';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
 import type { Account } from '../../domain/accounts/accounts.ts';
 import { ADMIN_SCOPE } from '../../domain/credentials/route-shared.ts';
+import { listMissing, missingPage } from '../../domain/database/missing.ts';
 import type { SignerContext } from '../../domain/signing/transactions/context.ts';
 import { freezeAccount, unfreezeAccount } from '../../domain/signing/transactions/freeze-account.ts';
 import { userSchema } from '../../domain/signing/transfers/approval-views.ts';
@@ -15,7 +16,15 @@ const accountSchema = z.strictObject({
   name: z.string(),
   address: z.string(),
   frozen: z
-    .strictObject({ since: z.iso.datetime(), by: userSchema, reason: z.string().optional() })
+    .strictObject({
+      since: z.iso.datetime(),
+      by: userSchema,
+      reason: z.string().optional(),
+      missingTransactions: z
+        .int()
+        .optional()
+        .meta({ description: "Number of the account's transactions that a restored database lacks." }),
+    })
     .optional()
     .meta({ description: 'Set while the account is frozen. Also absent if the database is unavailable.' }),
 });
@@ -42,6 +51,10 @@ const balancesResponse = z
     accounts: z.array(accountSchema.extend({ retired: z.literal(true).optional(), balances: z.array(balanceSchema) })),
   })
   .meta({ id: 'Balances' });
+
+const missingQuery = z.strictObject({
+  block: z.coerce.number().int().min(0).optional().meta({ description: '`next` of the previous page.' }),
+});
 
 const params = z.object({ account: z.string().meta({ description: "The account's name or address." }) });
 
@@ -102,6 +115,21 @@ export function accountRoutes(context: SignerContext): RestRoute[] {
         const account = accountOf(request);
         await unfreezeAccount(context, account, request.caller, request.body.reason);
         return { status: 200, body: { name: account.name, address: account.address } };
+      },
+    }),
+    route({
+      method: 'GET',
+      path: '/v1/accounts/{account}/missing-transactions',
+      scope: ADMIN_SCOPE,
+      summary: "Lists the account's transactions that the chain has and a restored database lacks.",
+      params,
+      query: missingQuery,
+      responses: { 200: { description: 'One page of transactions.', body: missingPage } },
+      async handle(request) {
+        const { store, chain, accounts } = context;
+        const keys = accounts.lineage(accountOf(request)).map((key) => key.address);
+        const { block } = parseQuery(missingQuery, request.query);
+        return { status: 200, body: await withDatabaseErrors(() => listMissing(store, chain, keys, block)) };
       },
     }),
   ];

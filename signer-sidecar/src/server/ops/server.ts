@@ -9,6 +9,7 @@ import { BOUNDED_SERVER_OPTIONS, limitConnections } from '@quorum-operator/commo
 import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { IssuersStatus } from '@quorum-operator/common/contracts/issuers-file.ts';
+import { LOAD_DATABASE_PATH } from '@quorum-operator/common/contracts/signer-database.ts';
 import { CONSENSUS_METHODS, type ConsensusResponse } from '@quorum-operator/common/contracts/status.ts';
 import type { Logger } from 'pino';
 import type { Registry } from 'prom-client';
@@ -23,12 +24,16 @@ import { databaseUnavailable, RpcError } from '../../base/errors.ts';
 import { ReaderGoneError, STALL_MS, writeStream } from '../../base/streamed-response.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
 import { type ExportOptions, UnknownCheckpointError } from '../../domain/audit/export.ts';
+import { linesOf } from '../../domain/backup/lines.ts';
+import { LoadRefusal } from '../../domain/backup/store-dump.ts';
 import { type KeyOpening, OPEN_PATH } from '../../domain/unsealing/opening.ts';
 import type { EvidenceCollector } from '../evidence/collector.ts';
 import { reach, reachRequest } from '../evidence/reach.ts';
 import { tlsOptions } from '../gateway/gateway.ts';
 
 const MAX_BODY_BYTES = 64 * 1024;
+/** Time to receive a request. A dump that is being loaded may take longer, as long as it does not stall. */
+const REQUEST_MS = 20_000;
 
 const consensusRequest = z.strictObject({
   method: z.enum(CONSENSUS_METHODS),
@@ -43,6 +48,9 @@ const auditQuery = z.strictObject({
 
 /** Streams a dump of the signer's database, awaiting each write. */
 export type DumpSource = (write: (lines: string) => unknown) => Promise<unknown>;
+
+/** Loads a dump into the signer's empty database, and returns the row counts. Throws LoadRefusal. */
+export type DumpTarget = (lines: AsyncIterable<string>, closed?: string) => Promise<Record<string, number>>;
 
 /** Streams audit lines, awaiting each write. */
 export type AuditSource = (write: (line: string) => unknown, options: ExportOptions) => Promise<unknown>;
@@ -59,6 +67,8 @@ export interface OpsParts {
   audit: AuditSource | undefined;
   /** Absent if the gateway has no signer. */
   dump: DumpSource | undefined;
+  /** Absent if the gateway has no signer. */
+  load?: DumpTarget | undefined;
   /** Absent if the gateway has no signer or no service token. */
   keyOpening: KeyOpening | undefined;
   log: Logger;
@@ -92,7 +102,7 @@ export class OpsServer {
       // A resumed TLS session would skip verification after a CA was removed.
       secureOptions: constants.SSL_OP_NO_TICKET,
       ...BOUNDED_SERVER_OPTIONS,
-      requestTimeout: 20_000,
+      requestTimeout: 0, // `#serve` has its own deadline.
       keepAliveTimeout: 65_000,
     });
     limitConnections(this.#server);
@@ -114,9 +124,11 @@ export class OpsServer {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const deadline = setTimeout(() => request.complete || request.destroy(), REQUEST_MS).unref();
+    request.once('close', () => clearTimeout(deadline));
     let reply: Reply | Streamed;
     try {
-      reply = await this.#reply(request);
+      reply = await this.#reply(request, deadline);
       if ('stream' in reply)
         return await writeStream(response, { 'content-type': reply.type }, reply.stream, reply.stallMs ?? 0);
     } catch (cause) {
@@ -133,10 +145,10 @@ export class OpsServer {
     response.end(reply.body);
   }
 
-  async #reply(request: IncomingMessage): Promise<Reply | Streamed> {
+  async #reply(request: IncomingMessage, deadline: NodeJS.Timeout): Promise<Reply | Streamed> {
     const caller = this.#caller(request);
     if (request.method === 'POST' && request.url === OPEN_PATH) return this.#openKey(caller, request);
-    if (caller.role === 'backup') return this.#forBackup(request);
+    if (caller.role === 'backup') return this.#forBackup(request, deadline);
     if (!(caller.role === 'operator' || caller.role === 'monitoring')) {
       return json(
         {
@@ -183,15 +195,38 @@ export class OpsServer {
   }
 
   /** Serves the only paths open to the backup role. Secrets in the database dump are sealed. */
-  #forBackup(request: IncomingMessage): Reply | Streamed {
+  async #forBackup(request: IncomingMessage, deadline: NodeJS.Timeout): Promise<Reply | Streamed> {
     const { pathname, searchParams } = new URL(request.url ?? '/', 'https://ops');
     if (request.method === 'GET' && pathname === '/audit') return this.#audit(searchParams);
+    if (request.method === 'PUT' && pathname === LOAD_DATABASE_PATH) {
+      clearTimeout(deadline);
+      return this.#load(request, searchParams.get('closed') ?? undefined);
+    }
     if (request.method !== 'GET' || pathname !== '/backup/database')
-      return json({ error: 'the role backup is allowed only GET /backup/database and GET /audit' }, 403);
+      return json({ error: 'the role backup is allowed only GET /backup/database, PUT /database and GET /audit' }, 403);
     const { dump } = this.#parts;
     if (dump === undefined) return json({ error: 'this node has no signer, so it has no database' }, 404);
     // A large dump of the embedded database holds its only connection.
     return { type: 'application/x-ndjson', stream: dump, stallMs: STALL_MS };
+  }
+
+  async #load(request: IncomingMessage, closed: string | undefined): Promise<Reply> {
+    const { load, log } = this.#parts;
+    if (load === undefined) return json({ error: 'this node has no signer, so it has no database' }, 404);
+    request.setTimeout(STALL_MS, () => request.destroy());
+    try {
+      // A destroyed request would close the connection before the client has the refusal.
+      const rows = await load(linesOf(request.iterator({ destroyOnReturn: false })), closed);
+      log.info({ rows }, 'database loaded');
+      return json({ rows });
+    } catch (error) {
+      if (!(error instanceof LoadRefusal)) throw error;
+      const { reason, message } = error;
+      log.warn({ reason, why: message }, 'did not load a dump');
+      return json({ reason, message }, reason === 'not_empty' ? 409 : 422);
+    } finally {
+      request.resume();
+    }
   }
 
   #caller(request: IncomingMessage): CertificateIdentity {

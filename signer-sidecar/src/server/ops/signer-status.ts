@@ -17,13 +17,18 @@ export interface Observed {
   readonly hsm: Pick<HsmClient, 'keys' | 'observedKeys' | 'keyTest'>;
   /** The database configuration that this process uses. */
   readonly database: DatabaseConfig;
+  /** Absent until the database has been read. */
+  readonly identity?: SignerStatus['identity'] | undefined;
   /** Absent for an embedded database. */
   readonly replication?: ReplicationWatch | undefined;
   /** Absent if there is no service token. */
   readonly separation?: SeparationObservation | undefined;
 }
 
-export function withObserved(status: SignerStatus, { hsm, database, replication, separation }: Observed): SignerStatus {
+export function withObserved(
+  status: SignerStatus,
+  { hsm, database, identity, replication, separation }: Observed,
+): SignerStatus {
   const replicationStatus = replication?.latest();
   const accounts = status.accounts.map((account) => {
     const test = hsm.keyTest?.(account.keyId);
@@ -36,6 +41,7 @@ export function withObserved(status: SignerStatus, { hsm, database, replication,
     accounts,
     keys: reportedKeys(hsm),
     database: database.kind === 'postgres' ? { kind: 'postgres', host: database.host } : { kind: 'embedded' },
+    ...(identity === undefined ? {} : { identity }),
     ...(replicationStatus === undefined ? {} : { replication: replicationStatus }),
     ...(separation === undefined ? {} : { separation }),
   };

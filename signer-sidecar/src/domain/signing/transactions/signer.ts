@@ -64,6 +64,8 @@ export interface SignerParts {
   organization: string;
   hsm: HsmClient;
   store: Store;
+  /** The same database for the audit log, which is written even while `store` waits for the chain. Default: `store`. */
+  auditStore?: Store | undefined;
   chain: ChainClient;
   /** Access to Tessera. Without it, private transactions are refused. */
   privates?: (PayloadStore & PrivateSender) | undefined;
@@ -112,7 +114,7 @@ export class Signer {
     this.accounts = new Accounts(config.accounts);
     this.#facts = new ChainFactsCache(chain);
     this.#audit = new AuditLog({
-      store,
+      store: parts.auditStore ?? store,
       node,
       replicaOf,
       organization,

@@ -1,0 +1,58 @@
+/** Follows database.json, in which the operator names the signer's database. */
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
+import {
+  DATABASE_FILE,
+  type ExpectedDatabase,
+  expectedDatabaseSchema,
+} from '@quorum-operator/common/contracts/signer-database.ts';
+
+export interface Expected {
+  /** The id in the file, or else that of the database that this gateway has adopted. */
+  readonly id: string | undefined;
+  readonly create: boolean;
+  /** Absent if there is no database.json. `modifiedAt` is in milliseconds. */
+  readonly file?: (ExpectedDatabase & { readonly modifiedAt: number }) | undefined;
+}
+
+export class Expectation {
+  readonly #policiesFile: string | undefined;
+  /** Kept if the file disappears, as the policies are. */
+  #file: Expected['file'];
+  #adopted: string | undefined;
+
+  constructor(policiesFile: string | undefined) {
+    this.#policiesFile = policiesFile;
+  }
+
+  /** @throws Error if database.json is invalid */
+  read(): Expected {
+    const mount = this.#policiesFile === undefined ? 'withoutFile' : readMount(this.#policiesFile);
+    if (typeof mount === 'object') {
+      const isReset = mount.create && this.#file?.create === false;
+      if (mount.id !== undefined || isReset) this.#adopted = undefined;
+      this.#file = mount;
+    }
+    const file = this.#file;
+    return { id: file?.id ?? this.#adopted, create: file?.create ?? mount === 'withoutFile', file };
+  }
+
+  /** Expects this database for as long as the file names none. */
+  adopt(id: string): void {
+    if (this.#file?.id === undefined) this.#adopted = id;
+  }
+}
+
+/** `withoutFile` is the ConfigMap of an earlier operator. */
+function readMount(policiesFile: string): NonNullable<Expected['file']> | 'withoutFile' | 'missing' {
+  if (!existsSync(policiesFile)) return 'missing';
+  const policies = realpathSync(policiesFile);
+  const path = join(dirname(policies), DATABASE_FILE);
+  // Policies last: if the kubelet deletes this version meanwhile, database.json must not seem absent.
+  if (!existsSync(path)) return existsSync(policies) ? 'withoutFile' : 'missing';
+  const modifiedAt = statSync(path).mtimeMs;
+  const parsed = expectedDatabaseSchema.safeParse(parseJson(readFileSync(path, 'utf8')));
+  if (parsed.success) return { ...parsed.data, modifiedAt };
+  throw new Error(`${DATABASE_FILE} in ConfigMap <signer>-policies is invalid. Check that the operator is running`);
+}
