@@ -40,8 +40,8 @@ export interface SignerStatus {
    * login, and absent from an older sidecar.
    */
   keys?: { id: string; address: string; attributes: HsmKeyAttributes }[];
-  /** The database that the running process uses. Absent from an older sidecar. */
-  database?: { kind: 'embedded' } | { kind: 'postgres'; host: string };
+  /** The database that the running process uses. An older sidecar omits it, or its `port` and `name`. */
+  database?: { kind: 'embedded' } | { kind: 'postgres'; host: string; port?: number; name?: string };
   /** Absent until the gateway has read the database, and from an older sidecar. */
   identity?: DatabaseIdentity;
   /** Absent for an embedded database, or if there is no recent observation. */

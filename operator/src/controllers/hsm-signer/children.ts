@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { certificateUri, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Job, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import {
@@ -22,6 +23,7 @@ import {
   ensureCertificate,
   keepCertificate,
 } from '../../domain/pki/certificate.ts';
+import { patchMetadata } from '../../domain/retention/objects.ts';
 import { applyChild } from '../../domain/workload/children/apply.ts';
 import { serviceNames } from '../../domain/workload/networking/service-names.ts';
 import { podName, podRevision } from '../../domain/workload/pod-status/pod.ts';
@@ -29,13 +31,15 @@ import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
 import { withPodSettings, withRunningOptOuts } from '../../domain/workload/pod-template/pod-settings.ts';
 import { growVolume } from '../../domain/workload/sizing/grow-volume.ts';
 import { nameConflict } from '../../runtime/ownership.ts';
-import { policiesConfigMap } from './build/policies.ts';
+import { policiesConfigMap, policyFiles } from './build/policies.ts';
 import { type PostgresPlan, postgresNetworkPolicy, postgresService, postgresStatefulSet } from './build/postgres.ts';
 import { databaseCommonName, postgresConfigMap } from './build/postgres-config.ts';
 import { pinSecret, tokenSecret } from './build/secrets.ts';
 import { signerOpsService, signerService } from './build/service.ts';
 import { tokenNetworkPolicy, tokenRole, tokenRoleBinding, tokenServiceAccount } from './build/token-access.ts';
 import { type TokenPlan, tokenConfigMap, tokenJob } from './build/token-job.ts';
+import { decideDatabase } from './database/decide.ts';
+import { DATABASE_ANNOTATION, storedRecord } from './database/record.ts';
 import { fingerprintKeySecret } from './database-password.ts';
 import { desiredKeys, type SignerObservation, tokenKnown } from './observation.ts';
 import { parentOf, type SignerParent, signerLabels } from './parent.ts';
@@ -50,9 +54,19 @@ export async function applyBaseObjects(deps: ChildDeps, observation: SignerObser
   await applyChild(deps, SERVICES, signerService(parent));
   await applyChild(deps, SERVICES, signerOpsService(parent));
   // Keep the last valid policies. Gateways reject invalid ones, so a restarted gateway would have none.
-  if (policiesProblem(observation.signer) === undefined) {
-    await applyChild(deps, CONFIGMAPS, policiesConfigMap(parent, observation.signer.spec));
-  }
+  const live = deps.informers
+    .of(CONFIGMAPS)
+    .get({ namespace: parent.namespace, name: objectNames.policies(parent.name) });
+  const files = policiesProblem(observation.signer) === undefined ? policyFiles(observation.signer.spec) : live?.data;
+  if (files) await applyChild(deps, CONFIGMAPS, policiesConfigMap(parent, files, decideDatabase(observation).expected));
+}
+
+/** @throws KubeApiError with a conflict if the token Secret has changed since it was read */
+export async function recordDatabase(deps: ChildDeps, observation: SignerObservation): Promise<void> {
+  const { token, tokenSecret } = observation;
+  const { record } = decideDatabase(observation);
+  if (token.kind !== 'made' || !tokenSecret || isDeepStrictEqual(record, storedRecord(observation))) return;
+  await patchMetadata(deps, tokenSecret, { annotations: { [DATABASE_ANNOTATION]: JSON.stringify(record) } });
 }
 
 /** Creates the empty token Secret. Also generates PINs, unless the user supplies them or a token is already known. */

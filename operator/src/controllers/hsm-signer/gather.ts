@@ -1,5 +1,5 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
-import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
+import { CONSORTIUMS, QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
 import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { dnsFailureIn } from '@quorum-operator/common/contracts/dns.ts';
@@ -9,6 +9,7 @@ import type { Job, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
+import { nodesOfSigner } from '../../domain/gateway/database-node.ts';
 import { isSoftHsm } from '../../domain/gateway/module.ts';
 import { pinSecretName } from '../../domain/gateway/token-names.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
@@ -42,7 +43,8 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     throw error;
   };
   const read: SecretReader = (child) => secret(deps, namespace, child).catch(unlessEarly);
-  const token = readToken(await read(objectNames.token(name)), isSoftHsm(signer));
+  const tokenSecret = await read(objectNames.token(name));
+  const token = readToken(tokenSecret, isSoftHsm(signer));
   const pins = await read(pinSecretName(signer));
   const job = cached(JOBS, objectNames.token(name));
   const pin = readPins(pins, job && (await read(pinVersionKeyName(name))), job);
@@ -53,6 +55,7 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     metadata.labels[labels.component] === component &&
     !metadata.deletionTimestamp;
   const password = signer.spec.database.postgres?.passwordSecretRef;
+  const { restore } = signer.spec.database;
   return {
     signer,
     consortium,
@@ -70,6 +73,9 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     gatewayPods: { pods: pods.filter(signs), now: deps.now() },
     pin,
     token,
+    tokenSecret: tokenSecret && { kind: SECRETS.kind, metadata: tokenSecret.metadata },
+    nodes: nodesOfSigner(deps.informers, signer),
+    restoreSource: restore && cached(QUORUMBACKUPS, restore.backupRef.name),
     apiServer: jobNeeded({ signer, token, pin }) ? await apiServerAddresses(deps.client) : [],
     job,
     importRefusal: job && importRefusal(job, pods),

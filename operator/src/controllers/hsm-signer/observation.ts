@@ -1,3 +1,4 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
@@ -12,6 +13,7 @@ import type { ExposureReport } from '../../domain/gateway-exposure/status.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
 import type { UserCertificate } from '../../domain/pki/user-certificate.ts';
 import { type Retained, recordedKeys } from '../../domain/retention/objects.ts';
+import type { ObjectHead } from '../../domain/retention/risks.ts';
 import type { GatewayPolicies } from './policies.ts';
 import { PIN_KEYS, type PinKey, type PinReading, type TokenReading } from './readings.ts';
 import { replacementPending } from './replacement.ts';
@@ -48,6 +50,11 @@ export interface SignerObservation {
   readonly retained?: Retained | undefined;
   readonly pin: PinReading;
   readonly token: TokenReading;
+  readonly tokenSecret?: ObjectHead | undefined;
+  /** Names of the QuorumNodes that reference the signer, oldest first. */
+  readonly nodes?: readonly string[] | undefined;
+  /** The QuorumBackup that `spec.database.restore` names. */
+  readonly restoreSource?: QuorumBackup | undefined;
   /** API server addresses. Read only while the token Job is needed. */
   readonly apiServer: readonly ApiServerAddress[];
   readonly job?: Job | undefined;
@@ -64,7 +71,7 @@ export interface SignerObservation {
   readonly pods?: DeploymentObservation | undefined;
   /** The pods that run a signing gateway, and when they were read. */
   readonly gatewayPods?: { readonly pods: readonly Pod[]; readonly now: Date } | undefined;
-  /** The signing gateways' reports on their policies. Read last, after the policies ConfigMap is applied. */
+  /** The signing gateways' reports on their policies and their database. */
   readonly gateways?: readonly GatewayPolicies[] | undefined;
 }
 

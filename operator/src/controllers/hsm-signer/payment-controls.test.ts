@@ -3,8 +3,7 @@ import { findBypasses } from '@quorum-operator/common/policies/bypasses.ts';
 import { parsePolicies } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
-import { policiesConfigMap } from './build/policies.ts';
-import { parentOf } from './parent.ts';
+import { policyFiles } from './build/policies.ts';
 import { paymentWarnings, withFreeze } from './payment-controls.ts';
 import { type GatewayPolicies, policiesCondition, policyStatus } from './policies.ts';
 
@@ -55,8 +54,7 @@ const gateway = (controls?: object): GatewayPolicies => ({
 });
 
 test('writes settings to the ConfigMap only if they differ from the defaults, and hashes them', () => {
-  const written = (spec: Record<string, unknown>) =>
-    policiesConfigMap(parentOf(signer(spec)), signer(spec).spec).data!['policies.json']!;
+  const written = (spec: Record<string, unknown>) => policyFiles(signer(spec).spec)['policies.json']!;
   expect(written({ policyDefault: 'Allow', audit: { recordPrivateTransfers: false } })).toBe(
     '{"policies":[],"version":1}\n',
   );

@@ -1,7 +1,7 @@
 import { parseAccounts, parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { describe, expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
-import { policiesConfigMap } from './build/policies.ts';
+import { policiesConfigMap, policyFiles } from './build/policies.ts';
 import { parentOf } from './parent.ts';
 import { policiesCondition, policiesProblem, policyStatus } from './policies.ts';
 
@@ -11,7 +11,10 @@ const hash = policiesHash(declared.spec.policies);
 const other = policiesHash([]);
 
 test('the ConfigMap holds the policies with defaults, in the format that the gateway reads', () => {
-  const { metadata, data } = policiesConfigMap(parentOf(declared), declared.spec);
+  const { metadata, data } = policiesConfigMap(parentOf(declared), policyFiles(declared.spec), {
+    create: true,
+    closed: false,
+  });
   expect(metadata.name).toBe('alpha-signer-policies');
   expect(parsePolicies(data!['policies.json']!).policies).toEqual(declared.spec.policies);
   expect(policiesHash(parsePolicies(data!['policies.json']!).policies)).toBe(hash);
@@ -19,8 +22,10 @@ test('the ConfigMap holds the policies with defaults, in the format that the gat
 
 test('the ConfigMap lists the active and the retired accounts beside the policies', () => {
   const rotated = signer({ keys: [{ name: 'default', retired: true }, { name: 'second' }] });
-  const { data } = policiesConfigMap(parentOf(rotated), rotated.spec);
-  expect(parseAccounts(data!['accounts.json']!)).toEqual({ active: ['second'], retired: ['default'] });
+  expect(parseAccounts(policyFiles(rotated.spec)['accounts.json']!)).toEqual({
+    active: ['second'],
+    retired: ['default'],
+  });
 });
 
 test('status lists a successor only for the gateways that know its predecessor', () => {

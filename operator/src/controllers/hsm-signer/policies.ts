@@ -15,7 +15,10 @@ export interface GatewayPolicies {
   readonly node: string;
   /** Absent if the gateway is unreachable or reports no policies. */
   readonly policies?: SignerStatus['policies'] | undefined;
-  readonly signing?: Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys' | 'controls'> | undefined;
+  readonly signing?:
+    | (Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys' | 'controls'> &
+        Partial<Pick<SignerStatus, 'policies' | 'database' | 'databaseReady' | 'identity'>>)
+    | undefined;
   readonly dns?: DnsReport;
   /** Reason why the gateway is unreachable. */
   readonly error?: string | undefined;

@@ -1,7 +1,6 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
-import { policiesHash, policySettings } from '@quorum-operator/common/policies/document.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { applyExposure } from '../../domain/gateway-exposure/apply.ts';
 import { exposureEvents, withExposure, withExposurePoll } from '../../domain/gateway-exposure/status.ts';
@@ -16,12 +15,19 @@ import { settingEvents } from '../../domain/workload/sizing/setting-warnings.ts'
 import { getCondition } from '../../runtime/conditions.ts';
 import type { Outcome } from '../../runtime/controller.ts';
 import { Rejections } from '../../runtime/rejections.ts';
-import { applyBaseObjects, applyDatabase, createTokenJob, deleteJob, removeTokenJob } from './children.ts';
+import {
+  applyBaseObjects,
+  applyDatabase,
+  createTokenJob,
+  deleteJob,
+  recordDatabase,
+  removeTokenJob,
+} from './children.ts';
 import { custodyEvents, tokenEvents } from './custody-events.ts';
 import { decide, type TokenStep, tokenStep } from './decide.ts';
 import { applyDeployment, applySignerPolicy } from './deployment/children.ts';
 import { canCreatePods } from './deployment/decide.ts';
-import type { GatewayPolicyWatch } from './gateway-policies.ts';
+import { type GatewayPolicyWatch, isSettled } from './gateway-policies.ts';
 import { gather } from './gather.ts';
 import type { DeploymentObservation, SignerObservation } from './observation.ts';
 import { parentOf, signerLabels } from './parent.ts';
@@ -33,7 +39,7 @@ const UNWATCHED_REQUEUE_SECONDS = 5;
 /** Requeue delay for rereading user-supplied Secrets. */
 const USER_SECRET_REQUEUE_SECONDS = 300;
 const CLAIM_REQUEUE_SECONDS = 30;
-/** Gateway poll interval: `other` while any gateway has outdated policies, `same` when all are current. */
+/** Gateway poll interval: `same` when all gateways are settled, and `other` before. */
 const GATEWAY_POLL_SECONDS = { other: 3, same: 30 } as const;
 
 export async function reconcileSigner(deps: ControllerDeps, key: Key, gateways: GatewayPolicyWatch): Promise<Outcome> {
@@ -61,6 +67,9 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayP
   const step = tokenStep(observation, findings, deps.now());
   let renewSeconds = Number.POSITIVE_INFINITY;
   if (!blocked(findings, 'children')) {
+    observation = { ...observation, gateways: await gateways.read(signer) };
+    // Before the status shows the token, which changes what a missing record means.
+    if (!blocked(findings, 'token')) await rejections.attempt(() => recordDatabase(deps, observation));
     // First, so that a new pod finds its certificate.
     const exposure = await applyExposure(deps, signer, signerLabels(parentOf(signer), 'signer'));
     const [, database, pods] = await Promise.all([
@@ -70,18 +79,16 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayP
     ]);
     // Report certificates only if both steps ran, or the status would drop the other step's certificates.
     const certificateResult = database && pods ? mergeCertificateResults(database, pods) : {};
-    const hash = policiesHash(signer.spec.policies, policySettings(signer.spec));
     observation = {
       ...withExposure({ ...observation, ...certificateResult }, exposure),
       pods: pods?.pods ?? observation.pods,
-      gateways: await gateways.read(namespace, signer.metadata.name, hash),
     };
     renewSeconds = Math.min(
       ...(observation.certificates ?? []).map(({ renewAt }) => secondsUntil(renewAt, deps.now())),
       // User-supplied Secrets and the database's claim are not watched.
       observation.postgres ? CLAIM_REQUEUE_SECONDS : USER_SECRET_REQUEUE_SECONDS,
-      ...(observation.gateways ?? []).map(({ policies }) =>
-        policies?.hash === hash && !policies.error ? GATEWAY_POLL_SECONDS.same : GATEWAY_POLL_SECONDS.other,
+      ...(observation.gateways ?? []).map(({ signing }) =>
+        isSettled(signer, signing) ? GATEWAY_POLL_SECONDS.same : GATEWAY_POLL_SECONDS.other,
       ),
     );
   }
@@ -211,8 +218,9 @@ function next(
     ).includes(reason),
   );
   if (needsPolling) return { kind: 'requeue', afterSeconds: UNWATCHED_REQUEUE_SECONDS };
-  // Only the gateways can report that an account signs again.
-  if (result.kind === 'stalled' && result.reason !== reasons.AccountCannotSign)
+  // Only the gateways can report that an account signs again, or that the database is back.
+  const awaitsGateways = result.reason === reasons.AccountCannotSign || result.reason === reasons.DatabaseMissing;
+  if (result.kind === 'stalled' && !awaitsGateways)
     return { kind: 'stalled', reason: result.reason, message: result.message };
   return Number.isFinite(renewSeconds) ? { kind: 'requeue', afterSeconds: renewSeconds } : { kind: 'done' };
 }

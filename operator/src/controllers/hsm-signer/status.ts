@@ -1,9 +1,8 @@
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
-import { HSM_DAEMON, objectNames, ports } from '@quorum-operator/common/base/names.ts';
+import { HSM_DAEMON, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { TokenFile, TokenKey } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { withIssuerKeysCondition } from '../../domain/gateway/issuer-status.ts';
-import { DATABASE } from '../../domain/gateway/signer.ts';
 import { withExposedCondition } from '../../domain/gateway-exposure/status.ts';
 import { certificatesValid } from '../../domain/pki/condition.ts';
 import { certificateStatuses } from '../../domain/pki/status.ts';
@@ -24,6 +23,7 @@ import {
 import { type NewCondition, readyFrom, removeCondition, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { headline } from '../../runtime/finding.ts';
 import { accountsVerdict, withSigning } from './account-signing.ts';
+import { databaseStatus, identityVerdict } from './database/status.ts';
 import type { TokenStep } from './decide.ts';
 import { remnantProblem } from './decide-remnants.ts';
 import { podsCondition, podsVerdict, replicaStatus } from './deployment/decide.ts';
@@ -47,6 +47,7 @@ export function verdict(observation: SignerObservation, findings: readonly Findi
   return (
     tokenVerdict(observation, step) ??
     databaseVerdict(observation) ??
+    identityVerdict(observation) ??
     blameDns(crashVerdict(observation) ?? podsVerdict(observation), dnsOf(observation)) ??
     accountsVerdict(tokenStatus(observation, findings).accounts) ??
     usable(observation)
@@ -238,20 +239,6 @@ function serviceStatus({ service }: TokenFile): HsmSignerStatus['service'] {
       ? { sealingKey: sealingKey.publicKey, sealingKeyId: sealingKey.id, sealingKeyAttributes: sealingKey.attributes }
       : {}),
     ...(sealing?.kind === 'refused' ? { sealingKeyProblem: sealing.message.slice(0, 1024) } : {}),
-  };
-}
-
-function databaseStatus({ signer, postgres }: SignerObservation): HsmSignerStatus['database'] {
-  const { name, namespace } = signer.metadata;
-  const external = signer.spec.database.postgres;
-  if (external) return { kind: 'Postgres', host: external.host, port: external.port, name: external.name };
-  if (!postgres) return { kind: 'Embedded' };
-  return {
-    kind: 'Provision',
-    host: `${objectNames.postgres(name)}.${namespace}.svc`,
-    port: ports.postgres,
-    name: DATABASE,
-    ready: postgres.pod !== undefined && podIsReady(postgres.pod),
   };
 }
 

@@ -52,7 +52,7 @@ export function gatewaySigner(signer: HsmSigner): GatewaySigner {
   };
 }
 
-function signerDatabase(signer: HsmSigner): SignerDatabase {
+export function signerDatabase(signer: HsmSigner): SignerDatabase {
   const { provision, postgres } = signer.spec.database;
   const { name, namespace } = signer.metadata;
   if (postgres) {

@@ -68,6 +68,10 @@ export const reasons = {
   DatabaseStarting: 'DatabaseStarting',
   DatabaseFailing: 'DatabaseFailing',
   DatabaseRunning: 'DatabaseRunning',
+  /** The gateways find an empty database, or one that is not the signer's. */
+  DatabaseMissing: 'DatabaseMissing',
+  DatabaseClosed: 'DatabaseClosed',
+  DatabaseLoading: 'DatabaseLoading',
 
   PoliciesLoaded: 'PoliciesLoaded',
   /** At least one gateway has not loaded the policies in the spec yet. */

@@ -1,5 +1,6 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { DATABASE_FILE, type ExpectedDatabase } from '@quorum-operator/common/contracts/signer-database.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import {
   ACCOUNTS_FILE,
@@ -11,11 +12,19 @@ import {
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { type SignerParent, signerChild } from '../parent.ts';
 
-/** Mounted as a directory, so that gateways see changes without a restart. */
-export function policiesConfigMap(parent: SignerParent, spec: HsmSigner['spec']): ConfigMap {
+export function policyFiles(spec: HsmSigner['spec']): Record<string, string> {
   const policies = policiesDocument(spec.policies, policySettings(spec));
+  return { [POLICIES_FILE]: policies, [ACCOUNTS_FILE]: accountsDocument(spec.keys) };
+}
+
+/** Mounted as a directory, so that gateways see changes without a restart. */
+export function policiesConfigMap(
+  parent: SignerParent,
+  files: Record<string, string>,
+  database: ExpectedDatabase,
+): ConfigMap {
   return manifest(
     { kind: 'ConfigMap', name: objectNames.policies(parent.name), ...signerChild(parent, 'signer-token') },
-    { data: { [POLICIES_FILE]: policies, [ACCOUNTS_FILE]: accountsDocument(spec.keys) } },
+    { data: { ...files, [DATABASE_FILE]: JSON.stringify(database) } },
   );
 }
