@@ -48,6 +48,7 @@ import {
   testMember,
 } from '../../../test/workload/operator-testing.ts';
 import { timestamp } from '../../base/timestamp.ts';
+import type { ControllerDeps } from '../../domain/deps.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { secretData, secretText } from '../../domain/pki/secrets.ts';
 import { hsmSignerController } from './controller.ts';
@@ -61,7 +62,7 @@ let client: KubeClient;
 let api: ApiClient;
 
 /** Starts an operator with only the HsmSigner controller, so no Consortium controller registers namespaces. */
-async function startOperator(more: Record<string, string> = {}): Promise<void> {
+async function startOperator(more: Record<string, string> = {}, gateways?: ControllerDeps['gateways']): Promise<void> {
   const environment = {
     ...more,
     OPERATOR_NAMESPACE: 'operator',
@@ -69,7 +70,9 @@ async function startOperator(more: Record<string, string> = {}): Promise<void> {
     DEFAULT_SOFTHSM_IMAGE: 'softhsm:1',
     DEFAULT_POSTGRES_IMAGE: 'postgres:1',
   };
-  running.push(await startControllers(apiServer().kubeconfig, environment, (deps) => [hsmSignerController(deps)]));
+  running.push(
+    await startControllers(apiServer().kubeconfig, environment, (deps) => [hsmSignerController(deps)], gateways),
+  );
 }
 
 beforeAll(async () => {
@@ -519,6 +522,76 @@ it('moves from a token with a blank serial to a declared replacement, and record
     const { text } = await api.request('GET', `/api/v1/namespaces/${namespace}/events`);
     for (const reason of ['TokenReplaced', 'KeysNotExportable']) expect(text).toContain(`"reason":"${reason}"`);
   }, 30_000);
+});
+
+it('stalls on an empty database after an edit, and again after the signer is recreated', async () => {
+  const name = `identity-${unique}`;
+  const namespace = await prepare(name);
+  const key = { namespace, name: 'alpha-signer' };
+  let report: object = { database: { kind: 'embedded' }, identity: { state: 'serving', id: 'one' } };
+  const standIn = { status: async () => ({ signer: report }) } as unknown as ControllerDeps['gateways'];
+  const delivered = async () =>
+    JSON.parse((await get(CONFIGMAPS, namespace, 'alpha-signer-policies'))?.data?.['database.json'] ?? '{}');
+  const poll = { timeout: 30_000 };
+  await startOperator({}, standIn);
+  await client.create(HSMSIGNERS, testMember(name, 'HsmSigner', key.name, {}));
+  await appears(JOBS, namespace, 'alpha-signer-token');
+  await runJob(namespace);
+  await settled(namespace, 'Usable');
+  expect(await delivered()).toEqual({ create: true, closed: false });
+
+  await client.create(
+    QUORUMNODES,
+    testMember(name, 'QuorumNode', 'a', { role: 'Member', signerRef: { name: key.name } }),
+  );
+  await applyDefaultAccount(client, namespace);
+  const own = {
+    [labels.managedBy]: MANAGED_BY,
+    [labels.signer]: key.name,
+    [labels.component]: 'node',
+    [labels.instance]: 'a',
+  };
+  const securityContext = {
+    runAsNonRoot: true,
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ['ALL'] },
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+  const spec = { containers: [{ name: 'geth', image: 'none', securityContext }] };
+  await client.create(PODS, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a-0', namespace, labels: own }, spec });
+  await client.patch(PODS, { namespace, name: 'a-0' }, { status: { podIP: '192.0.2.1' } }, { subresource: 'status' });
+  await expect.poll(delivered, poll).toEqual({ id: 'one', create: false, closed: false });
+
+  // The patch of `kubectl apply` leaves the defaulted `embedded` in place.
+  const postgres = { host: 'db.example', port: 5432, name: 'signer' };
+  const database = { postgres: { ...postgres, user: 'signer', certificate: {} } };
+  await client.patch(HSMSIGNERS, key, { spec: { database } });
+  expect((await signer(namespace)).spec.database.embedded).toEqual({});
+  report = { database: { kind: 'postgres', ...postgres }, identity: { state: 'empty' } };
+  const stalled = {
+    kind: 'Postgres',
+    ...postgres,
+    id: 'one',
+    state: 'Missing',
+    movedFrom: 'claim a-signer-database of QuorumNode a',
+  };
+  await settled(namespace, 'DatabaseMissing');
+  expect((await signer(namespace)).status?.database).toEqual(stalled);
+
+  await client.delete(HSMSIGNERS, key);
+  await client.create(HSMSIGNERS, testMember(name, 'HsmSigner', key.name, { database }));
+  await settled(namespace, 'DatabaseMissing');
+  expect((await signer(namespace)).status?.database).toEqual(stalled);
+
+  // Invalid policies are not delivered, but the database's record is.
+  const annotations = { 'quorum-operator.io/abandon-database': 'one' };
+  await client.patch(HSMSIGNERS, key, {
+    metadata: { annotations },
+    spec: { policies: [{ name: 'p', everyone: true, timeZone: 'Mars/Base' }] },
+  });
+  await expect.poll(delivered, poll).toEqual({ create: true, closed: false });
+  report = { ...report, identity: { state: 'serving', id: 'two' } };
+  await expect.poll(delivered, poll).toEqual({ id: 'two', create: false, closed: false });
 });
 
 it('makes no writes once Ready, even after an operator restart', async () => {

@@ -218,9 +218,8 @@ function next(
     ).includes(reason),
   );
   if (needsPolling) return { kind: 'requeue', afterSeconds: UNWATCHED_REQUEUE_SECONDS };
-  // Only the gateways can report that an account signs again, or that the database is back.
-  const awaitsGateways = result.reason === reasons.AccountCannotSign || result.reason === reasons.DatabaseMissing;
-  if (result.kind === 'stalled' && !awaitsGateways)
+  // Only the gateways can report that an account signs again, or which database they use.
+  if (result.kind === 'stalled' && !observation.gateways?.length)
     return { kind: 'stalled', reason: result.reason, message: result.message };
   return Number.isFinite(renewSeconds) ? { kind: 'requeue', afterSeconds: renewSeconds } : { kind: 'done' };
 }
