@@ -40,7 +40,10 @@ export function withObserved(
     ready: status.ready && accounts.every(({ ready }) => ready),
     accounts,
     keys: reportedKeys(hsm),
-    database: database.kind === 'postgres' ? { kind: 'postgres', host: database.host } : { kind: 'embedded' },
+    database:
+      database.kind === 'postgres'
+        ? { kind: 'postgres', host: database.host, port: database.port, name: database.database }
+        : { kind: 'embedded' },
     ...(identity === undefined ? {} : { identity }),
     ...(replicationStatus === undefined ? {} : { replication: replicationStatus }),
     ...(separation === undefined ? {} : { separation }),

@@ -1,3 +1,4 @@
+import { DATABASE_LOADED } from '@quorum-operator/common/api/backup.ts';
 import type { HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
 import { ABANDON_DATABASE, CLOSE_DATABASE } from '@quorum-operator/common/api/signer-database.ts';
 import { reasons } from '../../../domain/reasons/hsm-signer.ts';
@@ -49,6 +50,6 @@ function loadingMessage({ signer, restoreSource }: SignerObservation): string {
   const name = signer.spec.database.restore?.backupRef.name;
   if (!restoreSource)
     return `The database is empty, and QuorumBackup ${name} does not exist. Create it, or correct spec.database.restore.backupRef.`;
-  const loaded = getCondition(restoreSource.status?.conditions, 'DatabaseLoaded');
-  return `Waiting for QuorumBackup ${name} to load a backup into the empty database. ${loaded?.message ?? 'See its conditions.'}`;
+  const loaded = getCondition(restoreSource.status?.conditions, DATABASE_LOADED);
+  return `Waiting for QuorumBackup ${name} to load a backup into the empty database. ${loaded?.status === 'False' ? loaded.message : 'See its conditions.'}`;
 }
