@@ -1382,6 +1382,28 @@ spec:
                             format: int64
                             minimum: 1
                             maximum: 9007199254740991
+                highestBlock:
+                  description: The highest block that a node has reported, updated about once a minute. A validator that starts with fewer blocks does not seal until it has fetched them.
+                  type: object
+                  required:
+                    - number
+                  properties:
+                    number:
+                      description: Number of the block.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    time:
+                      description: Time of the block, RFC 3339. Absent while a restored Consortium does not know the height.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    lossConfirmedAt:
+                      description: Time at which annotation quorum-operator.io/confirm-lost-blocks last lowered the number, RFC 3339.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
                 transitions:
                   description: The transitions in the nodes' chain configuration.
                   type: array
@@ -1593,14 +1615,14 @@ spec:
             - rule: (has(self.spec.transitions) == has(oldSelf.spec.transitions) && (!has(self.spec.transitions) || self.spec.transitions == oldSelf.spec.transitions)) || !has(oldSelf.status) || !has(oldSelf.status.transitions) || oldSelf.status.transitions.all(t, !t.passed || (has(self.spec.transitions) && self.spec.transitions.exists(s, s.block == t.block && s.blockPeriodSeconds == t.blockPeriodSeconds && s.requestTimeoutSeconds == t.requestTimeoutSeconds && s.maxRequestTimeoutSeconds == t.maxRequestTimeoutSeconds && has(s.emptyBlockPeriodSeconds) == has(t.emptyBlockPeriodSeconds) && (!has(s.emptyBlockPeriodSeconds) || s.emptyBlockPeriodSeconds == t.emptyBlockPeriodSeconds) && has(s.epochLength) == has(t.epochLength) && (!has(s.epochLength) || s.epochLength == t.epochLength) && has(s.algorithm) == has(t.algorithm) && (!has(s.algorithm) || s.algorithm == t.algorithm))))
               message: "transitions whose block has passed cannot be changed or removed: existing blocks depend on them. Restore the entries from status.transitions, and add a new entry for a future block"
             - rule: self.spec.chainId == oldSelf.spec.chainId || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
-              message: "chainId cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium"
+              message: "chainId cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. A recreated Consortium keeps the stored genesis. For a new, empty chain, create a Consortium with another name and other namespaces"
               reason: FieldValueForbidden
               fieldPath: .spec.chainId
             - rule: self.spec.consensus == oldSelf.spec.consensus || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
-              message: "consensus cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium"
+              message: "consensus cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. A recreated Consortium keeps the stored genesis. For a new, empty chain, create a Consortium with another name and other namespaces"
               reason: FieldValueForbidden
               fieldPath: .spec.consensus
             - rule: self.spec.genesis == oldSelf.spec.genesis || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
-              message: "genesis cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium"
+              message: "genesis cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. A recreated Consortium keeps the stored genesis. For a new, empty chain, create a Consortium with another name and other namespaces"
               reason: FieldValueForbidden
               fieldPath: .spec.genesis

@@ -565,6 +565,20 @@ export const consortiumStatus = z.object({
     })
     .optional()
     .describe('The genesis that this network runs on.'),
+  highestBlock: z
+    .object({
+      number: integer(0, SAFE).describe('Number of the block.'),
+      time: text(64)
+        .optional()
+        .describe('Time of the block, RFC 3339. Absent while a restored Consortium does not know the height.'),
+      lossConfirmedAt: text(64)
+        .optional()
+        .describe('Time at which annotation quorum-operator.io/confirm-lost-blocks last lowered the number, RFC 3339.'),
+    })
+    .optional()
+    .describe(
+      'The highest block that a node has reported, updated about once a minute. A validator that starts with fewer blocks does not seal until it has fetched them.',
+    ),
   transitions: transitionRecords,
   chainConfiguration: z
     .object({
@@ -622,7 +636,7 @@ const CORRECTABLE = [
 /** These rules are on the whole object, because only the status shows whether a node has started. */
 const genesisIsFixed = ['chainId', 'consensus', 'genesis'].map((field) => ({
   rule: `self.spec.${field} == oldSelf.spec.${field} || (${CORRECTABLE})`,
-  message: `${field} cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. Otherwise, create a new Consortium`,
+  message: `${field} cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. A recreated Consortium keeps the stored genesis. For a new, empty chain, create a Consortium with another name and other namespaces`,
   reason: 'FieldValueForbidden',
   fieldPath: `.spec.${field}`,
 }));

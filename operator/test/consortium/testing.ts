@@ -126,3 +126,12 @@ export function withOrganization(
   );
   return { ...observation, organizations: changed };
 }
+
+/** Gives the operator and every organization a real CA certificate, which the status parses. */
+export function withCa(observation: Observation, pem: string): Observation {
+  return {
+    ...observation,
+    operatorCa: { ...observation.operatorCa, caPem: pem },
+    organizations: observation.organizations.map((one) => ({ ...one, ca: { kind: 'present', value: pem } })),
+  };
+}

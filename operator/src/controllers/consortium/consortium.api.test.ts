@@ -273,6 +273,17 @@ describe('a Consortium', () => {
     );
   });
 
+  it('replaces an old Pod Security version, and leaves a recent one', async () => {
+    const key = { name: `${name}-bravo` };
+    const versions = (enforce: string, audit: string) => ({
+      'pod-security.kubernetes.io/enforce-version': enforce,
+      'pod-security.kubernetes.io/audit-version': audit,
+    });
+    await client.patch(NAMESPACES, key, { metadata: { labels: versions('v1.0', 'v1.30') } });
+    const live = async () => (await client.get(NAMESPACES, key))?.metadata.labels;
+    await expect.poll(live, { timeout: 30_000 }).toMatchObject(versions('latest', 'v1.30'));
+  });
+
   it('restores a genesis ConfigMap that was deleted, byte for byte', async () => {
     const key = { namespace: `${name}-charlie`, name: `${name}-genesis` };
     const { data } = (await client.get(CONFIGMAPS, key))!;
@@ -379,6 +390,15 @@ describe('a Consortium', () => {
       organizations.map((organization) => child(SECRETS, name, organization, `${organization}-validator-nodekey`)),
     );
     expect(again.map((secret) => secret?.metadata.uid)).toEqual(keys.map((secret) => secret?.metadata.uid));
+  });
+
+  it('stalls when reapplied with another alloc, and keeps the stored genesis', async () => {
+    const sha256 = (await get(name)).status?.genesis?.sha256;
+    await client.delete(CONSORTIUMS, { name });
+    await create(consortium(name, { genesis: { create: { alloc: { [`0x${'ab'.repeat(20)}`]: { balance: '1' } } } } }));
+    await expect.poll(() => reason(name, 'Stalled'), { timeout: 30_000 }).toBe('GenesisConflict');
+    expect((await condition(name, 'Stalled'))?.message).toContain('spec.genesis.create.alloc');
+    expect((await get(name)).status?.genesis?.sha256).toBe(sha256);
   });
 
   it('stalls when reapplied with a different chain ID, and names both IDs', async () => {

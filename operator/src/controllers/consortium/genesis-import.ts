@@ -8,6 +8,7 @@ import { UNSUPPORTED } from '@quorum-operator/common/ethereum/import-verdicts.ts
 import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import { type Finding, reasons } from '../../domain/reasons/consortium.ts';
 import { stalled, waiting } from '../../runtime/finding.ts';
+import { importedDifferences } from './genesis-differences.ts';
 import type { Observation } from './observation.ts';
 
 export function parseWithFlags(text: string, { geth = {} }: ConsortiumSpec): ImportedGenesis | InvalidGenesis {
@@ -79,10 +80,15 @@ export function isInUse({ consortium, nodes, organizations }: Observation, store
 }
 
 /** Describes how the import source differs from the genesis in use. Returns undefined if it matches or was deleted. */
-export function sourceChange({ consortium, imported }: Observation, sha256: string): string | undefined {
+export function sourceChange(
+  { consortium, imported }: Observation,
+  { sha256, text }: { sha256: string; text: string },
+): string | undefined {
   if (!imported || imported.kind === 'missing') return undefined;
   const parsed = imported.kind === 'text' ? parseWithFlags(imported.text, consortium.spec) : imported;
   if (parsed.kind === 'genesis' && parsed.sha256 === sha256) return undefined;
   const now = parsed.kind === 'genesis' ? `has SHA-256 ${parsed.sha256}` : `is not valid (${parsed.message})`;
-  return `The source in spec.genesis.import ${now}, but the network runs on the genesis with SHA-256 ${sha256}. The change is not applied. Restore the source, and use spec.transitions to change consensus settings.`;
+  const differences = parsed.kind === 'genesis' ? importedDifferences(parsed.json, text) : [];
+  const where = differences.map(({ message }) => `; ${message}`).join('');
+  return `The source in spec.genesis.import ${now}, but the network runs on the genesis with SHA-256 ${sha256}${where}. The change is not applied. Restore the source, and use spec.transitions to change consensus settings.`;
 }

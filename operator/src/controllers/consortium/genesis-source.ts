@@ -7,6 +7,7 @@ import { withForks } from '../../domain/consensus/forks.ts';
 import type { SettingsFrom } from '../../domain/consensus/import-settings.ts';
 import { type Finding, reasons } from '../../domain/reasons/consortium.ts';
 import { stalled, waiting } from '../../runtime/finding.ts';
+import { conflictMessage, createdDifferences, GENESIS_ADVICE, importedDifferences } from './genesis-differences.ts';
 import { isInUse, parseWithFlags, readImport } from './genesis-import.ts';
 import {
   GENESIS_VALIDATORS_KEY,
@@ -76,7 +77,7 @@ function fixedGenesis(
       stalled(
         'genesis',
         reasons.GenesisConflict,
-        `ConfigMap ${foreign.namespace}/${observation.consortium.metadata.name}-genesis has SHA-256 ${foreign.sha256}, but ${where} is ${expected}. Delete the incorrect ConfigMap, and the operator recreates it.`,
+        `ConfigMap ${foreign.namespace}/${observation.consortium.metadata.name}-genesis has SHA-256 ${foreign.sha256}, but ${where} is ${expected}. Save the incorrect ConfigMap, because a chain that ran on it cannot start without it. Then delete it, and the operator recreates it.`,
       ),
     );
   }
@@ -138,31 +139,26 @@ function adoptedGenesis(
   { namespace, genesis: stored }: StoredCopy,
   candidate: GenesisResolution,
 ): GenesisResolution {
-  const where = `ConfigMap ${namespace}/${observation.consortium.metadata.name}-genesis`;
-  const { chainId } = observation.consortium.spec;
+  const { metadata, spec } = observation.consortium;
+  const where = `ConfigMap ${namespace}/${metadata.name}-genesis`;
+  const { chainId } = spec;
   if (stored?.chainId !== chainId) {
     return pending(
       stalled(
         'genesis',
         reasons.ChainIdMismatch,
-        `spec.chainId is ${chainId}, but ${where} has ${stored ? `chain ID ${stored.chainId}` : 'no chain ID'}. ${undo}`,
+        `spec.chainId is ${chainId}, but ${where} has ${stored ? `chain ID ${stored.chainId}` : 'no chain ID'}. ${GENESIS_ADVICE}`,
       ),
     );
   }
-  if (candidate.kind === 'known' && candidate.configHash !== stored.configHash) {
-    return pending(
-      stalled(
-        'genesis',
-        reasons.GenesisConflict,
-        `The spec produces a genesis with configHash ${candidate.configHash}, but ${where} has ${stored.configHash}. ${undo}`,
-      ),
-    );
-  }
-  return known(observation, stored);
+  const isOtherImport = spec.genesis.import && candidate.kind === 'known' && candidate.configHash !== stored.configHash;
+  const differences = isOtherImport
+    ? [...importedDifferences(candidate.text, stored.json), { message: 'configHash differs', isSetting: true }]
+    : createdDifferences(spec, stored.json);
+  return differences.some(({ isSetting }) => isSetting)
+    ? pending(stalled('genesis', reasons.GenesisConflict, conflictMessage(metadata.name, differences)))
+    : known(observation, stored);
 }
-
-const undo =
-  'Apply the Consortium with its original spec, or use a different name and different namespaces for a new network.';
 
 function known(observation: Observation, genesis: ImportedGenesis): KnownGenesis {
   const { json: text, sha256, configHash, chainId, validators } = genesis;

@@ -2,7 +2,8 @@ import type { ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts
 import type { GenesisVerdict } from '@quorum-operator/common/ethereum/import-verdicts.ts';
 import { type DomainCondition, type Finding, reasons } from '../../domain/reasons/consortium.ts';
 import type { Decision } from './decide.ts';
-import { sourceChange } from './genesis-import.ts';
+import { conflictMessage, createdDifferences, importedDifferences } from './genesis-differences.ts';
+import { parseWithFlags, sourceChange } from './genesis-import.ts';
 import { hostedValidators, identityOf, type Observation } from './observation.ts';
 
 export function failed(type: string, { reason, message }: Finding): DomainCondition {
@@ -21,8 +22,8 @@ export function genesisReady(observation: Observation, decision: Decision): Doma
       message: 'The genesis is not stored in every namespace yet.',
     };
   }
-  const foreign = foreignBlocks(observation);
-  if (foreign !== undefined) return { type, status: 'False', reason: reasons.GenesisConflict, message: foreign };
+  const conflict = foreignBlocks(observation) ?? specConflict(observation, decision);
+  if (conflict !== undefined) return { type, status: 'False', reason: reasons.GenesisConflict, message: conflict };
   const questionable = genesis.verdicts.filter(({ verdict }) => verdict !== 'Safe');
   const identity = `Chain ID ${genesis.chainId}, SHA-256 ${genesis.sha256}`;
   if (questionable.length === 0) return { type, status: 'True', reason: reasons.GenesisStored, message: identity };
@@ -33,10 +34,29 @@ export function genesisReady(observation: Observation, decision: Decision): Doma
   return { type, status: 'True', reason: reasons.GenesisRisky, message: `${identity}. Settings to review: ${list}` };
 }
 
+/**
+ * Describes a spec that asks for another genesis than the one in use. This is not a finding, because the nodes and the
+ * operator can go on with the stored genesis. A ConfigMap can change at any time, which `genesisSourceMatches` reports.
+ */
+export function specConflict(
+  { consortium: { metadata, spec } }: Observation,
+  { genesis }: Decision,
+): string | undefined {
+  if (genesis.kind !== 'known') return undefined;
+  const source = spec.genesis.import?.genesis;
+  const parsed = source === undefined ? undefined : parseWithFlags(source, spec);
+  const differences =
+    parsed?.kind === 'genesis'
+      ? importedDifferences(parsed.json, genesis.text)
+      : createdDifferences(spec, genesis.text);
+  if (differences.length === 0) return undefined;
+  return `${conflictMessage(metadata.name, differences)} Until then, the nodes run on the stored genesis.`;
+}
+
 export const GENESIS_SOURCE = 'GenesisSourceMatches';
 
 export function genesisSourceMatches(observation: Observation, { genesis }: Decision): DomainCondition | undefined {
-  const message = genesis.kind === 'known' ? sourceChange(observation, genesis.sha256) : undefined;
+  const message = genesis.kind === 'known' ? sourceChange(observation, genesis) : undefined;
   return message === undefined
     ? undefined
     : { type: GENESIS_SOURCE, status: 'False', reason: reasons.GenesisSourceChanged, message };

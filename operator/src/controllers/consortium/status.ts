@@ -28,7 +28,9 @@ import {
   genesisRecord,
   genesisSourceMatches,
   isStored,
+  specConflict,
 } from './genesis-status.ts';
+import { highestBlock } from './highest-block.ts';
 import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
 import { rotationMessage } from './rotations.ts';
 import { TRANSITION_READY, transitionReady, transitionStatus } from './transitions/status.ts';
@@ -80,6 +82,7 @@ export function statusOf(
     ...readyFrom(previous, verdictOf(observation, decision), generation, now),
     ...(consortium.status?.checklist ? { checklist: consortium.status.checklist } : {}),
     genesis: genesisRecord(observation, decision),
+    highestBlock: highestBlock(observation, decision.genesis),
     ...transitionRecord(observation, decision),
     validators: validatorRecords(observation),
     validatorSet: validatorSet(observation),
@@ -155,6 +158,8 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
     const kind = finding.kind === 'stalled' ? 'stalled' : 'progressing';
     return { kind, reason: finding.reason, message: finding.message };
   }
+  const conflict = specConflict(observation, decision);
+  if (conflict) return { kind: 'stalled', reason: reasons.GenesisConflict, message: conflict };
   // A remote organization's expired CA does not affect Ready. Condition CertificatesValid reports it.
   const { expired } = expiringCas(observation, 'here');
   if (expired.length > 0)

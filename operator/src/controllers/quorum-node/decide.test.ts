@@ -156,7 +156,7 @@ const cases: Case[] = [
     },
     'stalled',
     'SignerMismatch',
-    ['embedded', 'alpha-member', 'database.provision'],
+    ['embedded', 'alpha-member', 'docs/database.md#move-the-database'],
   ],
   [
     'a load balancer without an address',

@@ -30,7 +30,7 @@ export const archivesAsValidator: Policy = (observation) => {
   return stalled(
     'template',
     reasons.RoleMismatch,
-    `Consortium ${observation.consortium!.metadata.name} declares this node as a validator, but it is a Member with gcMode Full, which loses finalized blocks when geth is killed. Recreate the node with role Validator, remove gcMode, or remove the node from the Consortium's spec.validators.`,
+    `Consortium ${observation.consortium!.metadata.name} declares this node as a validator, but it is a Member with gcMode Full, which loses finalized blocks when geth is killed. Remove gcMode, or remove the node from the Consortium's spec.validators. You can also recreate the node with role Validator, but with deletionPolicy Delete that destroys its key and data.`,
   );
 };
 
@@ -87,7 +87,7 @@ export const keyNotLost: Policy = ({ node, consortium, cas, identity }) => {
   return stalled(
     'template',
     reasons.KeyLost,
-    `Secret ${node.metadata.name}-nodekey ${found}. The node's address is ${known}, and the operator never replaces a node key. Restore the Secret from your backup. To abandon the node, delete this QuorumNode and create one with a different name.`,
+    `Secret ${node.metadata.name}-nodekey ${found}. The node's address is ${known}, and the operator never replaces a node key. Restore the Secret from your backup. To abandon the node, delete this QuorumNode and create one with a different name. With deletionPolicy Delete, that destroys its chain data and an embedded signer database.`,
   );
 };
 
@@ -147,7 +147,7 @@ export const signerUsable: Policy = ({ node, consortium, signer, signerDatabaseN
     return stalled(
       'template',
       reasons.SignerMismatch,
-      `HsmSigner ${name} has an embedded database on the volume of QuorumNode ${signerDatabaseNode}. A second node would assign nonces for the same accounts independently. Set database.provision or database.postgres in the HsmSigner so that both nodes share one database.`,
+      `HsmSigner ${name} has an embedded database, so its data is on the volume of QuorumNode ${signerDatabaseNode}. Before a second node can use the signer, move the database to Postgres as described in docs/database.md#move-the-database.`,
     );
   }
   if (!signer.status?.token || (signer.status.accounts ?? []).length === 0) {

@@ -134,6 +134,12 @@ describe('a member whose volume remains', () => {
     expect(await addressOf('again')).toBe(first.address);
   });
 
+  it('names the claim that is smaller than its spec', async () => {
+    await reports('again', 'VolumeDiffers', 'VolumesMatch');
+    const { message } = getCondition((await statusOf('again'))?.conditions, 'VolumesMatch')!;
+    expect(message).toContain(`${claim.name} has size 1Gi instead of`);
+  });
+
   it('refuses a different key until the record on the volume is cleared', async () => {
     const record = async () =>
       (await client.get(PERSISTENTVOLUMECLAIMS, claim))?.metadata.annotations?.[USED_KEYS_ANNOTATION];

@@ -11,6 +11,7 @@ import { readHeads, recordUsedKeys } from '../../domain/retention/objects.ts';
 import { remnantFinding, usedKeys, wasCreatedFor } from '../../domain/retention/remnants.ts';
 import type { Volumes } from '../../domain/retention/restored-volumes.ts';
 import {
+  differingClaim,
   type ObjectHead,
   ownedKeys,
   type Risks,
@@ -62,8 +63,18 @@ export function volumesOf({ node, signer, claims }: Pick<NodeObservation, 'node'
   return { statefulSet: name, claims: hasDatabase ? ownClaims(node) : [chainDataClaim(node)], observed: claims };
 }
 
-export function risksOf({ node, claims = [], keySecret }: NodeObservation): Risks {
-  return { VolumeTerminating: terminatingClaims(claims), KeyHasOwner: ownedKeys(node, [keySecret]) };
+export function risksOf({ node, claims = [], keySecret, statefulSet }: NodeObservation): Risks {
+  const { storage, adopt } = node.spec;
+  const [data, database] = ownClaims(node).map((name) => claims.find(({ metadata }) => metadata.name === name));
+  const differing = [
+    adopt?.mode !== 'InPlace' && differingClaim(data, storage, statefulSet),
+    differingClaim(database, { storageClassName: storage.storageClassName }),
+  ];
+  return {
+    VolumeTerminating: terminatingClaims(claims),
+    VolumeDiffers: differing.filter(Boolean).join(' '),
+    KeyHasOwner: ownedKeys(node, [keySecret]),
+  };
 }
 
 /** Compares a node that has recorded no address with what an earlier node of its name left behind. */

@@ -37,7 +37,7 @@ export const nameUnique: Policy = ({ tessera, namesake }) =>
         ...stalled(
           'template',
           reasons.NameTaken,
-          `TesseraNode ${namesake} of organization ${tessera.spec.organization} already uses this name. Recreate this TesseraNode with a different name.`,
+          `TesseraNode ${namesake} of organization ${tessera.spec.organization} already uses this name. Recreate this TesseraNode with a different name. If it has run before, the new one does not get its embedded database, and deletionPolicy Delete destroys that and its keys.`,
         ),
         blocks: 'children',
       };

@@ -2,14 +2,14 @@
 
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
-import { CONFIGMAPS, PERSISTENTVOLUMECLAIMS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, PERSISTENTVOLUMECLAIMS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { databaseRecord, databaseRecordName } from '../../domain/retention/database-record.ts';
 import { followDeletionPolicy } from '../../domain/retention/deletion-policy.ts';
 import { readHeads, recordUsedKeys } from '../../domain/retention/objects.ts';
 import { wasCreatedFor } from '../../domain/retention/remnants.ts';
 import type { Volumes } from '../../domain/retention/restored-volumes.ts';
-import { type ObjectHead, ownedKeys, terminatingClaims } from '../../domain/retention/risks.ts';
+import { differingClaim, type ObjectHead, ownedKeys, terminatingClaims } from '../../domain/retention/risks.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { tesseraLabels } from '../../domain/tessera/parent.ts';
 import { databasePasswordName, tesseraSecrets } from '../../domain/tessera/secrets.ts';
@@ -37,6 +37,7 @@ export async function readRetained(deps: Deps, tessera: TesseraNode): Promise<Te
   const holdsKey = ({ metadata }: ObjectHead): boolean =>
     KEY_LABEL in (metadata.labels ?? {}) || metadata.name === databasePasswordName(tessera.metadata.name);
   const cached = deps.informers.of(SECRETS).list(namespace).filter(isOwn).filter(holdsKey);
+  const statefulSet = deps.informers.of(STATEFULSETS).get({ namespace, name: tessera.metadata.name });
   const [claims, records, secrets] = await Promise.all([
     readHeads(deps, PERSISTENTVOLUMECLAIMS, namespace, embedded || isNew ? [dataClaimName(tessera)] : []),
     readHeads(deps, CONFIGMAPS, namespace, !embedded || isNew ? [databaseRecordName(tessera)] : []),
@@ -48,6 +49,7 @@ export async function readRetained(deps: Deps, tessera: TesseraNode): Promise<Te
     needsRecord: !embedded && records.length === 0,
     risks: {
       VolumeTerminating: embedded && terminatingClaims(claims),
+      VolumeDiffers: embedded && differingClaim(claims[0], tessera.spec.storage, statefulSet),
       KeyHasOwner: ownedKeys(tessera, secrets),
     },
   };

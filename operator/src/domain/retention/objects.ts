@@ -5,7 +5,7 @@ import { CONFIGMAPS, PERSISTENTVOLUMECLAIMS, SECRETS, SERVICES } from '@quorum-o
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { isLeaving, USED_KEYS_ANNOTATION, type UsedKeys, usedKeys, withUsedKeys } from './remnants.ts';
-import type { ObjectHead, Risks } from './risks.ts';
+import type { ClaimHead, ObjectHead, Risks } from './risks.ts';
 
 /** Separate from the applier's field manager, whose next apply would otherwise remove the fields. */
 export const MARKS_FIELD_MANAGER = `${FIELD_MANAGER}-marks`;
@@ -30,16 +30,17 @@ export function recordedKeys(resource: ObjectHead, retained: Retained | undefine
   return Object.fromEntries(staying.flatMap((object) => Object.entries(usedKeys(resource, object) ?? {})));
 }
 
-/** Reads the objects that exist. Falls back to the API server, because only labelled objects are cached. */
+/** Reads the objects that exist, and the spec and status of claims. Falls back to the API server, because only labelled objects are cached. */
 export async function readHeads(
   { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
   type: ResourceType,
   namespace: string,
   names: readonly string[],
-): Promise<ObjectHead[]> {
+): Promise<ClaimHead[]> {
   const keys = [...new Set(names)].map((name) => ({ namespace, name }));
   const objects = await Promise.all(keys.map((key) => informers.of(type).get(key) ?? client.get(type, key)));
-  return objects.flatMap((object) => (object ? { kind: type.kind, metadata: object.metadata } : []));
+  const contentOf = (object: KubeObject) => (type === PERSISTENTVOLUMECLAIMS ? object : { metadata: object.metadata });
+  return objects.flatMap((object) => (object ? { ...contentOf(object), kind: type.kind } : []));
 }
 
 /** Records the keys that a resource uses on its claims and Secrets. Writes only what differs. */

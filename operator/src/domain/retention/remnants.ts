@@ -10,7 +10,7 @@ import { type Finding, stalled, waiting } from '../../runtime/finding.ts';
 import type { Component } from '../workload/children/labels.ts';
 import type { ObjectHead } from './risks.ts';
 
-export const remnantReasons = { RemnantsTerminating: 'RemnantsTerminating' } as const;
+export const remnantReasons = { RemnantsTerminating: 'RemnantsTerminating', VolumeDiffers: 'VolumeDiffers' } as const;
 
 /** JSON object of `UsedKeys` by `<kind>/<name>` of the resource. `{}` states that no resource used the object. */
 export const USED_KEYS_ANNOTATION = `${GROUP}/used-keys`;

@@ -1,12 +1,18 @@
-/** Keys and volumes that are in use, and that Kubernetes is about to delete or could delete without confirmation. */
+/** Keys and volumes in use that Kubernetes is about to delete, could delete without confirmation, or that differ from the spec. */
 
+import type { PersistentVolumeClaim, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { warningConditions } from '../../runtime/warnings.ts';
 
 export const volumeReasons = { VolumeTerminating: 'VolumeTerminating' } as const;
 export const ownerReasons = { KeyHasOwner: 'KeyHasOwner' } as const;
 
-const CONDITIONS = { VolumeTerminating: 'VolumesRetained', KeyHasOwner: 'KeysRetained' } as const;
+const CONDITIONS = {
+  VolumeTerminating: 'VolumesRetained',
+  VolumeDiffers: 'VolumesMatch',
+  KeyHasOwner: 'KeysRetained',
+} as const;
 
 /** Message by reason. */
 export type Risks = { readonly [Reason in keyof typeof CONDITIONS]?: string | undefined };
@@ -19,6 +25,36 @@ export function terminatingClaims(claims: readonly (ObjectHead | undefined)[]): 
   const names = claims.flatMap((claim) => (claim?.metadata.deletionTimestamp ? claim.metadata.name : []));
   if (names.length === 0) return undefined;
   return `PersistentVolumeClaim ${names.join(', ')} is Terminating. Its data is lost when no pod uses it, so the operator restarts no pod that does. To keep the data, follow docs/runbooks/VolumeTerminating.md first. To discard the data, delete the pod.`;
+}
+
+/** A claim, of which only the head may be known. */
+export type ClaimHead = ObjectHead & Partial<Pick<PersistentVolumeClaim, 'spec' | 'status'>>;
+
+/**
+ * Describes a claim that differs from a resource's `storage`. A StatefulSet uses an existing claim as it is.
+ * @param statefulSet if its claim template has another size, the size was edited, and `growVolume` reports on it
+ */
+export function differingClaim(
+  claim: ClaimHead | undefined,
+  { size, storageClassName }: { readonly size?: string | number; readonly storageClassName?: string | undefined },
+  statefulSet?: StatefulSet,
+): string | undefined {
+  if (!claim?.spec || claim.metadata.deletionTimestamp) return undefined;
+  const isOther = (other: string | number | undefined) =>
+    other !== undefined && parseQuantity(other) !== parseQuantity(size);
+  const requested = claim.spec.resources?.requests?.storage;
+  const isEdited = isOther(statefulSet?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.storage);
+  // A withdrawn expansion can leave the request above the capacity.
+  const sizeDiffers =
+    size !== undefined && !isEdited && isOther(requested) && isOther(claim.status?.capacity?.storage ?? requested);
+  const differences = [
+    sizeDiffers && `size ${requested} instead of ${size}`,
+    storageClassName &&
+      claim.spec.storageClassName !== storageClassName &&
+      `storage class ${claim.spec.storageClassName || '(none)'} instead of ${storageClassName}`,
+  ].filter(Boolean);
+  if (differences.length === 0) return undefined;
+  return `PersistentVolumeClaim ${claim.metadata.name} has ${differences.join(', and ')}. An existing claim is used as it is, and deleting it loses its data. See docs/runbooks/VolumeDiffers.md.`;
 }
 
 /** CloudNativePG deletes a password only together with its database. */

@@ -50,7 +50,7 @@ function verify({ pod: reading }: ReplicaObservation, tessera: TesseraObservatio
   if (left.value.length > 0)
     return fail(
       'a Secret still holds an unencrypted private key that was moved or is unused',
-      'Delete the Secrets named in the evidence. If payloads still need this key, keep it outside the cluster.',
+      'Delete the Secrets named in the evidence. Payloads for this key become unreadable without it, so first keep a copy outside the cluster.',
       listed(left.value),
       left.at,
     );

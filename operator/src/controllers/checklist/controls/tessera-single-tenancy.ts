@@ -37,7 +37,7 @@ function verify(observed: Observations): Verdict {
   if (shared.length > 0) {
     return fail(
       `organizations share ${listed(shared.map(({ what }) => what))}`,
-      'Give each organization its own. Replace any key that another organization has held.',
+      'Give each organization its own. Rotate any key that another organization has held. Keep the old key, because earlier payloads are unreadable without it.',
       evidence,
       status.at,
     );

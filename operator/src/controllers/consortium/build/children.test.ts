@@ -19,6 +19,26 @@ import { caSecret } from './ca-secret.ts';
 import { type Child, children, namespaceAndRbac } from './children.ts';
 import { genesisConfigMap } from './genesis-config-map.ts';
 
+it.each([
+  ['v1.0', 'latest'],
+  ['v1.24', 'latest'],
+  ['latest', 'latest'],
+  ['v1.25', undefined],
+])('a namespace with Pod Security version %s gets version %s from the operator', (pinned, applied) => {
+  const subject = consortium({
+    organizations: [{ name: 'alpha', transactionManagers: 'Namespace' }],
+    validators: [{ organization: 'alpha', node: 'one' }],
+  });
+  const names = ['enforce', 'audit', 'warn'].map((mode) => `pod-security.kubernetes.io/${mode}-version`);
+  const labels = Object.fromEntries(names.map((name) => [name, pinned]));
+  const versions = decideClaims(subject, [], new Map()).flatMap((claim) => {
+    const live = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: claim.namespace, labels } } as const;
+    const [namespace] = namespaceAndRbac(subject, claim, observe().operator, live);
+    return names.map((name) => namespace!.manifest.metadata.labels?.[name]);
+  });
+  expect(versions).toEqual(Array(6).fill(applied));
+});
+
 function yaml(list: readonly Child[]): string {
   return list.map(({ manifest }) => stringify(manifest, { lineWidth: 0 })).join('---\n');
 }

@@ -3,6 +3,8 @@ import type { Namespace } from '@quorum-operator/common/kube/manifests.ts';
 import type { OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 
 const POD_SECURITY = ['enforce', 'audit', 'warn'] as const;
+/** Pod Security admission has been stable since Kubernetes 1.25. */
+const OLDEST_POD_SECURITY_MINOR = 25;
 
 /**
  * In an adopted namespace the operator manages only these labels. The Namespace has no owner, so deleting a Consortium
@@ -24,9 +26,22 @@ export function namespace(
         [labels.organization]: organization,
         [labels.environment]: environment,
         ...Object.fromEntries(POD_SECURITY.map((mode) => [`pod-security.kubernetes.io/${mode}`, 'restricted'])),
+        ...versionLabels(live),
       },
     },
   };
+}
+
+/**
+ * Replaces a pin to a version whose restricted standard demands less, and keeps the replacement. A platform's pin to a
+ * later version is left alone.
+ */
+function versionLabels(live: Namespace | undefined): Record<string, string> {
+  const names = POD_SECURITY.map((mode) => `pod-security.kubernetes.io/${mode}-version`).filter((name) => {
+    const version = live?.metadata.labels?.[name];
+    return version !== undefined && !(Number(/^v1\.(\d+)$/.exec(version)?.[1]) >= OLDEST_POD_SECURITY_MINOR);
+  });
+  return Object.fromEntries(names.map((name) => [name, 'latest']));
 }
 
 /** Earlier releases overwrote Helm's managed-by label, but left its annotation. */
