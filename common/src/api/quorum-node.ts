@@ -29,6 +29,7 @@ import { customResources } from './kinds.ts';
 import { nameRules } from './name-rules.ts';
 import { pod } from './pod.ts';
 import { notEmpty, onlyGrows, storage, volumeSize } from './storage.ts';
+import { transitionReports } from './transitions.ts';
 
 const ORIGIN = '^https://[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?$';
 
@@ -252,6 +253,7 @@ export const quorumNodeStatus = z.object({
     .describe(
       "Digest of the node's chain configuration. Set only if the configuration that the node reports matches its genesis.json.",
     ),
+  transitions: transitionReports,
   rollout: z
     .object({
       phase: z

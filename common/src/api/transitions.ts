@@ -8,6 +8,7 @@ import {
   ORGANIZATION_NAME_LENGTH,
   type Rule,
   rules,
+  text,
 } from './common.ts';
 
 const SAFE = Number.MAX_SAFE_INTEGER;
@@ -67,21 +68,52 @@ const transition = rules(
 export const transitions = listMap(z.array(transition).max(32), 'block')
   .optional()
   .describe(
-    'Changes to consensus settings, each effective from a future block. A rollout applies them to one node at a time. Condition TransitionReady reports who does not have them yet. A transition cannot be changed or removed after its block.',
+    'Changes to consensus settings, each effective from a future block. A rollout applies them to one node at a time. Condition TransitionReady reports who does not have them yet. A transition cannot be changed or removed once the validators have sealed under it.',
   );
+
+/** Number of withdrawn and missed transitions that the status remembers. */
+export const MAX_DROPPED_TRANSITIONS = 32;
 
 export const transitionRecords = listAtomic(
   z
     .array(
       z.object({
         ...settings,
-        passed: z.boolean().describe('Whether the chain has reached the block. The transition is then immutable.'),
+        passed: z.boolean().describe('Whether the transition has taken effect. It is then immutable.'),
+        state: z
+          .enum(['Pending', 'Applied', 'Withdrawn', 'Missed'])
+          .optional()
+          .describe(
+            'Pending: the nodes get the transition. Withdrawn: it was removed from the spec before its block. Both become Applied if the validators seal the block under the transition, and Missed if they do not.',
+          ),
       }),
     )
-    .max(32),
+    .max(32 + MAX_DROPPED_TRANSITIONS),
 )
   .optional()
-  .describe("The transitions in the nodes' chain configuration.");
+  .describe("The accepted transitions. Those that are not Withdrawn or Missed are in the nodes' chain configuration.");
+
+export const transitionReports = listAtomic(
+  z
+    .array(
+      z.object({
+        block: settings.block.describe('Block of the transition.'),
+        digest: text(64).describe('Digest of its settings.'),
+        configured: z.boolean().describe('Whether the running geth has the transition.'),
+        reached: z.boolean().describe('Whether the node has the block.'),
+        shortestPeriodSeconds: integer(0, SAFE)
+          .optional()
+          .describe('Shortest time between blocks, in a sample of the blocks that the transition would apply to.'),
+        algorithm: z
+          .enum(['IBFT', 'QBFT'])
+          .optional()
+          .describe("Format of the block's header. Reported only for a transition that switches the algorithm."),
+      }),
+    )
+    .max(32 + MAX_DROPPED_TRANSITIONS),
+)
+  .optional()
+  .describe("What geth last reported for each entry of the Consortium's status.transitions.");
 
 interface SpecWithTransitions {
   readonly consensus: { readonly algorithm: string };
@@ -112,11 +144,6 @@ export const transitionRules: Rule<SpecWithTransitions>[] = [
         confirmedBy.every((name) => organizations.some((one) => one.name === name && !one.hosted)),
       ),
   },
-  {
-    rule: '!has(oldSelf.transitions) || oldSelf.transitions.size() == 0 || (has(self.transitions) && self.transitions.size() > 0)',
-    message:
-      'transitions cannot become empty: a node that had a transition does not start without one. To cancel a future transition, give it the current settings',
-  },
 ];
 
 const OPTIONAL = ['emptyBlockPeriodSeconds', 'epochLength', 'algorithm'] as const;
@@ -134,5 +161,5 @@ const same =
 export const passedTransitionsImmutable = {
   rule: `(${same}) || !has(oldSelf.status) || !has(oldSelf.status.transitions) || oldSelf.status.transitions.all(t, !t.passed || (has(self.spec.transitions) && self.spec.transitions.exists(s, ${kept})))`,
   message:
-    'transitions whose block has passed cannot be changed or removed: existing blocks depend on them. Restore the entries from status.transitions, and add a new entry for a future block',
+    'transitions that have taken effect cannot be changed or removed: existing blocks depend on them. Restore the entries with passed: true from status.transitions, and add a new entry for a future block',
 };

@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
@@ -16,7 +16,7 @@ import type { PlainNode } from './plain-node.ts';
 /** Runs the pod's commands in the folder and on the ports of `node`. Returns a function that stops geth. */
 export async function runPod(
   node: PlainNode,
-  files: { genesis: string; nodekey?: string; peers?: string[]; lists?: Record<string, string> },
+  files: { genesis: string; configHash?: string; nodekey?: string; peers?: string[]; lists?: Record<string, string> },
   change: Partial<GethPlan>,
 ): Promise<() => Promise<void>> {
   const at = (path: string) => join(node.folder, path);
@@ -25,6 +25,9 @@ export async function runPod(
     ? ['genesis.json.gz', gzipSync(files.genesis)]
     : ['genesis.json', files.genesis];
   writeFileSync(at(`${gethPaths.genesis}/${name}`), content);
+  writeFileSync(at(`${gethPaths.genesis}/configHash`), files.configHash ?? '');
+  // The init container mounts the peer lists a second time.
+  if (!existsSync(at('/config/hold'))) symlinkSync(at(gethPaths.peers), at('/config/hold'));
   writeFileSync(at(`${gethPaths.nodekey}/nodekey`), files.nodekey ?? node.key.nodekey);
   for (const list of ['static', 'permissioned'])
     writeFileSync(at(`${gethPaths.peers}/${list}-nodes.json`), JSON.stringify(files.peers ?? []));

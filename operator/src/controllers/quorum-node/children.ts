@@ -41,6 +41,7 @@ import { externalPeerService } from './build/external-service.ts';
 import { HOLD_FILE } from './build/geth-containers.ts';
 import { gatewayService } from './build/service.ts';
 import { GENERATION_ANNOTATION, IMAGES_ANNOTATION, nodeStatefulSet } from './build/stateful-set.ts';
+import { transitionsFile } from './build/transition-guard.ts';
 import { exposedByService } from './exposure.ts';
 import { isDeclaredValidator, type KeptTemplate, type NodeObservation, podSettingsOf } from './observation.ts';
 import { accessOf, embeddedDatabaseClaim, gatewayPlanOf, parentOf, podPlanOf } from './plan.ts';
@@ -192,6 +193,7 @@ export async function applyPeers(deps: ChildDeps, observation: NodeObservation):
   const lists = peersConfigMap(parentOf(observation), directory, identity.publicKey, observation.gateways, {
     ...tesseraFiles(observation),
     ...bansFile(observation),
+    ...transitionsFile(observation.genesis, observation.consortium?.status?.transitions),
   });
   const { name, namespace } = lists.metadata;
   const live = deps.informers.of(CONFIGMAPS).get({ name, namespace });

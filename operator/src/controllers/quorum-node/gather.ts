@@ -18,7 +18,7 @@ import { earlierConfigurations } from '../../domain/consensus/earlier-configurat
 import { isGenesisConfirmed } from '../../domain/consensus/genesis-use.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { standing } from '../../domain/directory/accepted.ts';
-import { gatewaysOf, readDirectory, readGenesis } from '../../domain/gateway/inputs.ts';
+import { gatewaysOf, readDirectory, readGenesis, readGenesisValidators } from '../../domain/gateway/inputs.ts';
 import { nodeIssuers, readIssuers } from '../../domain/gateway/issuers.ts';
 import { inPodSigner } from '../../domain/gateway/signer.ts';
 import type { GatewayReading } from '../../domain/gateway-client/gateway-watch.ts';
@@ -81,7 +81,12 @@ export async function gather(
         consortiumRef.name,
         genesis.configMap!,
         deps.informers.of(CONFIGMAPS).list(node.metadata.namespace),
+        consortium?.status?.transitions,
       ),
+    genesisValidators: readGenesisValidators(cached(CONFIGMAPS, objectNames.genesis(consortiumRef.name))),
+    hasSealed: nodesOf(deps.informers, consortiumRef.name).some(
+      ({ status }) => (status?.lastBlock?.number ?? 0) > 0 || status?.lastStop?.block !== undefined,
+    ),
     genesisUnconfirmed: consortium && genesis && !isGenesisConfirmed(consortium, genesis.sha256),
     directory: withoutBanned(directory, bannedKeys(consortium?.spec), key.identity?.publicKey),
     undeclaredPermissioning: nodesOf(deps.informers, consortiumRef.name).some(reportsUndeclared),
@@ -94,7 +99,7 @@ export async function gather(
     peerService: cached(SERVICES, objectNames.peerService(name)),
     externalService: cached(SERVICES, objectNames.externalPeerService(name)),
     signer,
-    signerDatabaseNode: signerRef && signerDatabaseNode(deps, node, signerRef.name),
+    signerDatabaseNode: signerRef && (signer?.status?.database?.node ?? signerDatabaseNode(deps, node, signerRef.name)),
     tessera,
     senders: defaultSenders(deps, [tesseraOf(node), tesseraIn(cached(PODS, podName(name)), { node, consortium })]),
     tesseraStates: inPodSigner({ node, signer })

@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { configurationDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
 import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
@@ -5,14 +6,17 @@ import { parseImportedGenesis } from '@quorum-operator/common/ethereum/import.ts
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import { type Condition, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { rejectedBy } from '../../domain/consensus/rejected-block.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
 import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
 import { type Reason, reasons } from '../../domain/reasons/quorum-node.ts';
-import { gethStartedAt } from '../../domain/rollout/other-nodes.ts';
+import { gethStartedAt, nodesOf } from '../../domain/rollout/other-nodes.ts';
+import { block } from '../../domain/rollout/seals.ts';
 import { gatewayTarget } from '../../domain/workload/pod-status/gateway-target.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { GENESIS_VOLUME } from './build/stateful-set.ts';
+import { type Header, type RunningChain, reportTransitions } from './health-transitions.ts';
 import type { Integrity, NodeObservation } from './observation.ts';
 
 /** Polling interval for the reorganization count, and the time an unlisted peer must stay connected to be reported. */
@@ -24,6 +28,9 @@ interface ProcessState {
   readonly process: string;
   differences?: readonly string[];
   configHash?: string;
+  running?: RunningChain['transitions'];
+  /** Headers around transitions, by block. Blocks are final, so each is read once. */
+  readonly headers: Map<number, Header>;
   reorganizations?: number;
   queriedAt: number;
   /** Time at which each unlisted peer was first seen, in epoch milliseconds. */
@@ -58,13 +65,36 @@ export class IntegrityWatch {
       const reorganizations = await this.#reorganizations(target);
       if (reorganizations !== undefined) known.reorganizations = reorganizations;
     }
-    return { ...known, unknownPeers: unknownPeers(observation, known.unknownPeers, now) };
+    const transitions = await this.#transitions(observation, target, known);
+    return { ...known, transitions, unknownPeers: unknownPeers(observation, known.unknownPeers, now) };
+  }
+
+  async #transitions(
+    { node, consortium, gateway }: NodeObservation,
+    target: GatewayTarget,
+    { running, headers }: ProcessState,
+  ): Promise<Integrity['transitions']> {
+    const { informers, gateways, log } = this.#deps;
+    const records = consortium?.status?.transitions;
+    const head = gateway?.status?.blockNumber;
+    if (!records || !running || head === undefined) return undefined;
+    const header = async (number: number): Promise<Header> => {
+      if (!headers.has(number)) headers.set(number, await block(gateways, target, hex(number)));
+      return headers.get(number)!;
+    };
+    const rejected = nodesOf(informers, node.spec.consortiumRef.name).flatMap((other) => rejectedBy(other) ?? []);
+    try {
+      return await reportTransitions(records, { transitions: running, head, rejected, header });
+    } catch (error) {
+      log.debug({ err: error }, 'Failed to read the blocks of a transition, will retry');
+      return undefined;
+    }
   }
 
   #stateOf(id: string, process: string): ProcessState {
     const before = this.#known.get(id);
     if (before?.process === process) return before;
-    const known = { process, queriedAt: 0, unknownPeers: before?.unknownPeers ?? new Map() };
+    const known = { process, queriedAt: 0, headers: new Map(), unknownPeers: before?.unknownPeers ?? new Map() };
     this.#known.set(id, known);
     return known;
   }
@@ -73,20 +103,25 @@ export class IntegrityWatch {
   async #compare(
     { node, pod }: NodeObservation,
     target: GatewayTarget,
-  ): Promise<Pick<Integrity, 'differences' | 'configHash'> | undefined> {
+  ): Promise<Pick<ProcessState, 'differences' | 'configHash' | 'running'> | undefined> {
     const name = genesisOf(pod) ?? objectNames.genesis(node.spec.consortiumRef.name);
     const genesis = this.#deps.informers.of(CONFIGMAPS).get({ namespace: node.metadata.namespace, name });
     const declared = parseImportedGenesis(storedGenesis(genesis) ?? '');
     if (declared.kind !== 'genesis') return undefined;
     try {
       const info = (await this.#deps.gateways.consensus(target, 'admin_nodeInfo')) as {
-        protocols?: { eth?: { config?: object } };
+        protocols?: { eth?: { config?: { transitions?: RunningChain['transitions'] | null } } };
       } | null;
       const reported = info?.protocols?.eth?.config;
       if (!reported) return undefined;
       const differences = configurationDifferences(declared.effective.config, reported as never);
       const configHash = genesis?.data?.configHash;
-      return { differences, ...(differences.length === 0 && typeof configHash === 'string' ? { configHash } : {}) };
+      const running = reported.transitions ?? [];
+      return {
+        differences,
+        running,
+        ...(differences.length === 0 && typeof configHash === 'string' ? { configHash } : {}),
+      };
     } catch (error) {
       this.#deps.log.debug({ err: error }, 'Failed to read the chain configuration of a node, will retry');
       return undefined;

@@ -1,9 +1,10 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { describe, expect, it } from 'vitest';
-import { demoConsortium, NOW, nodeStatus } from '../../../test/quorum-node/testing.ts';
+import { demoConsortium, NOW, nodeStatus, observeServing } from '../../../test/quorum-node/testing.ts';
 import { freshBlockLimit } from '../../domain/consensus/block-age.ts';
 import { consensusSettings } from '../../domain/consensus/import-settings.ts';
 import { isFresh } from './health.ts';
+import { verdict } from './status.ts';
 
 function imported(qbft: Record<string, number>): Consortium {
   const consensus = consensusSettings({ qbft });
@@ -40,5 +41,50 @@ describe('the age limit of a fresh block', () => {
     const at = (blockNumber: number) =>
       isFresh({ consortium, gateway: { status: nodeStatus({ blockNumber, blockTime }) } as never });
     expect([at(98), at(99)]).toEqual([false, true]);
+  });
+});
+
+const verdictOf = (...args: Parameters<typeof observeServing>) =>
+  verdict(observeServing(...args), [], { kind: 'none' });
+
+describe('a node that does not import the next block', () => {
+  const stuck = { blockNumber: 99, blockTime: 0, syncing: true, peers: 0 };
+
+  it.each([
+    [true, /block 100\b.* has a transition/],
+    [false, /block 100\b.* lacks a transition/],
+  ])('names the transition at that block, if configured is %s', (configured, message) => {
+    const integrity = { transitions: [{ block: 100, digest: 'd', configured, reached: false }] };
+    expect(verdictOf({ integrity }, stuck)).toMatchObject({
+      reason: 'BlocksRejected',
+      message: expect.stringMatching(message),
+    });
+    expect(verdictOf({ integrity }, { ...stuck, syncing: false }).reason).toBe('NoPeers');
+  });
+
+  it('names any other block once the sync has stalled', () => {
+    expect(verdictOf({}, stuck).reason).toBe('NoPeers');
+    expect(verdictOf({}, { ...stuck, syncStalled: true })).toMatchObject({
+      reason: 'BlocksRejected',
+      message: expect.stringMatching(/block 100\b/),
+    });
+  });
+});
+
+describe('a chain at block 0', () => {
+  const atStart = { blockNumber: 0, blockTime: 0, peers: 0 };
+  const typo = { genesisValidators: ['alpha/alpha-validatr'] };
+
+  it('names the validator that only the genesis lists', () => {
+    expect(verdictOf(typo, atStart)).toMatchObject({
+      reason: 'GenesisValidatorsAbsent',
+      message: expect.stringContaining('alpha/alpha-validatr'),
+    });
+  });
+
+  it('does not advise starting afresh if a node has blocks, or if the other validators are a quorum', () => {
+    expect(verdictOf({ ...typo, hasSealed: true }, atStart).reason).toBe('NoPeers');
+    const others = ['bravo', 'charlie', 'delta'].map((name) => `${name}/${name}-validator`);
+    expect(verdictOf({ genesisValidators: [...typo.genesisValidators, ...others] }, atStart).reason).toBe('NoPeers');
   });
 });

@@ -1,9 +1,11 @@
+import { quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 import { blockAge, freshBlockLimit } from '../../domain/consensus/block-age.ts';
 import { timingInForce } from '../../domain/consensus/timing-in-force.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
 import { gethStartedAt } from '../../domain/rollout/other-nodes.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { NodeObservation } from './observation.ts';
+import { refusalVerdict } from './permissioning.ts';
 
 /** Whether the node has a recent block, which shows that the network seals and the node follows it. */
 export function isFresh(observation: Pick<NodeObservation, 'gateway' | 'consortium'>): boolean {
@@ -15,20 +17,40 @@ export function isFresh(observation: Pick<NodeObservation, 'gateway' | 'consorti
 }
 
 /**
- * Explains why geth imports no blocks when the block period comes from a flag. geth reports `syncing` only after a peer
- * has offered newer blocks, and drops a peer whose blocks are closer together than its own period. Dropped peers may
- * reconnect immediately, so the peer count alone does not reveal this.
+ * Explains why geth does not import the next block. geth reports `syncing` only after a peer has offered newer blocks,
+ * and drops a peer whose block it rejects. Dropped peers may reconnect immediately, so the peer count alone does not
+ * reveal this.
  */
-export function rejectedBlocks(
-  observation: Pick<NodeObservation, 'gateway' | 'consortium' | 'genesis'>,
-): string | undefined {
-  const { gateway, consortium, genesis } = observation;
-  const { syncing, syncStalled, peers, blockNumber } = gateway?.status ?? {};
+export function rejectedBlocks(observation: NodeObservation): string | undefined {
+  const { gateway, consortium, genesis, node, integrity } = observation;
+  const { syncing, syncStalled, peers, blockNumber = 0 } = gateway?.status ?? {};
   if (!consortium || !syncing || (peers !== 0 && !syncStalled) || isFresh(observation)) return undefined;
-  if (!genesis?.effective?.fromFlags.includes('blockPeriodSeconds')) return undefined;
+  const next = blockNumber + 1;
+  const rejects = `geth rejects block ${next}, which its peers offer.`;
+  const reports = (integrity?.transitions ?? node.status?.transitions ?? []).filter(({ block }) => block === next);
+  if (reports.length > 0) {
+    const has = reports.some(({ configured }) => configured) ? 'has' : 'lacks';
+    return `${rejects} This node ${has} a transition at that block. See condition TransitionReady of the Consortium.`;
+  }
   const period = timingInForce(consortium, blockNumber).blockPeriodSeconds;
-  if (period === 1) return undefined;
-  return `Peers offered blocks after block ${blockNumber}, and geth imported none. The genesis sets no block period, so this node requires ${period} seconds between blocks and rejects faster ones with "invalid timestamp". Set spec.geth.blockPeriodSeconds of the Consortium to the --istanbul.blockperiod of the network.`;
+  if (period > 1 && genesis?.effective?.fromFlags.includes('blockPeriodSeconds'))
+    return `Peers offered blocks after block ${blockNumber}, and geth imported none. The genesis sets no block period, so this node requires ${period} seconds between blocks and rejects faster ones with "invalid timestamp". Set spec.geth.blockPeriodSeconds of the Consortium to the --istanbul.blockperiod of the network.`;
+  if (!syncStalled || refusalVerdict(observation)) return undefined;
+  return `Peers offered block ${next}, and geth has not imported it for 30 seconds. geth rejects the block, or has lost those peers. Search its log for "BAD BLOCK".`;
+}
+
+/** Explains a chain that cannot seal block 1, because too many validators of its genesis are no longer declared. */
+export function absentGenesisValidators(observation: NodeObservation): string | undefined {
+  const { consortium, gateway, genesisValidators: listed = [], hasSealed } = observation;
+  if (!consortium || hasSealed || gateway?.status?.blockNumber !== 0) return undefined;
+  const { validators } = consortium.spec;
+  // Validators in other clusters may have a chain that no hosted node has reached yet.
+  if (validators.some(({ address }) => address !== undefined)) return undefined;
+  const absent = listed.filter(
+    (name) => !validators.some(({ organization, node }) => `${organization}/${node}` === name),
+  );
+  if (absent.length === 0 || listed.length - absent.length >= quorumSize(listed.length)) return undefined;
+  return `Block 1 cannot be sealed: the genesis lists ${absent.join(', ')} as ${absent.length === 1 ? 'a validator' : 'validators'}, which spec.validators of the Consortium no longer declares. Editing spec.validators does not change the genesis. Declare and create ${absent.length === 1 ? 'that node' : 'those nodes'}, or start afresh: delete the Consortium, its nodes and its namespaces, and apply them again. That destroys all keys and data in the namespaces (docs/runbooks/GenesisValidatorsAbsent.md).`;
 }
 
 export function expectedPeers(

@@ -33,6 +33,10 @@ export interface NodeObservation {
   readonly genesis?: GenesisReading | undefined;
   /** Whether the Consortium may still replace this imported genesis, or already has. */
   readonly genesisUnconfirmed?: boolean | undefined;
+  /** Names of the validators of block 0, as `organization/node`. Empty for an imported genesis. */
+  readonly genesisValidators?: readonly string[] | undefined;
+  /** Whether any hosted node of the consortium has reported a block after block 0. */
+  readonly hasSealed?: boolean | undefined;
   /** Chain configurations that transitions have replaced, as `<SHA-256>/<configHash>`. */
   readonly earlierConfigurations?: readonly string[] | undefined;
   /** The member directory, without the other nodes that the Consortium bans. */
@@ -56,7 +60,7 @@ export interface NodeObservation {
   readonly peerService?: Service | undefined;
   readonly externalService?: Service | undefined;
   readonly signer?: HsmSigner | undefined;
-  /** Name of the oldest node with this signer, whose volume holds an embedded signer database. */
+  /** Name of the node whose volume holds the signer's embedded database. */
   readonly signerDatabaseNode?: string | undefined;
   readonly tessera?: TesseraNode | undefined;
   /** Default sender key by TesseraNode name, for the Tessera in the spec and the one that the pod still uses. */
@@ -143,6 +147,7 @@ export interface Integrity {
   readonly differences?: readonly string[] | undefined;
   /** Hash of the pod's chain configuration, set only if geth reports the same settings. */
   readonly configHash?: string | undefined;
+  readonly transitions?: QuorumNodeStatus['transitions'];
   /** Number of chain reorganizations since geth started. QBFT blocks are final, so this should be 0. */
   readonly reorganizations?: number | undefined;
   /** Public keys of connected peers that the member directory does not list. */

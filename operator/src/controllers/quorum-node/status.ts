@@ -26,7 +26,7 @@ import {
 import { headline } from '../../runtime/finding.ts';
 import { type Finding, requestedGenesis } from './decide.ts';
 import { externalEndpoint } from './exposure.ts';
-import { expectedPeers, isFresh, proposesNothing, rejectedBlocks } from './health.ts';
+import { absentGenesisValidators, expectedPeers, isFresh, proposesNothing, rejectedBlocks } from './health.ts';
 import { integrityConditions } from './health-integrity.ts';
 import type { NodeObservation } from './observation.ts';
 import {
@@ -134,6 +134,8 @@ function gatewayVerdict(observation: NodeObservation): Verdict | undefined {
     );
   }
   const expected = expectedPeers(observation).length;
+  const absent = absentGenesisValidators(observation);
+  if (absent) return failing(reasons.GenesisValidatorsAbsent, absent);
   const rejected = rejectedBlocks(observation);
   if (rejected) return failing(reasons.BlocksRejected, rejected);
   if (expected > 0 && (status.peers ?? 0) === 0) {
@@ -261,6 +263,7 @@ export function status(
       genesisHash: observed?.genesisHash ?? previous?.genesisHash,
       requestedGenesis: requestedGenesis(observation),
       configHash: configHash(observation),
+      transitions: observation.integrity?.transitions ?? previous?.transitions,
       adoption: adoptionRecord(observation),
       startedAt: (observation.pod && startedAt(observation.pod)) ?? previous?.startedAt,
       lastStop: observation.lastStop ?? previous?.lastStop,

@@ -11,13 +11,19 @@ const ascii = (text: string) => Buffer.from(text).toString('hex');
 
 /** Database key of block 0's canonical hash: 'h', the 8-byte number, 'n'. It stays when blocks move to the freezer. */
 export const HASH_OF_BLOCK_0 = `0x${ascii('h')}${'00'.repeat(8)}${ascii('n')}`;
-const CONFIG_PREFIX = `0x${ascii('ethereum-config-')}`;
+/** Key prefix that, followed by the hash of block 0, gives the chain configuration. */
+export const CONFIG_PREFIX = `0x${ascii('ethereum-config-')}`;
 /** Database key of the head block's hash. */
 export const LAST_BLOCK = `0x${ascii('LastBlock')}`;
 /** Key prefix that, followed by a block hash, gives that block's number. */
 export const NUMBER_PREFIX = `0x${ascii('H')}`;
 
 export const REPORT_LINE_FUNCTION = `say() { printf '%s\\n' "$1" >> "$REPORT"; }`;
+
+/** Decodes hex from the standard input. */
+export const TEXT_FUNCTION = `text() { fold -w 128 | awk '{ for (i = 1; i < length($0); i += 2) printf "%c", (index("0123456789abcdef", substr($0, i, 1)) - 1) * 16 + index("0123456789abcdef", substr($0, i + 1, 1)) - 1 }'; }`;
+/** Prints the transitions of a stored configuration. */
+export const TRANSITIONS_FUNCTION = `transitions() { printf '%s\\n' "$1" | sed -n 's/.*"transitions":\\(.*\\),"isQuorum".*/\\1/p'; }`;
 
 /** A termination message holds 4096 bytes. The other lines of a report take less than 300. */
 const MAX_CONFIG_BYTES = 3700;
@@ -28,7 +34,7 @@ const MAX_CONFIG_BYTES = 3700;
  */
 const REPORT_CONFIG = `
 packed() { printf '%s' "$1" | gzip -9 | base64 | tr -d '\\n'; }
-transitions() { printf '%s\\n' "$1" | sed -n 's/.*"transitions":\\(.*\\),"isQuorum".*/\\1/p'; }
+${TRANSITIONS_FUNCTION}
 if [ "\${#config}" -le ${MAX_CONFIG_BYTES} ]; then
   say "config=$config"
   exit 0
@@ -54,7 +60,7 @@ export const ADOPTION_SCRIPT = `
 set -u
 ${REPORT_LINE_FUNCTION}
 read_key() { geth --datadir "$1" --syncmode light --cache 64 db get "$2" 2> "$SCRATCH/words" | sed -n 's/^key 0x[0-9a-f]*: 0x//p'; }
-text() { fold -w 128 | awk '{ for (i = 1; i < length($0); i += 2) printf "%c", (index("0123456789abcdef", substr($0, i, 1)) - 1) * 16 + index("0123456789abcdef", substr($0, i + 1, 1)) - 1 }'; }
+${TEXT_FUNCTION}
 # A corrected genesis replaces the ConfigMap under the same name, so the mounted file may not be the one that this Job is for.
 if [ -n "\${GENESIS_SHA256-}" ]; then
   case "$GENESIS" in *.gz) gunzip -c "$GENESIS";; *) cat "$GENESIS";; esac | sha256sum | grep -q "^$GENESIS_SHA256 " || exit 1

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { hsmSigner, observe, quorumNode } from '../../../test/quorum-node/testing.ts';
 import { gatewayPlanOf } from '../../controllers/quorum-node/plan.ts';
 import { earlierConfigurations } from './earlier-configurations.ts';
+import { withForks } from './forks.ts';
 
 const configMaps = ['demo-genesis', 'demo-members', 'demo-genesis-b', 'demo-genesis-a'].map(
   (name, day): ConfigMap => ({
@@ -22,6 +23,23 @@ it.each([
   expect(earlierConfigurations('demo', current, configMaps)).toEqual(
     names.map((name) => `${sha256Hex(name)}/hash`).sort(),
   );
+});
+
+it('lists a configuration with a dropped transition after the return to the genesis, and no unrecorded one', () => {
+  const fork = (block: number) => ({
+    block,
+    blockPeriodSeconds: 5,
+    requestTimeoutSeconds: 10,
+    maxRequestTimeoutSeconds: 50,
+  });
+  const [genesis, missed, unrecorded] = [[], [fork(10)], [fork(20)]].map((forks) => withForks('{"config":{}}', forks));
+  const stored = [genesis, missed, unrecorded].map(
+    (one, index): ConfigMap => ({
+      ...configMaps[index === 0 ? 0 : index + 1]!,
+      data: { 'genesis.json': one!.text, configHash: 'hash' },
+    }),
+  );
+  expect(earlierConfigurations('demo', 'demo-genesis', stored, [fork(10)])).toEqual([`${missed!.sha256}/hash`]);
 });
 
 it('ignores the children of a node whose name starts like a configuration', () => {

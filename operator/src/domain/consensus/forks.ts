@@ -1,10 +1,24 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { memoize } from '@quorum-operator/common/base/memoize.ts';
+import { settingDifferences } from '@quorum-operator/common/ethereum/configuration-differences.ts';
 import { canonicalJson, type Json, sha256Hex } from '@quorum-operator/common/ethereum/genesis-json.ts';
 import { isObject, member, number } from '@quorum-operator/common/ethereum/json-members.ts';
 
-/** A transition: settings that apply from a block on, as recorded in the Consortium's status. */
-export type Fork = Omit<NonNullable<NonNullable<Consortium['status']>['transitions']>[number], 'passed'>;
+/** An entry of the Consortium's `status.transitions`. One without `state` is treated as Pending. */
+export type ForkRecord = NonNullable<NonNullable<Consortium['status']>['transitions']>[number];
+
+/** A transition: settings that apply from a block on. */
+export type Fork = Omit<ForkRecord, 'passed' | 'state'>;
+
+/** Whether the transition is left out of the chain configuration that nodes receive. */
+export function isDropped({ state }: Pick<ForkRecord, 'state'>): boolean {
+  return state === 'Withdrawn' || state === 'Missed';
+}
+
+/** Whether it is known if the validators sealed under the transition. */
+export function isDecided({ state }: Pick<ForkRecord, 'state'>): boolean {
+  return state === 'Applied' || state === 'Missed';
+}
 
 /** The genesis.json that nodes receive, including transitions. */
 export interface ChainConfiguration {
@@ -81,6 +95,16 @@ const plain = (value: unknown): Json => JSON.parse(JSON.stringify(value)) as Jso
 
 export function forkKey(fork: Fork): string {
   return canonicalJson({ ...transitionOf(fork) });
+}
+
+/** Distinguishes transitions that have the same block. */
+export function forkDigest(fork: Fork): string {
+  return sha256Hex(forkKey(fork)).slice(0, 12);
+}
+
+/** @param entry a member of `transitions` in the configuration that geth reports */
+export function isFork(entry: Json, fork: Fork): boolean {
+  return settingDifferences({ transitions: [transitionOf(fork)] }, { transitions: [entry] }).length === 0;
 }
 
 export function forkKeys(genesis: string): string[] {

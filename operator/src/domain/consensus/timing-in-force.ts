@@ -1,4 +1,5 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { isDropped } from './forks.ts';
 import type { SettingsFrom } from './import-settings.ts';
 
 interface Timing {
@@ -26,7 +27,7 @@ export function timingInForce(
 ): Timing {
   const steps: Step[] = ofGenesis?.length ? [...ofGenesis] : [{ block: 0, ...spec.consensus }];
   // A transition keeps the settings that it omits.
-  for (const fork of status?.transitions ?? []) steps.push({ ...steps.at(-1)!, ...fork });
+  for (const fork of status?.transitions ?? []) if (!isDropped(fork)) steps.push({ ...steps.at(-1)!, ...fork });
   const times = (step: Step) => timesOf(step, step.algorithm ?? spec.consensus.algorithm);
   if (block !== undefined) return times(steps.findLast((step) => step.block <= block + 1) ?? steps[0]!);
   const passed = status?.transitions?.findLast((fork) => fork.passed)?.block ?? 0;

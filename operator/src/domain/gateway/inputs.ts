@@ -1,4 +1,5 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { EffectiveConfiguration } from '@quorum-operator/common/ethereum/effective-configuration.ts';
@@ -31,6 +32,11 @@ export function readGenesis(configMap: ConfigMap | undefined): GenesisReading | 
   const compressed = configMap!.binaryData?.[COMPRESSED_GENESIS_KEY] !== undefined;
   const { name, uid } = configMap!.metadata;
   return { configMap: name, uid, sha256, configHash, chainId, gasLimit, compressed, effective };
+}
+
+/** Names the validators of block 0, as `organization/node`. Empty if the genesis ConfigMap does not record them. */
+export function readGenesisValidators(configMap: ConfigMap | undefined): string[] {
+  return Object.keys(Object(parseJson(configMap?.data?.['validators.json'] ?? '{}')));
 }
 
 export function readDirectory(configMap: ConfigMap | undefined): MemberDirectory | undefined {

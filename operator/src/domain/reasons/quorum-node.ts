@@ -69,6 +69,8 @@ export const reasons = {
   DoorUnreachable: 'DoorUnreachable',
   NodeUnreachable: 'NodeUnreachable',
   NoPeers: 'NoPeers',
+  /** The chain is at block 0, and too few validators of its genesis are still declared to seal block 1. */
+  GenesisValidatorsAbsent: 'GenesisValidatorsAbsent',
   /** The latest block is too old: the chain has halted, or the node is cut off from it. */
   BlocksStale: 'BlocksStale',
   /** The pod has an outdated template and waits for its turn to restart. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Fork, forkKey, withForks } from '../../../domain/consensus/forks.ts';
-import { decideForks, type ForkInput } from './decide.ts';
+import { decideForks, type ForkInput, forkRecords } from './decide.ts';
 
 const fork = (block: number, blockPeriodSeconds = 3): Fork => ({
   block,
@@ -70,10 +70,28 @@ describe('an accepted transition', () => {
     expect(decide({ declared: [fork(block)], recorded }).refusal).toBeUndefined();
   });
 
-  it('cannot be removed if it is the last, because geth would not start', () => {
-    const { accepted, refusal } = decide({ recorded: [fork(2000)] });
-    expect(accepted).toEqual([fork(2000)]);
-    expect(refusal).toMatch(/only remaining/);
+  it('can be removed if it is the last, and stays on record as Withdrawn', () => {
+    const recorded = [{ ...fork(2000), passed: false }];
+    expect(decide({ recorded })).toEqual({ accepted: [], margin: 130 });
+    expect(forkRecords(recorded, [])).toEqual([{ ...fork(2000), passed: false, state: 'Withdrawn' }]);
+  });
+
+  it('is left out once it is missed, and can then be removed or moved', () => {
+    const recorded = [{ ...fork(900), passed: false, state: 'Missed' as const }];
+    for (const declared of [[fork(900)], []])
+      expect(decide({ declared, recorded })).toEqual({ accepted: [], margin: 130 });
+    expect(decide({ declared: [fork(2000)], recorded })).toEqual({ accepted: [fork(2000)], margin: 130 });
+  });
+
+  it('can be removed or added at a block that no hosted node accepts', () => {
+    const stuck = { rejected: 900 };
+    expect(decide({ ...stuck, recorded: [fork(900)] })).toEqual({ accepted: [], margin: 130 });
+    expect(decide({ ...stuck, declared: [fork(900)] })).toEqual({ accepted: [fork(900)], margin: 130 });
+  });
+
+  it('stays once it has taken effect, however low the reported height is', () => {
+    const recorded = [{ ...fork(2000), passed: true, state: 'Applied' as const }];
+    expect(decide({ recorded })).toMatchObject({ accepted: [fork(2000)], refusal: expect.stringMatching(/2000/) });
   });
 
   it('recovers an unchanged transition from stored configurations when the status is lost', () => {

@@ -1,10 +1,11 @@
-import { type Fork, forkKey, forkOf } from '../../../domain/consensus/forks.ts';
+import { MAX_DROPPED_TRANSITIONS } from '@quorum-operator/common/api/transitions.ts';
+import { type Fork, type ForkRecord, forkKey, forkOf, isDecided, isDropped } from '../../../domain/consensus/forks.ts';
 import { type Network, rollOutBlocks } from '../../../domain/rollout/pace.ts';
 
 export interface ForkInput {
   readonly declared: readonly Fork[];
   /** `status.transitions`. */
-  readonly recorded: readonly Fork[];
+  readonly recorded: readonly (Fork & Partial<ForkRecord>)[];
   /** `forkKey` of each transition in the stored chain configurations. Used when the status is lost. */
   readonly stored: ReadonlySet<string>;
   /** Block numbers of the transitions in the genesis itself. */
@@ -13,6 +14,8 @@ export interface ForkInput {
   readonly initializesOnce?: boolean | undefined;
   /** Estimated current block number. Undefined until a node has reported a block. */
   readonly head?: number | undefined;
+  /** A block that peers offer and that no hosted node has accepted. Its transition can still be changed. */
+  readonly rejected?: number | undefined;
   /** Whether the chain may have blocks that no hosted node has reported, because it was imported or restored. */
   readonly old: boolean;
   readonly network: Network;
@@ -32,22 +35,26 @@ export interface ForkDecision {
  * validates old blocks by the new rules, and some settings of a passed one can be changed silently. So:
  * - a new transition must leave enough time to restart every node;
  * - a near or past transition cannot be changed or removed;
- * - the last transition cannot be removed, because geth would not start.
+ * - a missed transition is left out, whether or not it is still declared.
  */
 export function decideForks(input: ForkInput): ForkDecision {
-  const { declared, ofGenesis, network, head } = input;
+  const { recorded, ofGenesis, network, head } = input;
+  const missed = new Set(recorded.filter(({ state }) => state === 'Missed').map(forkKey));
+  const declared = input.declared.filter((fork) => !missed.has(forkKey(fork)));
   const margin = rollOutBlocks(network);
   const earliest = head === undefined ? (input.old ? undefined : 1) : head + margin + 1;
-  const open = (block: number) => earliest !== undefined && block >= earliest;
-  const inForce = input.recorded.length > 0 ? input.recorded : recoverAccepted(input);
+  const open = (block: number) => block === input.rejected || (earliest !== undefined && block >= earliest);
+  const inForce: ForkInput['recorded'] =
+    recorded.length > 0 ? recorded.filter((fork) => !isDropped(fork)) : recoverAccepted(input);
   const refusals: string[] = [];
 
   const kept = inForce.filter((fork) => {
     const now = declared.find(({ block }) => block === fork.block);
     if (now && forkKey(now) === forkKey(fork)) return true;
-    if (open(fork.block)) return false;
+    if (!fork.passed && open(fork.block)) return false;
+    const why = fork.passed ? 'the validators have sealed under it' : 'there is not enough time to restart every node';
     refusals.push(
-      `The transition at block ${fork.block} can no longer be changed or removed: the chain has passed it, or there is not enough time to restart every node. Restore it as shown in status.transitions.`,
+      `The transition at block ${fork.block} can no longer be changed or removed: ${why}. Restore it as shown in status.transitions.`,
     );
     return true;
   });
@@ -71,12 +78,22 @@ export function decideForks(input: ForkInput): ForkDecision {
     return false;
   });
   const accepted = [...kept, ...added].map(forkOf).sort((a, b) => a.block - b.block);
-  const last = inForce.length > 0 && accepted.length === 0 ? inForce.map(forkOf) : accepted;
-  if (last !== accepted)
-    refusals.push(
-      'The only remaining transition cannot be removed: a node that has had a transition does not start without one.',
-    );
-  return { accepted: last, margin, ...(refusals.length > 0 ? { refusal: refusals.join(' ') } : {}) };
+  return { accepted, margin, ...(refusals.length > 0 ? { refusal: refusals.join(' ') } : {}) };
+}
+
+/**
+ * Builds the next `status.transitions`. A transition that is no longer accepted keeps its record, because nodes may
+ * still have it and even seal under it.
+ */
+export function forkRecords(recorded: readonly ForkRecord[], accepted: readonly Fork[]): ForkRecord[] {
+  const current = accepted.map((fork): ForkRecord => {
+    const before = recorded.find((record) => forkKey(record) === forkKey(fork));
+    return before && isDecided(before) ? before : { ...fork, passed: before?.passed ?? false, state: 'Pending' };
+  });
+  const dropped = recorded
+    .filter((record) => !accepted.some((fork) => forkKey(record) === forkKey(fork)))
+    .map((record): ForkRecord => (isDropped(record) ? record : { ...record, state: 'Withdrawn' }));
+  return [...current, ...dropped.slice(-MAX_DROPPED_TRANSITIONS)].sort((a, b) => a.block - b.block);
 }
 
 /** Recovers the accepted transitions without a status: those that are both declared and stored. */

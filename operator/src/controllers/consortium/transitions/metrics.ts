@@ -1,5 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { Gauge, type Registry } from 'prom-client';
+import { isDropped } from '../../../domain/consensus/forks.ts';
 
 export function transitionMetrics(registry: Registry, consortiums: () => readonly Consortium[]): void {
   const missing: Gauge<'consortium'> = new Gauge({
@@ -23,7 +24,7 @@ export function transitionMetrics(registry: Registry, consortiums: () => readonl
     collect: () => {
       next.reset();
       for (const { metadata, status } of consortiums()) {
-        const coming = status?.transitions?.find(({ passed }) => !passed);
+        const coming = status?.transitions?.find((record) => !record.passed && !isDropped(record));
         if (coming) next.set({ consortium: metadata.name }, coming.block);
       }
     },

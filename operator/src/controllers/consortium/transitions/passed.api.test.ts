@@ -68,6 +68,14 @@ it('a future transition can be removed, moved or changed', async () => {
   }
 });
 
+it('a missed transition can be moved, and removed even if it is the only one', async () => {
+  expect(await writeStatus([{ ...passed, passed: false, state: 'Missed' }])).toBe(200);
+  for (const transitions of [[{ ...passed, block: 7000 }], []]) {
+    const reply = await api.apply(declared(transitions));
+    expect(reply.status, reply.text).toBe(200);
+  }
+});
+
 it('a status that disagrees with the spec can still be written', async () => {
   expect(await writeStatus([{ ...passed, blockPeriodSeconds: 9, passed: true }])).toBe(200);
   expect(await writeStatus([{ ...passed, passed: true }])).toBe(200);

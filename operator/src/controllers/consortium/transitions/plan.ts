@@ -1,12 +1,18 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import { type ChainConfiguration, forkBlocks, withForks } from '../../../domain/consensus/forks.ts';
+import { type ChainConfiguration, type ForkRecord, forkBlocks, withForks } from '../../../domain/consensus/forks.ts';
+import { rejectedBy } from '../../../domain/consensus/rejected-block.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
 import type { KnownGenesis } from '../genesis-source.ts';
 import type { Observation } from '../observation.ts';
 import { configurationName } from './config-map.ts';
-import { decideForks, type ForkDecision } from './decide.ts';
+import { decideForks, type ForkDecision, forkRecords } from './decide.ts';
+import { type ChainEvidence, withOutcomes } from './outcome.ts';
 
 export interface ForkPlan extends ForkDecision {
+  /** The next `status.transitions`. */
+  readonly records: readonly ForkRecord[];
+  /** See `ForkInput.rejected`. */
+  readonly rejected?: number | undefined;
   readonly configuration: ChainConfiguration;
   readonly configMap: string;
   readonly reported?: number | undefined;
@@ -17,9 +23,14 @@ export interface ForkPlan extends ForkDecision {
 export function planForks(observation: Observation, genesis: KnownGenesis): ForkPlan {
   const { consortium, nodes } = observation;
   const { reported, head } = headOf(observation, genesis);
+  const recorded = withOutcomes(consortium.status?.transitions ?? [], evidenceOf(observation, genesis));
+  const rejected = nodes
+    .flatMap(({ quorumNode }) => (quorumNode && rejectedBy(quorumNode)) ?? [])
+    .find((block) => block > (reported ?? 0));
   const decision = decideForks({
     declared: consortium.spec.transitions ?? [],
-    recorded: consortium.status?.transitions ?? [],
+    recorded,
+    rejected,
     stored: new Set(observation.organizations.flatMap(({ storedForks }) => storedForks ?? [])),
     ofGenesis: forkBlocks(genesis.text),
     initializesOnce: genesis.initializesOnce,
@@ -35,7 +46,22 @@ export function planForks(observation: Observation, genesis: KnownGenesis): Fork
   const { name } = consortium.metadata;
   const configuration = withForks(genesis.text, decision.accepted);
   const configMap = decision.accepted.length === 0 ? objectNames.genesis(name) : configurationName(name, configuration);
-  return { ...decision, configuration, configMap, reported, head };
+  const records = forkRecords(recorded, decision.accepted);
+  return { ...decision, records, rejected, configuration, configMap, reported, head };
+}
+
+function evidenceOf({ consortium, nodes }: Observation, genesis: KnownGenesis): ChainEvidence {
+  const { spec } = consortium;
+  return {
+    nodes: nodes.map(({ quorumNode, declared }) => ({
+      validator: quorumNode?.status?.validator ?? declared,
+      reports: quorumNode?.status?.transitions,
+    })),
+    // A Consortium that only hosts members declares no validators. One stands for all of them.
+    remoteValidators: spec.validators.length === 0 ? 1 : spec.validators.filter(({ address }) => address).length,
+    periodBefore: (block, earlier) =>
+      timingInForce({ spec, status: { transitions: [...earlier] } }, block - 1, genesis.consensus).blockPeriodSeconds,
+  };
 }
 
 /** Returns the highest reported block, and the current head estimated at one block per period since each report. */

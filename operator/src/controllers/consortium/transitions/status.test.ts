@@ -2,6 +2,7 @@ import type { ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { consortium, now, observe, quorumNode } from '../../../../test/consortium/testing.ts';
+import { forkDigest } from '../../../domain/consensus/forks.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
 import { getCondition } from '../../../runtime/conditions.ts';
 import { decide } from '../decide.ts';
@@ -24,7 +25,7 @@ beforeAll(async () => {
 function network(
   head: number,
   configHash: (index: number) => string | undefined,
-  { spec = {}, status = undefined as ConsortiumStatus | undefined } = {},
+  { spec = {}, status = undefined as ConsortiumStatus | undefined, reports = false } = {},
 ): Observation {
   const of = consortium({ transitions: [transition], ...spec }, status);
   const base = observe(of);
@@ -45,6 +46,16 @@ function network(
           ...quorumNode(true).status,
           lastBlock: { number: head, time: now.toISOString() },
           configHash: configHash(index),
+          transitions: reports
+            ? [
+                {
+                  block: 2000,
+                  digest: forkDigest(transition),
+                  configured: configHash(index) === target,
+                  reached: head >= 2000,
+                },
+              ]
+            : undefined,
         },
       } as Observation['nodes'][number]['quorumNode'],
     })),
@@ -66,7 +77,7 @@ describe('TransitionReady', () => {
       configMap: expect.stringMatching(/^demo-genesis-[0-9a-f]{12}$/),
       missing: ['demo-charlie/charlie-validator', 'demo-delta/delta-validator'],
     });
-    expect(status.transitions).toEqual([{ ...transition, passed: false }]);
+    expect(status.transitions).toEqual([{ ...transition, passed: false, state: 'Pending' }]);
   });
 
   it('reports True when every node has the new configuration', () => {
@@ -79,12 +90,38 @@ describe('TransitionReady', () => {
   });
 
   it('reports TransitionMissed when the block passes while a node lacks the transition', () => {
-    const past = network(2001, (index) => (index ? target : 'old'), { status: acceptedStatus });
+    const past = network(2001, (index) => (index ? target : 'old'), { status: acceptedStatus, reports: true });
     const { reason, message, status } = transitionState(past);
     expect(reason).toBe('TransitionMissed');
     expect(message).toMatch(/demo-alpha\/alpha-validator\.$/);
-    expect(status.transitions).toEqual([{ ...transition, passed: true }]);
+    expect(status.transitions).toEqual([{ ...transition, passed: true, state: 'Applied' }]);
     expect(getCondition(status.conditions, 'Ready')).toMatchObject({ status: 'False', reason });
+  });
+
+  it('takes a transition that the validators missed out of the chain configuration', () => {
+    const past = network(2001, (index) => (index ? 'old' : target), { status: acceptedStatus, reports: true });
+    const { reason, message, status } = transitionState(past);
+    expect(reason).toBe('TransitionMissed');
+    expect(message).toMatch(/block 2000 .*demo-alpha\/alpha-validator\.$/);
+    expect(status.transitions).toEqual([{ ...transition, passed: false, state: 'Missed' }]);
+    expect(status.chainConfiguration?.configMap).toBe('demo-genesis');
+    expect(timingInForce({ ...past.consortium, status }, 2001).blockPeriodSeconds).toBe(2);
+
+    const removed = { status, spec: { transitions: undefined }, reports: true };
+    expect(transitionState(network(2001, (index) => (index ? 'old' : target), removed))).toMatchObject({
+      reason: 'TransitionUnconfirmed',
+      status: { chainConfiguration: { missing: ['demo-alpha/alpha-validator'] } },
+    });
+    expect(transitionState(network(2001, () => 'old', removed)).value).toBeUndefined();
+  });
+
+  it('does not take the height, or passed without a state, as proof that a transition took effect', () => {
+    for (const passed of [false, true]) {
+      const before = { ...acceptedStatus, transitions: [{ ...transition, passed }] };
+      const { reason, status } = transitionState(network(2001, () => target, { status: before }));
+      expect(reason).toBe('TransitionUnconfirmed');
+      expect(status.transitions).toEqual([{ ...transition, passed, state: 'Pending' }]);
+    }
   });
 
   it('refuses a transition that is too soon and leaves the nodes on the genesis', () => {

@@ -9,6 +9,7 @@ import { watchedCommand } from '../../../domain/workload/pod-template/stall-watc
 import { containerResources, type Environment } from '../../../domain/workload/sizing/resources.ts';
 import { type GethFlagOptions, gethFlags, gethPaths } from './geth-flags.ts';
 import { type PermissionPlan, permissionCommands, permissionVariables } from './permission-files.ts';
+import { transitionGuard } from './transition-guard.ts';
 
 export interface GethPlan extends GethFlagOptions, PermissionPlan {
   readonly image: string;
@@ -97,6 +98,7 @@ export function genesisInit(
       'unset HOME',
       ...firstRun(plan.chainId),
       ...permissionCommands(plan),
+      transitionGuard(HOLD_FOLDER),
     ]),
     args: ['--datadir', gethPaths.data, 'init', genesis],
     env: [...NO_TESSERA, ...permissionVariables(plan)],
@@ -107,7 +109,7 @@ export function genesisInit(
       data(plan),
       { name: 'genesis', mountPath: gethPaths.genesis, readOnly: true },
       tmp,
-      ...(usesTessera ? [{ name: 'peers', mountPath: HOLD_FOLDER, readOnly: true }] : []),
+      { name: 'peers', mountPath: HOLD_FOLDER, readOnly: true },
     ],
   };
 }
