@@ -53,7 +53,7 @@ class Network {
   records: ForkRecord[] = [];
   readonly #nodes: readonly PlainNode[];
   readonly #genesis: string;
-  readonly #stops = new Map<PlainNode, () => Promise<void>>();
+  readonly #stops = new Map<PlainNode, Awaited<ReturnType<typeof runPod>>>();
 
   private constructor(nodes: readonly PlainNode[], algorithm: 'QBFT' | 'IBFT') {
     this.#nodes = nodes;
@@ -86,6 +86,10 @@ class Network {
     const lists = transitionsFile(current, this.records);
     this.#stops.set(node, await runPod(node, { genesis: text, configHash, peers, lists }, {}));
     await reaches(node, 0);
+  }
+
+  async kill(node: PlainNode): Promise<void> {
+    await this.#stops.get(node)?.('SIGKILL');
   }
 
   reports(node: PlainNode) {
@@ -130,6 +134,7 @@ describe.skipIf(!binary)('the pod of a node whose volume has passed a transition
       const { network, validator } = await Network.create();
       await network.restart(validator);
       await reaches(validator, 3);
+      await network.kill(validator);
       const late = fork(2, 1);
       network.records = [{ ...late, passed: false, state: 'Pending' }];
       await network.restart(validator);

@@ -18,7 +18,7 @@ export async function runPod(
   node: PlainNode,
   files: { genesis: string; configHash?: string; nodekey?: string; peers?: string[]; lists?: Record<string, string> },
   change: Partial<GethPlan>,
-): Promise<() => Promise<void>> {
+): Promise<(signal?: NodeJS.Signals) => Promise<void>> {
   const at = (path: string) => join(node.folder, path);
   for (const path of [...Object.values(gethPaths), '/tmp']) mkdirSync(at(path), { recursive: true });
   const [name, content] = change.compressedGenesis
@@ -62,10 +62,10 @@ export async function runPod(
   expect(init.status, init.stderr).toBe(0);
   const geth = spawn('/bin/sh', argumentsOf(gethContainer(plan)), { env, stdio: 'ignore' });
   const ended = once(geth, 'exit');
-  const stop = async () => {
-    geth.kill();
+  const stop = async (signal?: NodeJS.Signals) => {
+    geth.kill(signal);
     await ended;
   };
-  onTestFinished(stop);
+  onTestFinished(() => stop());
   return stop;
 }

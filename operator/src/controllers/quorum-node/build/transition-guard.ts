@@ -24,7 +24,7 @@ export function transitionsFile(
   if (records.length === 0) return {};
   const undecided = records.find((record) => !isDecided(record))?.block ?? Number.MAX_SAFE_INTEGER;
   const known = [...(genesis?.effective?.config.transitions ?? []), ...records].map(({ block }) => block);
-  return { [TRANSITIONS_FILE]: `${[genesis?.configHash ?? 'unknown', undecided, ...known].join(' ')}\n` };
+  return { [TRANSITIONS_FILE]: `${[genesis?.configHash ?? 'unknown', undecided, ...new Set(known)].join(' ')}\n` };
 }
 
 /**
