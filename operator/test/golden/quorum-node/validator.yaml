@@ -475,7 +475,34 @@ spec:
           command:
             - /bin/sh
             - -c
-            - ulimit -c 0 && echo 0 > /proc/self/coredump_filter && ln -sfn /config/peers/static-nodes.json /data/static-nodes.json && ln -sfn /config/peers/permissioned-nodes.json /data/permissioned-nodes.json && unset HOME && { [ -d /data/geth/chaindata ] || { mkdir -p /data/geth && touch /data/geth/first-run-due; }; } && { [ ! -e /data/geth/first-run-due ] || { geth "$@" && { geth --datadir /data --networkid 83210 --nodiscover --maxpeers 0 --port 0 --ipcdisable --gcmode archive --cache 16 --verbosity 1 --exec 'istanbul.getValidators()' console; rm /data/geth/first-run-due; }; }; } && exec geth "$@"
+            - |-
+              ulimit -c 0 && echo 0 > /proc/self/coredump_filter && ln -sfn /config/peers/static-nodes.json /data/static-nodes.json && ln -sfn /config/peers/permissioned-nodes.json /data/permissioned-nodes.json && unset HOME && { [ -d /data/geth/chaindata ] || { mkdir -p /data/geth && touch /data/geth/first-run-due; }; } && { [ ! -e /data/geth/first-run-due ] || { geth "$@" && { geth --datadir /data --networkid 83210 --nodiscover --maxpeers 0 --port 0 --ipcdisable --gcmode archive --cache 16 --verbosity 1 --exec 'istanbul.getValidators()' console; rm /data/geth/first-run-due; }; }; } && if [ -e /config/hold/transitions ]; then
+              read -r current undecided known < /config/hold/transitions
+              get() { geth --datadir /data --cache 16 --verbosity 1 db get "$1" | sed -n 's/^key 0x[0-9a-f]*: 0x//p'; }
+              text() { fold -w 128 | awk '{ for (i = 1; i < length($0); i += 2) printf "%c", (index("0123456789abcdef", substr($0, i, 1)) - 1) * 16 + index("0123456789abcdef", substr($0, i + 1, 1)) - 1 }'; }
+              transitions() { printf '%s\n' "$1" | sed -n 's/.*"transitions":\(.*\),"isQuorum".*/\1/p'; }
+              head=$(get "0x48$(get 0x4c617374426c6f636b)")
+              [ -n "$head" ] || { echo 'Fatal: cannot read the height of the chain data' >&2; exit 1; }
+              head=$(printf %d "0x$head")
+              key=0x657468657265756d2d636f6e6669672d$(get 0x6800000000000000006e)
+              stored=$(get "$key" | text)
+              if [ "$head" -gt 0 ] && [ -n "$stored" ]; then
+                if [ "$head" -ge "$undecided" ] || [ "$(cat /config/genesis/configHash)" != "$current" ]; then
+                  echo "Keeping the stored transitions at block $head"
+                  exit 0
+                fi
+                if geth "$@" 2>&1 | grep -q 'mismatching .*transitions'; then
+                  for block in $(transitions "$stored" | grep -o '"block":[0-9]*' | cut -d : -f 2); do
+                    case " $known " in *" $block "*) ;; *)
+                      echo "Fatal: the chain data has a transition at block $block that the Consortium lacks" >&2
+                      exit 1
+                    esac
+                  done
+                  echo "Replacing the stored transitions at block $head"
+                  geth --datadir /data --cache 16 --verbosity 1 db delete "$key"
+                fi
+              fi
+              fi && exec geth "$@"
             - geth
           args:
             - --datadir
@@ -511,6 +538,9 @@ spec:
               readOnly: true
             - name: geth-tmp
               mountPath: /tmp
+            - name: peers
+              mountPath: /config/hold
+              readOnly: true
       containers:
         - name: geth
           image: quorum-operator.local/quorum:1
