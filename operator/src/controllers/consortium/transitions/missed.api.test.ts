@@ -30,10 +30,10 @@ const transition = { block: 5000, blockPeriodSeconds: 5, requestTimeoutSeconds: 
 
 /** The gateway of a geth that runs without transitions. */
 class Gateways extends SealingGateways {
-  head = 1000;
+  head = 0;
 
   override async status(target: GatewayTarget): Promise<NodeStatus> {
-    return { ...(await super.status(target)), blockNumber: this.head };
+    return { ...(await super.status(target)), blockNumber: this.head, ...(this.head === 0 && { blockTime: 1 }) };
   }
 
   override async consensus(target: GatewayTarget, method: ConsensusMethod, params?: readonly unknown[]) {
@@ -72,7 +72,22 @@ afterAll(async () => {
   await client.close();
 });
 
+// These tests depend on their order: the chain grows.
+it('at block 0, a node names the validator that only the genesis lists', async () => {
+  const declareValidator = (node: string) =>
+    client.patch(CONSORTIUMS, { name }, { spec: { validators: [{ organization: 'alpha', node }] } });
+  const ready = async () => getCondition((await get(QUORUMNODES, VALIDATOR))?.status?.conditions, 'Ready');
+  await declareValidator('corrected');
+  await expect
+    .poll(ready, POLL)
+    .toMatchObject({ reason: 'GenesisValidatorsAbsent', message: expect.stringContaining(`alpha/${VALIDATOR}`) });
+  await declareValidator(VALIDATOR);
+  await expect.poll(async () => (await ready())?.reason, POLL).not.toBe('GenesisValidatorsAbsent');
+});
+
 it('a transition that was refused as too soon can be reverted', async () => {
+  gateways.head = 1000;
+  await expect.poll(async () => (await get(QUORUMNODES, VALIDATOR))?.status?.lastBlock?.number, POLL).toBe(1000);
   await declare([{ ...transition, block: 1001 }]);
   await expect.poll(reason, POLL).toBe('TransitionRefused');
   await declare(null);
