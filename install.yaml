@@ -1012,7 +1012,7 @@ spec:
                       minimum: 0
                       maximum: 86400
                 transitions:
-                  description: Changes to consensus settings, each effective from a future block. A rollout applies them to one node at a time. Condition TransitionReady reports who does not have them yet. A transition cannot be changed or removed after its block.
+                  description: Changes to consensus settings, each effective from a future block. A rollout applies them to one node at a time. Condition TransitionReady reports who does not have them yet. A transition cannot be changed or removed once the validators have sealed under it.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: map
@@ -1744,8 +1744,6 @@ spec:
                   message: "transitions require QBFT or IBFT: remove them from a Raft network"
                 - rule: "!has(self.transitions) || self.transitions.all(t, !has(t.confirmedBy) || t.confirmedBy.all(c, self.organizations.exists(o, o.name == c && !o.hosted)))"
                   message: "transitions[].confirmedBy must name remote organizations: the operator checks the nodes of hosted organizations itself"
-                - rule: "!has(oldSelf.transitions) || oldSelf.transitions.size() == 0 || (has(self.transitions) && self.transitions.size() > 0)"
-                  message: "transitions cannot become empty: a node that had a transition does not start without one. To cancel a future transition, give it the current settings"
                 - rule: has(self.genesis.__import__) || self.validators.size() > 0
                   message: "validators must list the validators of a new network: only an imported network may omit them"
                 - rule: self.validators.size() > 0 || oldSelf.validators.all(v, !has(v.node))
@@ -2096,9 +2094,9 @@ spec:
                       minLength: 1
                       maxLength: 64
                 transitions:
-                  description: The transitions in the nodes' chain configuration.
+                  description: The accepted transitions. Those that are not Withdrawn or Missed are in the nodes' chain configuration.
                   type: array
-                  maxItems: 32
+                  maxItems: 64
                   x-kubernetes-list-type: atomic
                   items:
                     type: object
@@ -2151,8 +2149,16 @@ spec:
                         enum:
                           - QBFT
                       passed:
-                        description: Whether the chain has reached the block. The transition is then immutable.
+                        description: Whether the transition has taken effect. It is then immutable.
                         type: boolean
+                      state:
+                        description: "Pending: the nodes get the transition. Withdrawn: it was removed from the spec before its block. Both become Applied if the validators seal the block under the transition, and Missed if they do not."
+                        type: string
+                        enum:
+                          - Pending
+                          - Applied
+                          - Withdrawn
+                          - Missed
                 chainConfiguration:
                   description: The current chain configuration, and the nodes and organizations that do not use it yet.
                   type: object
@@ -2304,7 +2310,7 @@ spec:
             - rule: self.spec.validators.all(entry, !has(entry.node) || entry.node.matches('^[a-z]') && !(entry.node in ['default-deny', 'allow-dns', 'allow-monitoring']) || oldSelf.spec.validators.exists(old, has(old.node) && old.node == entry.node))
               message: "spec.validators[].node must start with a letter and be none of default-deny, allow-dns, allow-monitoring: it is also the name of a Service and a NetworkPolicy"
             - rule: (has(self.spec.transitions) == has(oldSelf.spec.transitions) && (!has(self.spec.transitions) || self.spec.transitions == oldSelf.spec.transitions)) || !has(oldSelf.status) || !has(oldSelf.status.transitions) || oldSelf.status.transitions.all(t, !t.passed || (has(self.spec.transitions) && self.spec.transitions.exists(s, s.block == t.block && s.blockPeriodSeconds == t.blockPeriodSeconds && s.requestTimeoutSeconds == t.requestTimeoutSeconds && s.maxRequestTimeoutSeconds == t.maxRequestTimeoutSeconds && has(s.emptyBlockPeriodSeconds) == has(t.emptyBlockPeriodSeconds) && (!has(s.emptyBlockPeriodSeconds) || s.emptyBlockPeriodSeconds == t.emptyBlockPeriodSeconds) && has(s.epochLength) == has(t.epochLength) && (!has(s.epochLength) || s.epochLength == t.epochLength) && has(s.algorithm) == has(t.algorithm) && (!has(s.algorithm) || s.algorithm == t.algorithm))))
-              message: "transitions whose block has passed cannot be changed or removed: existing blocks depend on them. Restore the entries from status.transitions, and add a new entry for a future block"
+              message: "transitions that have taken effect cannot be changed or removed: existing blocks depend on them. Restore the entries with passed: true from status.transitions, and add a new entry for a future block"
             - rule: self.spec.chainId == oldSelf.spec.chainId || (has(self.spec.genesis.__import__) && has(oldSelf.spec.genesis.__import__) && (!has(oldSelf.status) || !has(oldSelf.status.genesis) || (!has(oldSelf.status.genesis.inUse) && !has(oldSelf.status.genesis.hash))))
               message: "chainId cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. A recreated Consortium keeps the stored genesis. For a new, empty chain, create a Consortium with another name and other namespaces"
               reason: FieldValueForbidden
@@ -7536,6 +7542,48 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 128
+                transitions:
+                  description: What geth last reported for each entry of the Consortium's status.transitions.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - block
+                      - digest
+                      - configured
+                      - reached
+                    properties:
+                      block:
+                        description: Block of the transition.
+                        type: integer
+                        format: int64
+                        minimum: 1
+                        maximum: 9007199254740991
+                      digest:
+                        description: Digest of its settings.
+                        type: string
+                        minLength: 1
+                        maxLength: 64
+                      configured:
+                        description: Whether the running geth has the transition.
+                        type: boolean
+                      reached:
+                        description: Whether the node has the block.
+                        type: boolean
+                      shortestPeriodSeconds:
+                        description: Shortest time between blocks, in a sample of the blocks that the transition would apply to.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      algorithm:
+                        description: Format of the block's header. Reported only for a transition that switches the algorithm.
+                        type: string
+                        enum:
+                          - IBFT
+                          - QBFT
                 rollout:
                   description: Rollout of the latest configuration.
                   type: object

@@ -1497,6 +1497,48 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 128
+                transitions:
+                  description: What geth last reported for each entry of the Consortium's status.transitions.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - block
+                      - digest
+                      - configured
+                      - reached
+                    properties:
+                      block:
+                        description: Block of the transition.
+                        type: integer
+                        format: int64
+                        minimum: 1
+                        maximum: 9007199254740991
+                      digest:
+                        description: Digest of its settings.
+                        type: string
+                        minLength: 1
+                        maxLength: 64
+                      configured:
+                        description: Whether the running geth has the transition.
+                        type: boolean
+                      reached:
+                        description: Whether the node has the block.
+                        type: boolean
+                      shortestPeriodSeconds:
+                        description: Shortest time between blocks, in a sample of the blocks that the transition would apply to.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      algorithm:
+                        description: Format of the block's header. Reported only for a transition that switches the algorithm.
+                        type: string
+                        enum:
+                          - IBFT
+                          - QBFT
                 rollout:
                   description: Rollout of the latest configuration.
                   type: object
