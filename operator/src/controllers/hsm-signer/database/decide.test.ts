@@ -44,7 +44,7 @@ function given({
   const metadata = {
     name: 'alpha-signer-token',
     labels: { [labels.instance]: 'alpha-signer', [labels.component]: 'signer-token' },
-    annotations: record ? { [DATABASE_ANNOTATION]: JSON.stringify(record) } : {},
+    annotations: { [DATABASE_ANNOTATION]: JSON.stringify(record) },
   };
   return observation({
     signer: { ...resource, metadata: { ...resource.metadata, annotations } },
