@@ -769,7 +769,7 @@ spec:
                   default: Production
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "environment cannot be changed: create a new resource for another environment"
+                      message: "environment cannot be changed: create a new resource for another environment. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 chainId:
                   description: Chain ID of the network. Signatures of public transactions include it.
@@ -2419,7 +2419,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium"
+                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 organization:
                   description: The organization that owns this resource. The Consortium must list it as hosted in this namespace.
@@ -2429,7 +2429,7 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "organization cannot be changed: create the resource in the other organization's namespace"
+                      message: "organization cannot be changed: create the resource in the other organization's namespace. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 environment:
                   description: Production (default) or Development. Must match the Consortium. Development allows settings that are unsafe in production; the checklist reports them as Fail, marked as relaxed.
@@ -2440,7 +2440,7 @@ spec:
                   default: Production
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "environment cannot be changed: create a new resource for another environment"
+                      message: "environment cannot be changed: create a new resource for another environment. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 module:
                   description: The PKCS#11 module.
@@ -3585,11 +3585,11 @@ spec:
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               x-kubernetes-validations:
                                 - rule: self == oldSelf
-                                  message: "storageClassName cannot be changed: a volume keeps its storage class; create a new resource"
+                                  message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                                   reason: FieldValueForbidden
                           x-kubernetes-validations:
                             - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                              message: "storageClassName can be neither added nor removed: a volume keeps its storage class; create a new resource"
+                              message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                               reason: FieldValueForbidden
                     postgres:
                       description: An existing Postgres server. Connections use TLS with verify-full.
@@ -5145,7 +5145,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium"
+                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 organization:
                   description: The organization that owns this resource. The Consortium must list it as hosted in this namespace.
@@ -5155,7 +5155,7 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "organization cannot be changed: create the resource in the other organization's namespace"
+                      message: "organization cannot be changed: create the resource in the other organization's namespace. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 environment:
                   description: Production (default) or Development. Must match the Consortium. Development allows settings that are unsafe in production; the checklist reports them as Fail, marked as relaxed.
@@ -5166,7 +5166,7 @@ spec:
                   default: Production
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "environment cannot be changed: create a new resource for another environment"
+                      message: "environment cannot be changed: create a new resource for another environment. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 schedule:
                   description: Cron schedule with five fields, in UTC. If omitted, one backup is taken, and further backups only on request.
@@ -6128,7 +6128,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium"
+                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 organization:
                   description: The organization that owns this resource. The Consortium must list it as hosted in this namespace.
@@ -6138,7 +6138,7 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "organization cannot be changed: create the resource in the other organization's namespace"
+                      message: "organization cannot be changed: create the resource in the other organization's namespace. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 environment:
                   description: Production (default) or Development. Must match the Consortium. Development allows settings that are unsafe in production; the checklist reports them as Fail, marked as relaxed.
@@ -6149,7 +6149,7 @@ spec:
                   default: Production
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "environment cannot be changed: create a new resource for another environment"
+                      message: "environment cannot be changed: create a new resource for another environment. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 role:
                   description: A Validator seals blocks and cannot use Tessera. A Member serves applications.
@@ -6755,11 +6755,11 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "storageClassName cannot be changed: a volume keeps its storage class; create a new resource"
+                          message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                           reason: FieldValueForbidden
                   x-kubernetes-validations:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; create a new resource"
+                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 adopt:
                   description: Adopts the chain data of an existing node. The operator verifies that the data belongs to this network before anything writes to it. The node key goes into Secret <name>-nodekey.
@@ -7823,7 +7823,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium"
+                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 organization:
                   description: The organization that owns this resource. The Consortium must list it as hosted in this namespace.
@@ -7833,7 +7833,7 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "organization cannot be changed: create the resource in the other organization's namespace"
+                      message: "organization cannot be changed: create the resource in the other organization's namespace. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 environment:
                   description: Production (default) or Development. Must match the Consortium. Development allows settings that are unsafe in production; the checklist reports them as Fail, marked as relaxed.
@@ -7844,7 +7844,7 @@ spec:
                   default: Production
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "environment cannot be changed: create a new resource for another environment"
+                      message: "environment cannot be changed: create a new resource for another environment. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 image:
                   description: Image of Tessera, by digest. Optional in Development only.
@@ -8381,7 +8381,7 @@ spec:
                     - rule: "[has(self.embedded), has(self.postgres), has(self.clusterRef)].filter(kind, kind).size() == 1"
                       message: must have exactly one of embedded, postgres and clusterRef
                     - rule: has(self.embedded) == has(oldSelf.embedded)
-                      message: "embedded can be neither added nor removed: a different database would not contain the existing payloads. Create a new TesseraNode"
+                      message: "embedded can be neither added nor removed: a different database would not contain the existing payloads. Create a new TesseraNode, and keep this one while you need its payloads"
                       reason: FieldValueForbidden
                 exposure:
                   description: Exposes this transaction manager to peers outside the cluster. Only the CIDR ranges of the Consortium's remote organizations may connect.
@@ -8470,11 +8470,11 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "storageClassName cannot be changed: a volume keeps its storage class; create a new resource"
+                          message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                           reason: FieldValueForbidden
                   x-kubernetes-validations:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; create a new resource"
+                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 segment:
                   description: "Where this TesseraNode is created. Shared (default) is the organization's namespace. Namespace is <namespace>-tessera, which requires transactionManagers: Namespace in the Consortium."

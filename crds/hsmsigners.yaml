@@ -83,7 +83,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium"
+                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 organization:
                   description: The organization that owns this resource. The Consortium must list it as hosted in this namespace.
@@ -93,7 +93,7 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "organization cannot be changed: create the resource in the other organization's namespace"
+                      message: "organization cannot be changed: create the resource in the other organization's namespace. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 environment:
                   description: Production (default) or Development. Must match the Consortium. Development allows settings that are unsafe in production; the checklist reports them as Fail, marked as relaxed.
@@ -104,7 +104,7 @@ spec:
                   default: Production
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "environment cannot be changed: create a new resource for another environment"
+                      message: "environment cannot be changed: create a new resource for another environment. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 module:
                   description: The PKCS#11 module.
@@ -1249,11 +1249,11 @@ spec:
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               x-kubernetes-validations:
                                 - rule: self == oldSelf
-                                  message: "storageClassName cannot be changed: a volume keeps its storage class; create a new resource"
+                                  message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                                   reason: FieldValueForbidden
                           x-kubernetes-validations:
                             - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                              message: "storageClassName can be neither added nor removed: a volume keeps its storage class; create a new resource"
+                              message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                               reason: FieldValueForbidden
                     postgres:
                       description: An existing Postgres server. Connections use TLS with verify-full.

@@ -93,7 +93,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium"
+                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 organization:
                   description: The organization that owns this resource. The Consortium must list it as hosted in this namespace.
@@ -103,7 +103,7 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "organization cannot be changed: create the resource in the other organization's namespace"
+                      message: "organization cannot be changed: create the resource in the other organization's namespace. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 environment:
                   description: Production (default) or Development. Must match the Consortium. Development allows settings that are unsafe in production; the checklist reports them as Fail, marked as relaxed.
@@ -114,7 +114,7 @@ spec:
                   default: Production
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "environment cannot be changed: create a new resource for another environment"
+                      message: "environment cannot be changed: create a new resource for another environment. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 schedule:
                   description: Cron schedule with five fields, in UTC. If omitted, one backup is taken, and further backups only on request.

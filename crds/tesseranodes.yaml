@@ -85,7 +85,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium"
+                      message: "consortiumRef cannot be changed: delete this resource and create it in the other consortium. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 organization:
                   description: The organization that owns this resource. The Consortium must list it as hosted in this namespace.
@@ -95,7 +95,7 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "organization cannot be changed: create the resource in the other organization's namespace"
+                      message: "organization cannot be changed: create the resource in the other organization's namespace. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 environment:
                   description: Production (default) or Development. Must match the Consortium. Development allows settings that are unsafe in production; the checklist reports them as Fail, marked as relaxed.
@@ -106,7 +106,7 @@ spec:
                   default: Production
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "environment cannot be changed: create a new resource for another environment"
+                      message: "environment cannot be changed: create a new resource for another environment. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 image:
                   description: Image of Tessera, by digest. Optional in Development only.
@@ -643,7 +643,7 @@ spec:
                     - rule: "[has(self.embedded), has(self.postgres), has(self.clusterRef)].filter(kind, kind).size() == 1"
                       message: must have exactly one of embedded, postgres and clusterRef
                     - rule: has(self.embedded) == has(oldSelf.embedded)
-                      message: "embedded can be neither added nor removed: a different database would not contain the existing payloads. Create a new TesseraNode"
+                      message: "embedded can be neither added nor removed: a different database would not contain the existing payloads. Create a new TesseraNode, and keep this one while you need its payloads"
                       reason: FieldValueForbidden
                 exposure:
                   description: Exposes this transaction manager to peers outside the cluster. Only the CIDR ranges of the Consortium's remote organizations may connect.
@@ -732,11 +732,11 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "storageClassName cannot be changed: a volume keeps its storage class; create a new resource"
+                          message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                           reason: FieldValueForbidden
                   x-kubernetes-validations:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; create a new resource"
+                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 segment:
                   description: "Where this TesseraNode is created. Shared (default) is the organization's namespace. Namespace is <namespace>-tessera, which requires transactionManagers: Namespace in the Consortium."

@@ -75,7 +75,7 @@ serviceAccount:
 crds:
   # Install and upgrade the CustomResourceDefinitions with the chart.
   enabled: true
-  # Keep the CRDs on uninstall. Deleting a CRD deletes all resources of its kind.
+  # Keep the CRDs on uninstall. Deleting a CRD deletes all resources of its kind, and with deletionPolicy Delete their data.
   keep: true
 
 statusReaders:

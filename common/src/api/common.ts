@@ -38,6 +38,10 @@ export function rules<S extends z.ZodType>(schema: S, ...list: Rule<z.output<S>>
   return checked.meta({ 'x-kubernetes-validations': [...known, ...validations] }) as S;
 }
 
+/** Ends a remedy that recreates a resource. */
+export const BEFORE_RECREATING =
+  'Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md';
+
 /** Forbids changing a value. The arguments name the field and the remedy. */
 export function immutable<T>(field: string, remedy: string): Rule<T> {
   return { rule: 'self == oldSelf', message: `${field} cannot be changed: ${remedy}`, reason: 'FieldValueForbidden' };
@@ -146,7 +150,7 @@ export const date = text(10, 10).regex(/^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0
 
 export const environmentSchema = rules(
   z.enum(['Production', 'Development']),
-  immutable('environment', 'create a new resource for another environment'),
+  immutable('environment', `create a new resource for another environment. ${BEFORE_RECREATING}`),
 ).default('Production');
 
 export const image = text(512).regex(/^[a-z0-9][-a-zA-Z0-9._/:]*(@sha256:[0-9a-f]{64})?$/);
@@ -183,11 +187,11 @@ export const localRef = z.strictObject({ name: objectName.describe('Name of the 
 export const membership = {
   consortiumRef: rules(
     z.strictObject({ name: dnsLabel(CONSORTIUM_NAME_LENGTH).describe('Name of the Consortium.') }),
-    immutable('consortiumRef', 'delete this resource and create it in the other consortium'),
+    immutable('consortiumRef', `delete this resource and create it in the other consortium. ${BEFORE_RECREATING}`),
   ).describe('The Consortium that this resource belongs to.'),
   organization: rules(
     dnsLabel(ORGANIZATION_NAME_LENGTH),
-    immutable('organization', "create the resource in the other organization's namespace"),
+    immutable('organization', `create the resource in the other organization's namespace. ${BEFORE_RECREATING}`),
   ).describe('The organization that owns this resource. The Consortium must list it as hosted in this namespace.'),
   environment: environmentSchema.describe(
     'Production (default) or Development. Must match the Consortium. Development allows settings that are unsafe in production; the checklist reports them as Fail, marked as relaxed.',

@@ -1,8 +1,10 @@
 import { z } from 'zod';
 import { parseQuantity } from '../kube/quantity.ts';
-import { immutable, neverAddedOrRemoved, objectName, type Rule, rules, text } from './common.ts';
+import { BEFORE_RECREATING, immutable, neverAddedOrRemoved, objectName, type Rule, rules, text } from './common.ts';
 import type { ObjectRule } from './definition.ts';
 import { celQuantity, quantity } from './quantity.ts';
+
+const SAME_CLASS = `a volume keeps its storage class; a resource with another name starts with a new, empty one. ${BEFORE_RECREATING}`;
 
 export function storage(size: string) {
   return rules(
@@ -12,14 +14,11 @@ export function storage(size: string) {
         .describe(
           'Size of the volume, as a Kubernetes quantity such as 10Gi. It can be increased. It can be decreased only to withdraw an increase that the cluster refused.',
         ),
-      storageClassName: rules(
-        objectName,
-        immutable('storageClassName', 'a volume keeps its storage class; create a new resource'),
-      )
+      storageClassName: rules(objectName, immutable('storageClassName', SAME_CLASS))
         .optional()
         .describe("StorageClass of the volume. Defaults to the cluster's default StorageClass."),
     }),
-    neverAddedOrRemoved('storageClassName', 'a volume keeps its storage class; create a new resource'),
+    neverAddedOrRemoved('storageClassName', SAME_CLASS),
   )
     .prefault({})
     .describe('The volume that holds the data.');

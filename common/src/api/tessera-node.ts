@@ -118,7 +118,7 @@ const database = rules(
   },
   neverAddedOrRemoved(
     'embedded',
-    'a different database would not contain the existing payloads. Create a new TesseraNode',
+    'a different database would not contain the existing payloads. Create a new TesseraNode, and keep this one while you need its payloads',
   ),
 ).describe('Database for private payloads.');
 

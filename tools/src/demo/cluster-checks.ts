@@ -18,7 +18,7 @@ export async function requireKubernetesVersion(cluster: Target): Promise<void> {
   const remedy =
     cluster.kind === 'given'
       ? 'Upgrade it, or use another cluster.'
-      : 'Remove it with --down, unset QUORUM_KIND_NODE_IMAGE, and run the demo again.';
+      : 'Remove it and its chain with --down, unset QUORUM_KIND_NODE_IMAGE, and run the demo again.';
   throw new Error(
     `the cluster runs Kubernetes ${gitVersion}, but 1.${minorOf(kubeVersion)} or newer is required. ${remedy}`,
   );
@@ -32,7 +32,7 @@ export async function whyPoliciesAreNotEnforced(cluster: Target): Promise<string
   const logs = ['logs', '--namespace=kube-system', '--selector=app=kindnet', '--tail=2000'];
   const { stdout } = await cluster.kubectl(logs, { allowFailure: true });
   const cause = QUEUE_REJECTED.test(stdout)
-    ? 'kindnet cannot load its rules, because the kernel lacks CONFIG_NFT_QUEUE. Update the kernel (on WSL 2: wsl --update), and recreate the cluster.'
+    ? 'kindnet cannot load its rules, because the kernel lacks CONFIG_NFT_QUEUE. Update the kernel (on WSL 2: wsl --update), and recreate the cluster, which deletes its chain and keys.'
     : 'Check that its network plugin supports them, and read the log of the plugin. See docs/platforms.md and docs/kind.md.';
   return `This cluster does not enforce NetworkPolicies, so the network runs but is not isolated. ${cause}`;
 }

@@ -105,7 +105,7 @@ function noticeOf(name: PartName, part: Part): string[] {
       return [`${title} is a stand-in. ${STAND_INS[name]}`];
     case 'kept':
       return [
-        `${title} stays ${isStandIn(part) ? 'a stand-in' : 'real'}, as in the running demo: ${part.image}. To change it, remove the demo with --down.`,
+        `${title} stays ${isStandIn(part) ? 'a stand-in' : 'real'}, as in the running demo: ${part.image}. To change it, remove the demo and its chain with --down.`,
       ];
     case 'official':
       return [

@@ -87,7 +87,7 @@ spec:
                   default: Production
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "environment cannot be changed: create a new resource for another environment"
+                      message: "environment cannot be changed: create a new resource for another environment. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 chainId:
                   description: Chain ID of the network. Signatures of public transactions include it.

@@ -119,7 +119,7 @@ function blocked(
       return {
         kind: 'stalled',
         reason: reasons.RemovalNeedsConfirmation,
-        message: `The validator is not voted out: ${LAST_VALIDATOR}. ${keep} To replace it, add another validator. To remove the network, delete the Consortium.`,
+        message: `The validator is not voted out: ${LAST_VALIDATOR}. ${keep} To replace it, add another validator. To remove the network, delete the Consortium: with deletionPolicy Delete, that destroys this node's key and chain data at once.`,
       };
     case 'other-removal':
       return {
@@ -137,7 +137,7 @@ function blocked(
       return {
         kind: 'stalled',
         reason: reasons.RemovalNeedsConfirmation,
-        message: `Only ${left} of ${ballot.set.length} validators would remain, and a network with fewer than ${SMALLEST_TOLERANT_SET} tolerates no failure. ${keep} Otherwise add a validator first, or confirm the removal: ${annotate(name)}`,
+        message: `Only ${left} of ${ballot.set.length} validators would remain, and a network with fewer than ${SMALLEST_TOLERANT_SET} tolerates no failure. ${keep} Otherwise add a validator first, or confirm the removal, after which deletionPolicy Delete destroys the node's volumes: ${annotate(name)}`,
       };
   }
 }

@@ -1,3 +1,4 @@
+import { BEFORE_RECREATING } from '@quorum-operator/common/api/common.ts';
 import type { ConsortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import { permissionsInForce } from '@quorum-operator/common/api/permissioning.ts';
 import { parseJson } from '@quorum-operator/common/base/json.ts';
@@ -48,7 +49,7 @@ export function evaluateAdoption(report: DataReport, genesis: string): AdoptionV
       );
     case 'empty':
       return refused(
-        `The volume has no geth/chaindata directory${detail}. Set spec.adopt.path to the directory that was geth's --datadir, or remove spec.adopt to start with an empty volume.`,
+        `The volume has no geth/chaindata directory${detail}. spec.adopt is immutable, so recreate the QuorumNode with spec.adopt.path set to geth's --datadir, or without spec.adopt to sync from peers. ${BEFORE_RECREATING}.`,
       );
     case 'unreadable':
       return refused(

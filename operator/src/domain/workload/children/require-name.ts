@@ -18,7 +18,7 @@ import {
   keyString,
   type ResourceType,
 } from '@quorum-operator/common/kube/types.ts';
-import { controllerOf, NameConflictError } from '../../../runtime/ownership.ts';
+import { controllerOf, NAME_CONFLICT_LOSS, NameConflictError } from '../../../runtime/ownership.ts';
 import type { ControllerDeps } from '../../deps.ts';
 import { podName } from '../pod-status/pod.ts';
 import { followNamespace } from './follow.ts';
@@ -42,8 +42,8 @@ export async function requireName(deps: NameDeps, resource: Resource): Promise<v
   const remedy = `Create this ${resource.kind} with another name`;
   throw new NameConflictError(
     rival || !holder.object
-      ? `Service ${namespace}/${name} is needed by ${holder.kind} ${holder.name}, which had the name first. ${remedy}.`
-      : `${object} is kept for ${holder.kind} ${holder.name}. ${remedy}, or delete that object if it is not needed.`,
+      ? `Service ${namespace}/${name} is needed by ${holder.kind} ${holder.name}, which had the name first. ${remedy}. ${NAME_CONFLICT_LOSS}.`
+      : `${object} is kept for ${holder.kind} ${holder.name}. ${remedy}, or delete that object if it is not needed. ${NAME_CONFLICT_LOSS}.`,
   );
 }
 
