@@ -1,5 +1,6 @@
 /** A signer's database is switched, moved and restored. The chain shows what was paid. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
@@ -32,6 +33,14 @@ async function paid(): Promise<number[]> {
 async function asBackup(method: string, path: string, body = '', role = 'backup'): Promise<Reply> {
   const client = await treasury.pki.issue(treasury.pki.organization, nodeUri(role));
   return post(treasury.gateways[0]!.ports.ops, treasury.pki, body, { method, path, client });
+}
+
+async function plugin(...args: string[]): Promise<string> {
+  const [ca, jwt] = [treasury.pki.file('organization-ca.crt'), treasury.pki.file('adele.jwt')];
+  writeFileSync(jwt, (await treasury.headers('adele')).authorization!.replace('Bearer ', ''));
+  const url = `https://127.0.0.1:${treasury.port(0)}`;
+  const { stdout, stderr } = await quorum(...args, '--url', url, '--ca-file', ca, '--token-file', jwt);
+  return stdout + stderr;
 }
 
 async function backUp(): Promise<string> {
@@ -209,6 +218,9 @@ describe.skipIf(postgresBinaries() === undefined || process.env.QUORUM_NIGHTLY !
         pending: 0,
         transactions: [{ hash, nonce, block, from: treasury.account, to: token, token, recipient: PAYEE, amount: '3' }],
       });
+      expect(await plugin('balance')).toContain('unfreeze default --show-missing');
+      const rows = (await plugin('unfreeze', 'default', '--show-missing')).split('\n');
+      expect(rows[1]!.split(/ +/)).toEqual([hash, nonce, block, token, PAYEE, 3].map(String));
       expect((await treasury.call('alice', path)).status).toBe(403);
       expect((await asBackup('GET', '/audit?tail=true')).text).toContain('"method":"restore"');
 

@@ -121,6 +121,16 @@ test('freezes exactly the accounts that lack a transaction', async () => {
   ]);
 });
 
+test('freezes when a payment took the nonce of a transaction that had failed before the backup', async () => {
+  const { record, send, missing } = await account(2);
+  await record(0, 1, 'failed');
+  await record(1, 1, 'signed');
+  await send(0, 2);
+  await chain.rpc('evm_mine');
+  await restore();
+  expect(await missing()).toBe(1);
+});
+
 test('does not freeze again for transactions that an earlier restore has shown', async () => {
   const { send, missing, address } = await account(0);
   await send(0, 1);

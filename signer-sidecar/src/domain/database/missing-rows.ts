@@ -11,11 +11,16 @@ export interface MissingNonces {
   readonly block: number | null;
 }
 
-/** Lists each account with its lowest nonce whose outcome the database does not know, and has not reported as missing. */
+/**
+ * Lists each account with its lowest nonce that a later transaction may have taken, and that is not reported as missing
+ * already. The nonce of an open or failed transaction is used again unless a higher one is mined.
+ */
 export function unsettledAccounts(queries: Queries): Promise<{ address: string; keyId: string; first: number }[]> {
   return queries.query(
     `SELECT a.address, key_id AS "keyId", greatest(m.next, least(coalesce(n.next, 0),
-       (SELECT min(nonce) FROM transactions t WHERE t.address = a.address AND status IN ('signed', 'sent'))))::float8 AS first
+       (SELECT min(nonce) FROM transactions t WHERE t.address = a.address AND status IN ('signed', 'sent')),
+       (SELECT min(nonce) FROM transactions t WHERE t.address = a.address AND status = 'failed' AND nonce > (
+         SELECT coalesce(max(nonce), -1) FROM transactions WHERE address = a.address AND status = 'mined'))))::float8 AS first
      FROM accounts a LEFT JOIN nonces n USING (address) LEFT JOIN missing_nonces m USING (address) ORDER BY 1`,
   );
 }

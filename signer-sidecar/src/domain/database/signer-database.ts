@@ -96,7 +96,10 @@ export class SignerDatabase {
         if (this.#repeater.stopped) throw new StoreUnavailableError('the database connection was closed');
         await this.#checked.promise;
       },
-      close: async () => void (await Promise.all([this.#repeater.stop(), this.#driver.close()])),
+      close: async () => {
+        await Promise.all([this.#repeater.stop(), this.#driver.close()]);
+        this.#checked.resolve();
+      },
     });
   }
 
