@@ -48,7 +48,7 @@ export function startSnapshotRepair(chain: ChainClient, log: Logger): () => void
     if (last === 'repaired') log.info("rebuilt geth's validator snapshot from the validator contract");
     if (last === 'failed')
       log.error(
-        "geth rejects its own blocks as unauthorized, and lacks the state to rebuild its validator snapshot; set gcMode: Archive and delete the node's volume to sync again",
+        "geth rejects its own blocks as unauthorized, and lacks the state to rebuild its validator snapshot; set gcMode: Archive and delete the node's volume to sync again. That loses the chain unless another node has it, and any embedded database on the volume",
       );
   }, CHECK_EVERY_MS).unref();
   return () => clearInterval(timer);

@@ -13,7 +13,7 @@ export function assertImportedKeyProtected(hsm: Pick<HsmClient, 'keys' | 'observ
   if (!account.imported) return;
   const key = (hsm.observedKeys?.() ?? hsm.keys()).find(({ id }) => id === account.keyId);
   if (key === undefined || isProtected(key.attributes, account.exportable)) return;
-  const message = `the imported key of account ${account.name} can be exported; import it again as sensitive and not extractable`;
+  const message = `the imported key of account ${account.name} can be exported; import it again as sensitive and not extractable. Deleting the key without a copy loses the account`;
   throw hsmUnavailable('KEY_EXPORTABLE', false, new Error(message));
 }
 

@@ -106,7 +106,10 @@ export function selectToken(
     return { evaluation: ['fail', `Several tokens match: ${found.map(show).join(', ')}.`, `Set ${field}.serial.`] };
   if (tokens.length === 0) return { evaluation: ['fail', 'The module reports no tokens.', loadAdvice('', daemon)] };
   const name = selector.serial === undefined ? `"${selector.label}"` : show({ ...selector, serial: selector.serial });
-  const recreate = role === 'account' ? ' The label is immutable: create the HsmSigner again.' : '';
+  const recreate =
+    role === 'account'
+      ? ' The label is immutable: create the HsmSigner again, but only if it has no accounts yet. With another token, it cannot sign for them.'
+      : '';
   return {
     evaluation: [
       'fail',

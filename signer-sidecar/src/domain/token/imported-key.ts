@@ -34,7 +34,7 @@ export function findImportedKey(session: Session, address: string, field: string
   }
   const problem =
     copies.length > 0
-      ? `is in the token ${copies.length + 1} times. Delete the copies`
+      ? `is in the token ${copies.length + 1} times. Delete all but one. Deleting the last copy loses the account`
       : problemOf(session, key, exportable);
   if (problem === undefined) return key;
   throw new ImportedKeyError(`${field}.imported: the key of ${key.address} ${problem}.`);
@@ -54,7 +54,8 @@ export function describeAvailableKeys(session: Session): string {
 }
 
 export function problemOf(session: Session, key: HsmKey, exportable: boolean): string | undefined {
-  const again = 'Delete it from the token and import it again';
+  const again =
+    'Check that you have a copy outside the token, or the account is lost. Then delete it from the token and import it again';
   if (!isProtected(key.attributes, exportable))
     return `can be exported. ${again} with CKA_SENSITIVE true${exportable ? '' : ' and CKA_EXTRACTABLE false'}`;
   if (!key.attributes.sign) return `is not allowed to sign. ${again} with CKA_SIGN true`;

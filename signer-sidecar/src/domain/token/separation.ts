@@ -49,7 +49,7 @@ export async function assertSeparated(
   const left = await deleteKeys(modulePath, account, generated).then(
     () => 'The Job left no key behind.',
     (error: Error) =>
-      `The new keys could not be deleted (${error.message}). Delete the keys labelled ${generated.map(({ label }) => label).join(', ')}.`,
+      `The new keys could not be deleted (${error.message}). Delete the keys labelled ${generated.map(({ label }) => label).join(', ')}, which no account uses yet.`,
   );
   throw new NotSeparatedError(
     `the service login signed with key ${exposed.map(({ name }) => name).join(', ')}. ${left}`,
