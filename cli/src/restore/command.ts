@@ -97,7 +97,7 @@ export async function apply(
     if (existing.length > 0) {
       const verb = existing.length === 1 ? 'already exists' : 'already exist';
       throw new Error(
-        `${existing.join(', ')} ${verb}. Nothing was created or overwritten. Specify only the missing objects, or first delete those that you know to be wrong`,
+        `${existing.join(', ')} ${verb}. Nothing was created or overwritten. Specify only the missing objects, or first delete those that you know to be wrong. Deleting a Secret loses any key that is not in a backup, so save a copy`,
       );
     }
     const created: string[] = [];

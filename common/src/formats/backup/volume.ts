@@ -82,7 +82,7 @@ export class VolumeDestination implements Destination {
       if (code === 'ENOSPC' || code === 'EDQUOT')
         throw new BackupError(
           'DestinationFull',
-          `${this.where} is full: enlarge it, or keep fewer backups (spec.retention)`,
+          `${this.where} is full: enlarge it, or keep fewer backups (spec.retention), which deletes the oldest`,
         );
       if (code === 'EACCES' || code === 'EPERM' || code === 'EROFS')
         throw new BackupError('DestinationRefused', `${this.where} cannot be written: ${code}`);

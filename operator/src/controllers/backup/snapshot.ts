@@ -64,7 +64,7 @@ export async function awaitSnapshot(deps: Deps, observation: BackupObservation, 
   if (!all)
     return {
       finding: notReady(
-        'The cluster does not serve the VolumeSnapshot API (snapshot.storage.k8s.io/v1). Install a snapshot controller, or remove spec.chainData.',
+        'The cluster does not serve the VolumeSnapshot API (snapshot.storage.k8s.io/v1). Install a snapshot controller, or remove spec.chainData, which leaves the chain out of new backups.',
       ),
     };
   const awaited = unusedSnapshot(observation);

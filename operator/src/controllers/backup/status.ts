@@ -61,7 +61,7 @@ export function recorded(backup: QuorumBackup, jobs: readonly JobObservation[], 
 }
 
 const UNTESTED_SNAPSHOT_ADVICE =
-  'Use storage that can restore volumes from snapshots, set spec.chainData.method to ColdCopy, or remove spec.chainData. Then request a new backup.';
+  'Use storage that can restore volumes from snapshots, set spec.chainData.method to ColdCopy, or remove spec.chainData, which leaves the chain out of new backups. Then request a new backup.';
 
 const LOST_BACKUP_ADVICE =
   'Check who has write access to the destination, and request a new backup with kubectl quorum backup.';

@@ -35,7 +35,7 @@ export function retentionEvent(before: Retention | undefined, after: Retention):
 }
 
 function messageOf(failure: string): string {
-  return `The last backup is stored, but ${failure}. Allow the credentials to list and delete, or expire old backups with a lifecycle rule of the bucket. Retention is tried again after the next backup.`;
+  return `The last backup is stored, but ${failure}. Allow the credentials to list and delete, or expire old backups with a lifecycle rule of the bucket. Such a rule also deletes the last backup if no newer one is taken. Retention is tried again after the next backup.`;
 }
 
 /** Latest first. Jobs check these backups by name if they may not list the bucket. */

@@ -16,12 +16,16 @@ import { agentOf } from './sources.ts';
 
 const NAME_A_BACKUP = 'name a backup in spec.database.restore.backup';
 
-/** Remedies for a dump that a gateway refuses, by the reason in its response. */
-const REMEDIES: Readonly<Record<string, string>> = {
-  not_closed: `Put the former spec.database (or the former node's signerRef) back, close the database and take a backup. Or ${NAME_A_BACKUP}, which loses everything recorded after that backup`,
-  other_signer: `Restore the token Secret from the same backup, or ${NAME_A_BACKUP} that was taken with the signer's current keys`,
-  invalid_dump: `To use an older backup, which loses everything recorded after it, ${NAME_A_BACKUP}`,
-};
+const OLDER_BACKUP = `To use an older backup, which loses everything recorded after it, ${NAME_A_BACKUP}`;
+const CLOSE_FIRST = `Put the former spec.database (or the former node's signerRef) back, close the database and take a backup. Or ${NAME_A_BACKUP}, which loses everything recorded after that backup`;
+
+/** Explains a gateway's refusal of the dump itself. Returns undefined if another gateway may accept the dump. */
+function refusal(reason: string | undefined, message: string | undefined): string | undefined {
+  if (reason === 'not_closed') return `it was not taken from the closed database. ${CLOSE_FIRST}`;
+  if (reason === 'other_signer')
+    return `it has none of this signer's accounts. Check spec.database.restore.backupRef, or ${NAME_A_BACKUP}. See docs/runbooks/BackupLoadFailed.md`;
+  return reason === 'invalid_dump' ? `${message}. ${OLDER_BACKUP}` : undefined;
+}
 
 /** Verifies a whole backup, and writes the signer's dump to `output`. Returns false if the backup has no such dump. */
 type ReadDump = (backup: string, output?: PassThrough) => Promise<boolean>;
@@ -38,9 +42,9 @@ export async function sendDump(config: LoadConfig, destination: Destination): Pr
   for (const address of await addressesOf(config.signer.url, failures)) {
     const response = await put(config, address, (body) => readDump(name, body));
     if (response.status === 200) return { name, time };
-    const { reason = '', message, error } = (parseJson(response.text) ?? {}) as Record<string, string | undefined>;
-    if (Object.hasOwn(REMEDIES, reason))
-      throw new Error(`the gateway refused backup ${name} (${reason}): ${message}. ${REMEDIES[reason]}`);
+    const { reason, message, error } = (parseJson(response.text) ?? {}) as Record<string, string | undefined>;
+    const refused = refusal(reason, message);
+    if (refused) throw new Error(`the gateway refused backup ${name} (${reason}): ${refused}`);
     const why = reason === 'not_empty' ? 'its database is not empty' : (message ?? error ?? response.text);
     failures.push(`${address}: ${why.slice(0, 300)}`);
   }
@@ -51,7 +55,7 @@ export async function sendDump(config: LoadConfig, destination: Destination): Pr
 
 function dumpReader({ identity, signer }: LoadConfig, destination: Destination): ReadDump {
   const identities = readIdentities(identity.file, `Secret ${identity.secret}`);
-  const advice = { identity: `Recreate Secret ${identity.secret} with`, damaged: REMEDIES.invalid_dump! };
+  const advice = { identity: `Recreate Secret ${identity.secret} with`, damaged: OLDER_BACKUP };
   return async (backup, output) => {
     let found = false;
     await readBackup(destination, backup, identities, advice, async ({ path, body }) => {
@@ -86,7 +90,7 @@ async function findBackup(config: LoadConfig, destination: Destination, readDump
   const advice =
     closed === undefined
       ? `Give the QuorumBackup the name and destination that it had when it took the backups, or ${NAME_A_BACKUP}`
-      : REMEDIES.not_closed;
+      : CLOSE_FIRST;
   throw new Error(`${destination.where} has no backup that contains ${database} and passed a restore test. ${advice}`);
 }
 
