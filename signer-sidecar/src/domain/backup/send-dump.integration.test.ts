@@ -97,7 +97,9 @@ const loaded = (name: string) => ({ ok: true, backup: { name } });
 function recordDumps(): string[] {
   const received: string[] = [];
   load.mockImplementation(async (lines) => {
-    received.push((await Array.fromAsync(lines)).join('\n'));
+    const dump: string[] = [];
+    for await (const line of lines) dump.push(line);
+    received.push(dump.join('\n'));
     return {};
   });
   return received;
