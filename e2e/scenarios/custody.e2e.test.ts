@@ -13,6 +13,13 @@ import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
+import {
+  closingCheck,
+  EXAMPLE_NETWORK,
+  type FirstPayment,
+  payFirstReference,
+  testClosingCheck,
+} from '../src/scenario/closing-check.ts';
 import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
@@ -34,6 +41,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     let images: Images;
     let issuer: Issuer;
     let volume: BackupVolume;
+    let firstPayment: FirstPayment | undefined;
 
     const consortium = async (): Promise<Live> =>
       JSON.parse((await cluster.kubectl(['get', 'consortium', CONSORTIUM, '-o', 'json'])).stdout);
@@ -51,6 +59,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     beforeAll(async () => {
       ({ cluster, images } = await openSharedCluster());
       issuer = (await lightExample(cluster)).get('alpha')!;
+      firstPayment = await payFirstReference(cluster, images, issuer, MEMBER);
       volume = await BackupVolume.open(cluster, 'alpha');
     });
     afterAll(async () => {
@@ -122,6 +131,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       expect(text).toMatch(new RegExp(`${MEMBER} .*block \\d+`));
       expect(await hashInData(join(restored, 'chain'), reached)).toBe((await block(reached)).hash);
     }, 700_000);
+
+    testClosingCheck(() => closingCheck(cluster, EXAMPLE_NETWORK, firstPayment));
 
     async function podOf(name: string): Promise<string | undefined> {
       const path = ['--ignore-not-found', '-o', 'jsonpath={.metadata.uid}'];

@@ -7,6 +7,7 @@ import { getField, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts'
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { CHAIN_ID, LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { closingCheck, runsClosingCheck } from '../src/scenario/closing-check.ts';
 import { importNodeData } from '../src/scenario/old-node.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
@@ -92,6 +93,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
           const { enode } = await callNode<{ enode: string }>(cluster, moved, name, 'admin_nodeInfo');
           expect(idOf(enode), name).toBe(node.key.publicKey);
         }
+        if (runsClosingCheck()) await closingCheck(cluster, moved);
       } finally {
         await removeNetworks(cluster);
         await cluster.kubectl(['delete', 'pv', ...names.map((name) => `${moved.name}-${name}`), '--ignore-not-found']);

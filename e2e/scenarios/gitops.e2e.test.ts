@@ -18,6 +18,7 @@ import { networkManifests } from '../src/gitops/network.ts';
 import type { Pipeline, Report, Unit } from '../src/gitops/pipeline.ts';
 import { Processes } from '../src/gitops/processes.ts';
 import { Repository } from '../src/gitops/repository.ts';
+import { closingCheck, EXAMPLE_NETWORK, testClosingCheck } from '../src/scenario/closing-check.ts';
 import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { survivors } from '../src/scenario/lifecycle.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
@@ -214,6 +215,8 @@ describe.skipIf(!runsSlowScenarios() || !isLocal()).each(TOOLS)(
       const head = Number(await call('eth_blockNumber'));
       await expect.poll(async () => Number(await call('eth_blockNumber')), SOON).toBeGreaterThan(head);
     }, 900_000);
+
+    testClosingCheck(() => closingCheck(cluster, EXAMPLE_NETWORK));
 
     test('CRDs that are removed from Git are not pruned', async () => {
       const crds = async (): Promise<string[]> =>

@@ -7,6 +7,13 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
+import {
+  closingCheck,
+  EXAMPLE_NETWORK,
+  type FirstPayment,
+  payFirstReference,
+  testClosingCheck,
+} from '../src/scenario/closing-check.ts';
 import { confirmDeletion } from '../src/scenario/confirm-deletion.ts';
 import { faultLine } from '../src/scenario/fault-line.ts';
 import { callGeth } from '../src/scenario/geth-rpc.ts';
@@ -32,6 +39,7 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
   let images: Images;
   let issuers: Map<string, Issuer>;
   let emergency: string[] = [];
+  let firstPayment: FirstPayment | undefined;
   /** UID of the node's pod before the first manual addition. */
   let podSinceAdditions: string | undefined;
 
@@ -71,6 +79,7 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
   beforeAll(async () => {
     ({ cluster, images } = await openSharedCluster());
     issuers = await onlyExample(cluster);
+    firstPayment = await payFirstReference(cluster, images, issuers.get('alpha')!, 'alpha-member');
     emergency = await declareEmergency(cluster, 'things are broken by hand, to see them heal');
   });
   afterAll(() => endEmergency(cluster, emergency));
@@ -358,4 +367,6 @@ describe.skipIf(!hasCluster())('self-healing after manual changes and faults', (
       }, 300_000);
     },
   );
+
+  testClosingCheck(() => closingCheck(cluster, EXAMPLE_NETWORK, firstPayment));
 });

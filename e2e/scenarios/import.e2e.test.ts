@@ -10,6 +10,7 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import { createIssuer, createLoginKey } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { closingCheck, testClosingCheck } from '../src/scenario/closing-check.ts';
 import { deploymentSigner } from '../src/scenario/deployment-signer.ts';
 import { ExistingNetwork, type NetworkShape } from '../src/scenario/existing-network.ts';
 import { callGethBatch } from '../src/scenario/geth-rpc.ts';
@@ -210,4 +211,6 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum()).each([
     const mined = async () => (await old.ask([{ method: 'eth_getTransactionReceipt', params: [receipt!.hash] }]))[0];
     await expect.poll(mined).toMatchObject({ status: '0x1', from: account.toLowerCase() });
   }, 600_000);
+
+  testClosingCheck(() => closingCheck(cluster, MOVED));
 });

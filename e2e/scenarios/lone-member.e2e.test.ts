@@ -16,6 +16,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { PlainNode } from '../src/goquorum/plain-node.ts';
 import { contractGenesis, selectValidators } from '../src/goquorum/validator-contract.ts';
+import { closingCheck, type FirstPayment, payFirstReference, testClosingCheck } from '../src/scenario/closing-check.ts';
 import { callGethInNetwork } from '../src/scenario/geth-rpc.ts';
 import { failingOf, liveReport, unmetRows } from '../src/scenario/live-checklist.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
@@ -36,6 +37,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum())(
     let issuer: Issuer;
     let folder: string;
     let bridge: PlainNode;
+    let firstPayment: FirstPayment | undefined;
     /** The contract starts with three, and adds the fourth before the member joins. */
     const validators: PlainNode[] = [];
 
@@ -125,6 +127,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum())(
       expect(peers.map(({ enode }) => enode.slice(8, 136))).toEqual([bridge.key.publicKey]);
       await expect.poll(falseConditions, POLL).toEqual(['QuorumNode InValidatorSet NotInSet']);
       await send('alice');
+      firstPayment = await payFirstReference(cluster, images, issuer, 'member', 'signer');
       await expect.poll(validatorSet, POLL).toEqual(addresses(4).sort());
     }, 900_000);
 
@@ -161,5 +164,7 @@ describe.skipIf(!runsSlowScenarios() || !isLocal() || !hasGoQuorum())(
       await expect.poll(faults, POLL).toEqual([]);
       expect(await falseConditions()).toEqual(['QuorumNode InValidatorSet NotInSet']);
     }, 300_000);
+
+    testClosingCheck(() => closingCheck(cluster, LONE, firstPayment));
   },
 );

@@ -16,6 +16,13 @@ import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
 import { declareEmergency } from '../src/scenario/break-glass.ts';
+import {
+  closingCheck,
+  EXAMPLE_NETWORK,
+  type FirstPayment,
+  payFirstReference,
+  testClosingCheck,
+} from '../src/scenario/closing-check.ts';
 import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
 import { ADOPTED, importChainData, openSecondCluster } from '../src/scenario/lost-cluster.ts';
@@ -33,12 +40,14 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
   let another: Cluster | undefined;
   let images: Images;
   let parts: Parts;
+  let firstPayment: FirstPayment | undefined;
   let issuers: Map<string, Issuer>;
   const volumes = new Map<string, BackupVolume>();
 
   beforeAll(async () => {
     ({ cluster, images, parts } = await openSharedCluster());
     issuers = await lightExample(cluster);
+    firstPayment = await payFirstReference(cluster, images, issuers.get('alpha')!, MEMBER);
     for (const name of ORGANIZATIONS) volumes.set(name, await BackupVolume.open(cluster, name));
   });
   afterAll(async () => {
@@ -112,6 +121,8 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
     const again = await call<{ status: string } | null>(another, 'eth_getTransactionReceipt', [later.hash]);
     expect(again).toMatchObject({ status: '0x1' });
   }, 1_500_000);
+
+  testClosingCheck(() => closingCheck(another!, EXAMPLE_NETWORK, firstPayment));
 });
 
 const call = <T>(at: Cluster, method: string, params: unknown[]) =>

@@ -7,6 +7,13 @@ import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
+import {
+  closingCheck,
+  EXAMPLE_NETWORK,
+  type FirstPayment,
+  payFirstReference,
+  testClosingCheck,
+} from '../src/scenario/closing-check.ts';
 import { ExternalServices } from '../src/scenario/external-services.ts';
 import { applyRestored, identityOf, loseNamespace } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
@@ -24,12 +31,14 @@ describe.skipIf(!possible)('loss of an organization with an external HSM and dat
   let issuer: Issuer;
   let services: ExternalServices;
   let volume: BackupVolume;
+  let firstPayment: FirstPayment | undefined;
 
   beforeAll(async () => {
     ({ cluster, images } = await openSharedCluster());
     await removeNetworks(cluster);
     ({ parts: services, issuer } = await ExternalServices.start(cluster, images));
     await waitReady(cluster, consoleOutput(), 300);
+    firstPayment = await payFirstReference(cluster, images, issuer, MEMBER);
     volume = await BackupVolume.open(cluster, 'bravo');
   });
   afterAll(async () => {
@@ -67,4 +76,6 @@ describe.skipIf(!possible)('loss of an organization with an external HSM and dat
     // The payload comes from the restored database and is decrypted with the key that the HSM unseals.
     expect(await readPayloads(keeper, [digest])).toEqual([sent]);
   }, 900_000);
+
+  testClosingCheck(() => closingCheck(cluster, { ...EXAMPLE_NETWORK, organization: 'bravo' }, firstPayment));
 });

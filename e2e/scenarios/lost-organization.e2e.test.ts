@@ -9,6 +9,13 @@ import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
 import { declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
+import {
+  closingCheck,
+  EXAMPLE_NETWORK,
+  type FirstPayment,
+  payFirstReference,
+  testClosingCheck,
+} from '../src/scenario/closing-check.ts';
 import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
 import {
@@ -32,11 +39,13 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     let images: Images;
     let issuer: Issuer;
     let backupVolume: BackupVolume;
+    let firstPayment: FirstPayment | undefined;
     let emergency: string[] = [];
 
     beforeAll(async () => {
       ({ cluster, images } = await openSharedCluster());
       issuer = (await lightExample(cluster)).get('alpha')!;
+      firstPayment = await payFirstReference(cluster, images, issuer, MEMBER);
       backupVolume = await BackupVolume.open(cluster, 'alpha');
     });
     afterAll(async () => {
@@ -78,6 +87,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       const [first] = await pay();
       expect(first).toMatchObject({ from: paid[0]!.from, nonce: paid.at(-1)!.nonce + 1 });
     }, 1_200_000);
+
+    testClosingCheck(() => closingCheck(cluster, EXAMPLE_NETWORK, firstPayment));
 
     async function consortiumReadyText(): Promise<string> {
       const path = '{range .status.conditions[?(@.type=="Ready")]}{.reason} {.message}{end}';

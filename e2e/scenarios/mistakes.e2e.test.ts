@@ -4,6 +4,7 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { closingCheck, testClosingCheck } from '../src/scenario/closing-check.ts';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { hasGoQuorum, openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
@@ -184,6 +185,8 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum())(
       await kubectl('delete', 'quorumnode', 'm');
       await disappear(...objects);
     });
+
+    testClosingCheck(() => closingCheck(cluster, NETWORK));
 
     test('a Terminating claim holds a rollout, and the lower head after a manual restart is reported', async () => {
       const pod = await uidOf('pod/w-0');

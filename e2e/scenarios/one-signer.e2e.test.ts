@@ -1,15 +1,13 @@
 /** Runs "On your cluster" of docs/quick-start.md, from the installed operator on. */
-import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { RECEIVER } from '@quorum-operator/tools/demo/commands.ts';
 import { call, deployToken } from '@quorum-operator/tools/demo/contracts.ts';
-import { launcher } from '@quorum-operator/tools/demo/workstation.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { expectMined, pageCommands, shell, USER_PATH, withProxy } from '../src/docs/quick-start.ts';
+import { expectMined, pageCommands, shell, userEnvironment, withProxy } from '../src/docs/quick-start.ts';
 import { hasCluster, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
 const POD = ['pod/validator-0', '-n', 'starter-alpha'];
@@ -39,13 +37,7 @@ describe.skipIf(!hasCluster())('examples/one-signer.yaml', { timeout: 420_000 },
   beforeAll(async () => {
     ({ cluster } = await openSharedCluster());
     home = await mkdtemp(join(tmpdir(), 'quorum-starter-'));
-    env = { HOME: home, PATH: [home, USER_PATH].join(delimiter), KUBECONFIG: cluster.kubeconfig };
-    await symlink((await ensurePrograms(['kubectl'], () => undefined)).kubectl, join(home, 'kubectl'));
-    await writeFile(join(home, 'kubectl-quorum'), launcher('cli/src/main.ts'), { mode: 0o700 });
-    if (cluster.context === undefined) return;
-    // The page's commands use the current context, which may be another cluster's.
-    await writeFile(join(home, 'context'), `current-context: ${JSON.stringify(cluster.context)}`);
-    env.KUBECONFIG = [join(home, 'context'), cluster.kubeconfig].join(delimiter);
+    env = await userEnvironment(cluster, home);
   });
   afterAll(() => home && rm(home, { recursive: true, force: true }));
 

@@ -1,11 +1,15 @@
 /** Runs the commands that the demo prints, and those of docs/quick-start.md, as a user does: in a new shell. */
+import { rm, symlink, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
-import { delimiter } from 'node:path';
+import { delimiter, join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { quote, type Workstation } from '@quorum-operator/tools/demo/commands.ts';
 import { waitForReceipt } from '@quorum-operator/tools/demo/contracts.ts';
 import { startProxy } from '@quorum-operator/tools/demo/proxy.ts';
+import { launcher } from '@quorum-operator/tools/demo/workstation.ts';
 import { expect } from 'vitest';
 import { commandsUnder } from './page.ts';
 
@@ -16,6 +20,18 @@ export const USER_PATH = (process.env.PATH ?? '')
   .join(delimiter);
 
 const NEW_SHELL = { HOME: homedir(), PATH: USER_PATH };
+
+/** Installs kubectl and the plugin in the directory `home`, and returns the environment of a user of `cluster`. */
+export async function userEnvironment(cluster: Cluster, home: string): Promise<NodeJS.ProcessEnv> {
+  const env = { HOME: home, PATH: [home, USER_PATH].join(delimiter), KUBECONFIG: cluster.kubeconfig };
+  await rm(join(home, 'kubectl'), { force: true });
+  await symlink((await ensurePrograms(['kubectl'], () => undefined)).kubectl, join(home, 'kubectl'));
+  await writeFile(join(home, 'kubectl-quorum'), launcher('cli/src/main.ts'), { mode: 0o700 });
+  if (cluster.context === undefined) return env;
+  // The page's commands use the current context, which may be another cluster's.
+  await writeFile(join(home, 'context'), `current-context: ${JSON.stringify(cluster.context)}`);
+  return { ...env, KUBECONFIG: [join(home, 'context'), cluster.kubeconfig].join(delimiter) };
+}
 
 /** The `sh` blocks under a heading, with the paths of `workstation` instead of the default demo's. */
 export function pageCommands(heading: string, workstation?: Workstation): string {

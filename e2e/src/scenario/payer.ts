@@ -1,0 +1,92 @@
+/** A signer's user, who runs `kubectl quorum` with a JWT and a password. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { call, deployToken } from '@quorum-operator/tools/demo/contracts.ts';
+import { enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
+import type { Images } from '@quorum-operator/tools/demo/install.ts';
+import { organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
+import { startProxy } from '@quorum-operator/tools/demo/proxy.ts';
+import { type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
+import { PROGRAM, quorum } from './kubectl-quorum.ts';
+
+export interface Payer {
+  readonly namespace: string;
+  readonly signer: string;
+  readonly password: string;
+  jwt(): Promise<string>;
+}
+
+export interface Payment {
+  /** Address of the ERC-20 contract. */
+  readonly token: string;
+  readonly payee: string;
+  /** In the token's base units. */
+  readonly amount: number;
+  readonly reference: string;
+}
+
+/** Enrols a user at a signer of the example, through the gateway of `node`. */
+export async function enrolPayer(
+  cluster: Cluster,
+  images: Images,
+  issuer: Issuer,
+  node: string,
+  signer = `${issuer.organization}-signer`,
+): Promise<Payer> {
+  const user = 'petra';
+  const passwords = await enrolUsers(cluster, images, issuer, node, [user], signer);
+  return {
+    namespace: organizationNamespace(issuer.organization),
+    signer,
+    password: passwords.get(user)!,
+    jwt: () => issuer.token(user, USER_SCOPE),
+  };
+}
+
+/** Returns the address of a new token, whose supply belongs to the signer's first account. */
+export function deployTokenAs(cluster: Cluster, payer: Payer): Promise<string> {
+  return withLogin(payer, async (login) => {
+    const command = [PROGRAM, 'proxy', '--port', '0', '--kubeconfig', cluster.kubeconfig, ...login];
+    const proxy = await startProxy(process.execPath, command, process.env);
+    try {
+      const [account] = await call<[string]>(proxy.url, 'eth_accounts');
+      return (await deployToken(proxy.url, account)).contractAddress;
+    } finally {
+      await proxy.stop();
+    }
+  });
+}
+
+/** Returns the JSON output of `kubectl quorum pay`, also for a refusal. Throws if no gateway was reached. */
+export function pay(cluster: Cluster, payer: Payer, payment: Payment, ...flags: string[]): Promise<{ hash?: string }> {
+  const { amount, payee, token, reference } = payment;
+  const command = ['pay', String(amount), payee, '--token', token, '--reference', reference, '--wait', '60', ...flags];
+  return withLogin(payer, async (login) => {
+    const { stdout, stderr } = await quorum(cluster, ...command, ...login, '-o', 'json');
+    if (stdout === '') throw new Error(`kubectl quorum ${command.join(' ')}: ${stderr}`);
+    return JSON.parse(stdout);
+  });
+}
+
+async function withLogin<T>(payer: Payer, use: (flags: string[]) => Promise<T>): Promise<T> {
+  const folder = await mkdtemp(join(tmpdir(), 'quorum-payer-'));
+  const [jwt, password] = [join(folder, 'jwt'), join(folder, 'password')];
+  try {
+    await writeFile(jwt, await payer.jwt(), { mode: 0o600 });
+    await writeFile(password, payer.password, { mode: 0o600 });
+    return await use([
+      '-n',
+      payer.namespace,
+      '--signer',
+      payer.signer,
+      '--token-file',
+      jwt,
+      '--password-file',
+      password,
+    ]);
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
