@@ -15,7 +15,6 @@ import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
-import { declareEmergency } from '../src/scenario/break-glass.ts';
 import {
   closingCheck,
   EXAMPLE_NETWORK,
@@ -26,7 +25,7 @@ import {
 import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
 import { ADOPTED, importChainData, openSecondCluster } from '../src/scenario/lost-cluster.ts';
-import { applyRestored, identityOf, loadSignerDatabase } from '../src/scenario/lost-organization.ts';
+import { applyRestored, identityOf, restoreCommands } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
@@ -96,9 +95,8 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
     }
     await applyRestored(another, restored('alpha'), (kind) => kind === 'Consortium');
     await applyManifests(another, [...issuers.values()].map(jwksConfigMap));
-    await applyRestored(another, restored('alpha'), (kind) => kind === 'HsmSigner');
-    await declareEmergency(another, 'the database of a signer is restored');
-    await loadSignerDatabase(another, images, restored('alpha'));
+    await alpha.reattach(another, 'alpha-nightly');
+    await alpha.follow(another, restoreCommands().signer);
 
     // Start the node with the chain copy and half of the validators. Start the rest once those have synced.
     const first = HALF.map((name) => `${name}-validator`);
@@ -109,8 +107,10 @@ describe.skipIf(!possible)('loss of a whole cluster (QUORUM_NIGHTLY=1, GOQUORUM_
     }
     await expect.poll(() => laggingNodes(another!, first), { timeout: 300_000, interval: 2_000 }).toEqual([]);
     for (const name of ORGANIZATIONS) {
-      await applyRestored(another, restored(name), (kind) => kind !== 'Consortium', adopt);
+      await applyRestored(another, restored(name), (kind) => kind === 'QuorumNode', adopt);
     }
+    // The nodes are applied already, one of them with `spec.adopt`.
+    await alpha.follow(another, restoreCommands().remaining.replace(/^jq .*\n/m, ''));
     await waitReady(another, consoleOutput(), 400);
 
     expect(await identities(another)).toEqual(before);

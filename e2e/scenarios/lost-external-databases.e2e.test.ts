@@ -15,7 +15,7 @@ import {
   testClosingCheck,
 } from '../src/scenario/closing-check.ts';
 import { ExternalServices } from '../src/scenario/external-services.ts';
-import { applyRestored, identityOf, loseNamespace } from '../src/scenario/lost-organization.ts';
+import { identityOf, loseNamespace, restoreCommands } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { readPayloads, type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
 import { hasCluster, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
@@ -64,9 +64,10 @@ describe.skipIf(!possible)('loss of an organization with an external HSM and dat
     await volume.restore(backup, '--apply');
     await volume.restore(backup, '--to', restored);
     await services.provide(issuer);
-    await applyRestored(cluster, restored, (kind) => kind === 'HsmSigner');
-    await services.loadDatabases(restored);
-    await applyRestored(cluster, restored, (kind) => kind !== 'Consortium');
+    await volume.reattach(cluster, 'bravo-nightly');
+    await volume.follow(cluster, restoreCommands().signer);
+    await services.loadTesseraDatabase(restored);
+    await volume.follow(cluster, restoreCommands().remaining);
     await waitReady(cluster, consoleOutput(), 300);
 
     expect(await identityOf(cluster, 'bravo')).toEqual(before);

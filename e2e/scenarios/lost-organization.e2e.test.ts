@@ -8,7 +8,6 @@ import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
-import { declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
 import {
   closingCheck,
   EXAMPLE_NETWORK,
@@ -18,13 +17,7 @@ import {
 } from '../src/scenario/closing-check.ts';
 import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { lightExample } from '../src/scenario/light-example.ts';
-import {
-  applyRestored,
-  identityOf,
-  loadSignerDatabase,
-  loseNamespace,
-  volumesOf,
-} from '../src/scenario/lost-organization.ts';
+import { identityOf, loseNamespace, restoreCommands, volumesOf } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
 
@@ -40,7 +33,6 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     let issuer: Issuer;
     let backupVolume: BackupVolume;
     let firstPayment: FirstPayment | undefined;
-    let emergency: string[] = [];
 
     beforeAll(async () => {
       ({ cluster, images } = await openSharedCluster());
@@ -49,7 +41,6 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       backupVolume = await BackupVolume.open(cluster, 'alpha');
     });
     afterAll(async () => {
-      await endEmergency(cluster, emergency);
       await backupVolume?.close();
       if (cluster) await removeNetworks(cluster);
     });
@@ -74,10 +65,9 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       const restored = join(backupVolume.folder, 'restored');
       await backupVolume.restore(backup, '--to', restored);
       await applyManifests(cluster, [jwksConfigMap(issuer)]);
-      await applyRestored(cluster, restored, (kind) => kind === 'HsmSigner');
-      emergency = await declareEmergency(cluster, 'the database of a signer is restored');
-      await loadSignerDatabase(cluster, images, restored);
-      await applyRestored(cluster, restored, (kind) => kind !== 'Consortium');
+      await backupVolume.reattach(cluster, 'alpha-nightly');
+      const { signer, remaining } = restoreCommands();
+      await backupVolume.follow(cluster, signer + remaining);
       await waitReady(cluster, consoleOutput(), 400);
 
       expect(await identityOf(cluster, 'alpha')).toEqual(before);

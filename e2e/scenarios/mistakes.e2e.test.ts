@@ -188,7 +188,7 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum())(
 
     testClosingCheck(() => closingCheck(cluster, NETWORK));
 
-    test('a Terminating claim holds a rollout, and the lower head after a manual restart is reported', async () => {
+    test('a Terminating claim holds a rollout, and after a manual restart the lower head is reported and nothing is sealed', async () => {
       const pod = await uidOf('pod/w-0');
       await annotate('w', 'allow-halt=true');
       await kubectl('delete', 'pvc', 'data-w-0', '--wait=false');
@@ -208,6 +208,8 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum())(
           POLL,
         )
         .not.toBe('');
+      await reports('w', 'SealingHeld', 'confirm-lost-blocks');
+      expect(await blockNumber(cluster, NETWORK, 'w')).toBe(0);
     });
 
     test('the rollout Lease is deleted with its Consortium', async () => {

@@ -10,9 +10,15 @@ export function sectionOf(page: string, heading: string): string {
   return section;
 }
 
+/** The code blocks of a section that are in `language`. */
+export function blocksUnder(page: string, heading: string, language: 'sh' | 'yaml'): string[] {
+  const blocks = sectionOf(page, heading).matchAll(/^```(\w*)\n([\s\S]*?)^```/gm);
+  return [...blocks].filter(([, of]) => of === language).map(([, , block]) => block!);
+}
+
 /** The `sh` blocks of a section, as one script. Throws if it has none. */
 export function commandsUnder(page: string, heading: string): string {
-  const script = [...sectionOf(page, heading).matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, block]) => block).join('');
+  const script = blocksUnder(page, heading, 'sh').join('');
   if (script === '') throw new Error(`docs/${page} has no commands under "${heading}"`);
   return script;
 }

@@ -1,15 +1,19 @@
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
 import { getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { shell, userEnvironment } from '../docs/quick-start.ts';
 import { quorum } from './kubectl-quorum.ts';
+import { createHostVolume } from './old-node.ts';
 
 const CLAIM = 'backups';
+/** The user of backup Jobs. */
+const BACKUP_UID = 10003;
 
 interface Condition {
   type: string;
@@ -103,6 +107,24 @@ export class BackupVolume {
     return outside;
   }
 
+  /** Recreates the lost claim on storage that has the backups of `copyOut(name)`, as a retained volume has. */
+  async reattach(cluster: Cluster, name: string): Promise<void> {
+    const storage = join(this.folder, 'storage');
+    await cp(join(this.folder, name), join(storage, CONSORTIUM, this.#organization, name), { recursive: true });
+    const network = { name: CONSORTIUM, organization: this.#organization };
+    await createHostVolume(
+      cluster,
+      network,
+      { volume: this.#retainedVolume, claimName: CLAIM, uid: BACKUP_UID },
+      storage,
+    );
+  }
+
+  /** Runs commands of the manual in `folder`, with this organization's name in place of alpha. */
+  async follow(cluster: Cluster, script: string): Promise<void> {
+    await shell(`cd ~\n${script.replaceAll('alpha', this.#organization)}`, await userEnvironment(cluster, this.folder));
+  }
+
   /** Throws with the command's output if it fails. */
   restore(from: string, ...args: string[]): Promise<string> {
     return this.restoreIn(this.#cluster, from, ...args);
@@ -115,7 +137,12 @@ export class BackupVolume {
     return stdout;
   }
 
+  get #retainedVolume(): string {
+    return basename(this.folder).toLowerCase();
+  }
+
   async close(): Promise<void> {
+    await this.#cluster.kubectl(['delete', 'pv', this.#retainedVolume, '--ignore-not-found', '--wait=false']);
     await rm(this.folder, { recursive: true, force: true });
   }
 }

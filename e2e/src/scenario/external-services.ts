@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { getJson, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
+import { kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, EXAMPLE, type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { jsonLines, removeJobs, runJobs } from '@quorum-operator/tools/demo/jobs.ts';
 import {
@@ -114,25 +114,10 @@ export class ExternalServices {
     await kubectlWithin(this.#cluster, 120, ['wait', `namespace/${DATABASE_NAMESPACE}`, '--for=delete']);
   }
 
-  /** Follows the steps of docs/RESTORE.md for an external Postgres, from a pod that can reach it. */
-  async loadDatabases(restored: string): Promise<void> {
-    const tls = ['secret/bravo-signer-database-tls', '-n', NAMESPACE];
-    await kubectlWithin(this.#cluster, 120, ['wait', ...tls, '--for=create']);
-    const { data } = await getJson<{ data: Record<string, string> }>(this.#cluster, tls);
-    const text = (key: string) => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
-    await this.#load(
-      join(restored, 'databases', 'signer-bravo-signer.ndjson'),
-      { database: SIGNER, user: SIGNER, certFile: '/run/client/tls.crt', keyFile: '/run/client/tls.key' },
-      { 'tls.crt': text('tls.crt'), 'tls.key': text('tls.key') },
-    );
-    await this.#load(
-      join(restored, 'databases', 'tessera-bravo-tessera.ndjson'),
-      { database: passwordSpec.name, user: passwordSpec.user, passwordFile: '/run/client/password' },
-      { password: this.#password },
-    );
-  }
-
-  async #load(dump: string, login: object, files: Record<string, string>): Promise<void> {
+  /** Follows the steps of docs/RESTORE.md for Tessera's Postgres, from a pod that can reach it. */
+  async loadTesseraDatabase(restored: string): Promise<void> {
+    const dump = join(restored, 'databases', 'tessera-bravo-tessera.ndjson');
+    const login = { database: passwordSpec.name, user: passwordSpec.user, passwordFile: '/run/client/password' };
     const ca = [
       'get',
       'configmap',
@@ -149,7 +134,7 @@ export class ExternalServices {
       image: imageOf(this.#images, 'signer-sidecar'),
       args: ['load-database', '--config', '/run/client/load.json'],
       files: {
-        ...files,
+        password: this.#password,
         'ca.crt': (await this.#cluster.kubectl(ca)).stdout,
         'dump.ndjson': await readFile(dump, 'utf8'),
         'load.json': JSON.stringify({ dump: '/run/client/dump.ndjson', database }),

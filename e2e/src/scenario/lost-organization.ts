@@ -2,14 +2,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
-import { getField, getItems, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
-import { type Images, imageOf, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
+import { getField, getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { organizationCa, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
-import { RESPONDER } from './break-glass.ts';
+import { blocksUnder, commandsUnder } from '../docs/page.ts';
 import { confirmDeletion } from './confirm-deletion.ts';
-
-const NAMESPACE = organizationNamespace('alpha');
-const LOAD = join(REPOSITORY, 'examples', 'load-database.yaml');
 
 /** Waits until the operator has created an empty namespace in place of the deleted one. */
 export async function loseNamespace(cluster: Cluster, namespace: string, validator?: string): Promise<void> {
@@ -80,25 +76,8 @@ export async function identityOf(cluster: Cluster, organization: string) {
   return { members: Object.fromEntries(members), ca: await organizationCa(cluster, organization) };
 }
 
-/** Follows examples/load-database.yaml for alpha's signer. Needs an empty database and a declared emergency. */
-export async function loadSignerDatabase(cluster: Cluster, images: Images, restored: string): Promise<void> {
-  const dump = join(restored, 'databases', 'signer-alpha-signer.ndjson');
-  // Wait for the Secret first, because the kubelet backs off exponentially when a mount fails.
-  const tls = ['secret/alpha-signer-database-tls', '-n', NAMESPACE];
-  await kubectlWithin(cluster, 120, ['wait', ...tls, '--for=create']);
-  const secret = ['secret', 'generic', 'load-database', '-n', NAMESPACE, `--from-file=dump.ndjson=${dump}`];
-  await cluster.kubectl(['create', ...secret]);
-  const input = (await readFile(LOAD, 'utf8')).replaceAll('SIDECAR_IMAGE', imageOf(images, 'signer-sidecar'));
-  await cluster.kubectl(['apply', '-f', '-', ...RESPONDER], { input });
-  const job = ['job/load-database', '-n', NAMESPACE];
-  const { code } = await cluster.kubectl(['wait', '--for=condition=Complete', ...job, '--timeout=240s'], {
-    timeoutMs: 270_000,
-    allowFailure: true,
-  });
-  if (code !== 0) {
-    const { stdout } = await cluster.kubectl(['logs', ...job], { allowFailure: true });
-    throw new Error(`the dump was not loaded: ${stdout}`);
-  }
-  await cluster.kubectl(['delete', '-f', '-', ...RESPONDER], { input });
-  await cluster.kubectl(['delete', 'secret', 'load-database', '-n', NAMESPACE]);
+/** The commands of docs/RESTORE.md that load the signer's database, and then those that restore the other resources. */
+export function restoreCommands(): { signer: string; remaining: string } {
+  const [signer] = blocksUnder('RESTORE.md', '3. Restore the databases', 'sh');
+  return { signer: signer!, remaining: commandsUnder('RESTORE.md', '4. Restore the remaining resources') };
 }

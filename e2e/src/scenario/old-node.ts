@@ -27,11 +27,11 @@ export async function importNodeData(
 export async function createHostVolume(
   cluster: Cluster,
   network: SmallNetwork,
-  { volume, claimName }: { readonly volume: string; readonly claimName: string },
+  { volume, claimName, uid = 10001 }: { readonly volume: string; readonly claimName: string; readonly uid?: number },
   dataDirectory: string,
   root: string = dataDirectory,
 ): Promise<void> {
-  await run('chown', ['-R', '10001:10001', dataDirectory], {});
+  await run('chown', ['-R', `${uid}:${uid}`, dataDirectory], {});
   const size = { accessModes: ['ReadWriteOnce'], storageClassName: '' };
   await applyManifests(cluster, [
     {
