@@ -2770,7 +2770,7 @@ spec:
                       pattern: ^[ -~]+$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "token.label cannot be changed: that token holds the keys. Create a new HsmSigner to use another token"
+                          message: "token.label cannot be changed: that token holds the keys. Create an HsmSigner with another name to use another token. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                           reason: FieldValueForbidden
                     serial:
                       description: Serial number of the original token. Required if two tokens have the same label. Not allowed with SoftHSM. To move to another device, use `replacements`.
@@ -2780,7 +2780,7 @@ spec:
                       pattern: ^[ -~]+$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "token.serial cannot be changed: that token holds the keys. Create a new HsmSigner to use another token"
+                          message: "token.serial cannot be changed: that token holds the keys. Create an HsmSigner with another name to use another token. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                           reason: FieldValueForbidden
                     service:
                       description: The service token, which signs audit log checkpoints. It is a separate token, or the same token with another user. Its PIN is `service-pin`.
@@ -2840,10 +2840,10 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: has(self.label) == has(oldSelf.label)
-                      message: "label can be neither added nor removed: that token holds the keys. Create a new HsmSigner to use another token"
+                      message: "label can be neither added nor removed: that token holds the keys. Create an HsmSigner with another name to use another token. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                     - rule: has(self.serial) == has(oldSelf.serial)
-                      message: "serial can be neither added nor removed: that token holds the keys. Create a new HsmSigner to use another token"
+                      message: "serial can be neither added nor removed: that token holds the keys. Create an HsmSigner with another name to use another token. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 keys:
                   description: Accounts of the organization, one key each. The key of a new entry is generated in the token, unless the entry sets `imported`.
@@ -10724,7 +10724,7 @@ spec:
         "node": {
         "restart": "To restart it, run: kubectl quorum restart NAME -n NAMESPACE.",
         "edit": "To change it, edit QuorumNode NAME: spec.image, spec.resources, spec.gateway.resources, spec.extraArgs or spec.pod.",
-        "scale": "A second replica would use the same key. Create or delete a QuorumNode instead."},
+        "scale": "A second replica would use the same key. Create or delete a QuorumNode instead. docs/data-loss.md says when deleting one loses data."},
         "tessera": {
         "restart": "kubectl quorum restart is only for QuorumNodes. To restart Tessera, give any annotation in spec.pod.annotations of TesseraNode NAME a new value.",
         "edit": "To change it, edit TesseraNode NAME: spec.image, spec.resources, spec.sidecar.resources, spec.replicas or spec.pod.",

@@ -434,7 +434,7 @@ spec:
                       pattern: ^[ -~]+$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "token.label cannot be changed: that token holds the keys. Create a new HsmSigner to use another token"
+                          message: "token.label cannot be changed: that token holds the keys. Create an HsmSigner with another name to use another token. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                           reason: FieldValueForbidden
                     serial:
                       description: Serial number of the original token. Required if two tokens have the same label. Not allowed with SoftHSM. To move to another device, use `replacements`.
@@ -444,7 +444,7 @@ spec:
                       pattern: ^[ -~]+$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "token.serial cannot be changed: that token holds the keys. Create a new HsmSigner to use another token"
+                          message: "token.serial cannot be changed: that token holds the keys. Create an HsmSigner with another name to use another token. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                           reason: FieldValueForbidden
                     service:
                       description: The service token, which signs audit log checkpoints. It is a separate token, or the same token with another user. Its PIN is `service-pin`.
@@ -504,10 +504,10 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   x-kubernetes-validations:
                     - rule: has(self.label) == has(oldSelf.label)
-                      message: "label can be neither added nor removed: that token holds the keys. Create a new HsmSigner to use another token"
+                      message: "label can be neither added nor removed: that token holds the keys. Create an HsmSigner with another name to use another token. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                     - rule: has(self.serial) == has(oldSelf.serial)
-                      message: "serial can be neither added nor removed: that token holds the keys. Create a new HsmSigner to use another token"
+                      message: "serial can be neither added nor removed: that token holds the keys. Create an HsmSigner with another name to use another token. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 keys:
                   description: Accounts of the organization, one key each. The key of a new entry is generated in the token, unless the entry sets `imported`.

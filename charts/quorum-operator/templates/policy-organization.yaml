@@ -80,7 +80,7 @@ spec:
         "node": {
         "restart": "To restart it, run: kubectl quorum restart NAME -n NAMESPACE.",
         "edit": "To change it, edit QuorumNode NAME: spec.image, spec.resources, spec.gateway.resources, spec.extraArgs or spec.pod.",
-        "scale": "A second replica would use the same key. Create or delete a QuorumNode instead."},
+        "scale": "A second replica would use the same key. Create or delete a QuorumNode instead. docs/data-loss.md says when deleting one loses data."},
         "tessera": {
         "restart": "kubectl quorum restart is only for QuorumNodes. To restart Tessera, give any annotation in spec.pod.annotations of TesseraNode NAME a new value.",
         "edit": "To change it, edit TesseraNode NAME: spec.image, spec.resources, spec.sidecar.resources, spec.replicas or spec.pod.",

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { checklistStatus } from './checklist-report.ts';
 import {
   address,
+  BEFORE_RECREATING,
   certificateStatuses,
   databaseRanges,
   deletionPolicy,
@@ -39,7 +40,7 @@ export const DEFAULT_REPLICAS = 2;
 /** The pods share eight audit chains, and a replacement may start before its predecessor has released one. */
 const MAX_REPLICAS = 6;
 
-const SAME_TOKEN = 'that token holds the keys. Create a new HsmSigner to use another token';
+const SAME_TOKEN = `that token holds the keys. Create an HsmSigner with another name to use another token. ${BEFORE_RECREATING}`;
 
 /** Allows any printable ASCII, because opencryptoki's default label contains `#`. */
 const tokenLabelText = text(32).regex(/^[ -~]+$/);

@@ -9,7 +9,7 @@ import { quorumNode } from '../../test/quorum-node/testing.ts';
 import { tesseraNode } from '../../test/tessera-node/testing.ts';
 import { peerService } from '../domain/consensus/peer-service.ts';
 import { externalListeners } from '../domain/gateway/external-listener.ts';
-import { databaseAccess } from '../domain/gateway/signer.ts';
+import { databaseAccess, signingPods } from '../domain/gateway/signer.ts';
 import { externalGatewayService } from '../domain/gateway-exposure/service.ts';
 import { nodeNetworkPolicy } from '../domain/network/node-policy.ts';
 import { selectorOf, selects } from '../domain/network/selector.ts';
@@ -68,7 +68,7 @@ const SEGMENTED = parent('segmented', 'alpha', 'demo-alpha-tessera');
 const SERVICES: readonly Service[] = [
   ...[parent('node'), parent('bravo-node', 'bravo')].flatMap(nodeServices),
   ...[parent('tessera'), SEGMENTED, parent('bravo-tessera', 'bravo')].flatMap(tesseraServices),
-  ...[signerService, signerOpsService, postgresService].map((build) => build(parentOf(hsm))),
+  ...[signerService, signerOpsService, postgresService].map((build) => build(parentOf(hsm), signingPods(hsm))),
   foreignService(ALPHA, 'payloads-rw', 5432, { 'cnpg.io/cluster': 'payloads', 'cnpg.io/instanceRole': 'primary' }),
   foreignService('databases', 'postgres', 5432, { app: 'postgres' }),
   foreignService('secrets', 'vault', 8200, { app: 'vault' }),
@@ -169,7 +169,7 @@ it.each([
 });
 
 it("Tessera and backups reach a signer's ops port at pod addresses", () => {
-  expect(signerOpsService(parentOf(hsm)).spec?.clusterIP).toBe('None');
+  expect(signerOpsService(parentOf(hsm), signingPods(hsm)).spec?.clusterIP).toBe('None');
 });
 
 it.each([

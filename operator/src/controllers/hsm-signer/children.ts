@@ -16,6 +16,7 @@ import {
 import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { isSoftHsm, modulePlan } from '../../domain/gateway/module.ts';
+import { signingPods } from '../../domain/gateway/signer.ts';
 import { pinSecretName, serviceTokenLabel, tokenLabel } from '../../domain/gateway/token-names.ts';
 import {
   type CertificateRequest,
@@ -51,8 +52,8 @@ type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'even
 
 export async function applyBaseObjects(deps: ChildDeps, observation: SignerObservation): Promise<void> {
   const parent = parentOf(observation.signer);
-  await applyChild(deps, SERVICES, signerService(parent));
-  await applyChild(deps, SERVICES, signerOpsService(parent));
+  await applyChild(deps, SERVICES, signerService(parent, signingPods(observation.signer)));
+  await applyChild(deps, SERVICES, signerOpsService(parent, signingPods(observation.signer)));
   // Keep the last valid policies. Gateways reject invalid ones, so a restarted gateway would have none.
   const live = deps.informers
     .of(CONFIGMAPS)

@@ -1,3 +1,4 @@
+import { BEFORE_RECREATING } from '@quorum-operator/common/api/common.ts';
 import { membershipFinding } from '@quorum-operator/common/api/membership.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import {
@@ -78,7 +79,7 @@ export const namespacePrepared: Policy = ({ signer, consortium, prepared }) =>
       );
 
 const RESTORE =
-  'The operator never regenerates keys. Restore the Secret from your backup. To abandon the account, delete this HsmSigner and its Secrets, and create an HsmSigner with a different name.';
+  'The operator never regenerates keys. Restore the Secret from your backup. To abandon the account and its assets, delete this HsmSigner and its Secrets, and create an HsmSigner with a different name. Tessera keys that it sealed are lost too.';
 
 /** Reports a lost token or PIN. Neither is regenerated, because that would create different accounts. */
 export const keyNotLost: Policy = (observation) => {
@@ -146,7 +147,7 @@ export const tokenValid: Policy = ({ signer, token }) => {
     return stalled(
       'token',
       reasons.TokenMismatch,
-      `Secret ${secret} holds a token with label ${token.file.label}, but this HsmSigner expects ${tokenLabel(signer)}. Set spec.token.label: ${token.file.label}, or give the HsmSigner a different name.`,
+      `Secret ${secret} holds a token with label ${token.file.label}, but this HsmSigner expects ${tokenLabel(signer)}. The label is immutable: recreate the HsmSigner with spec.token.label: ${token.file.label}, or under a different name for new accounts. ${BEFORE_RECREATING}.`,
     );
   }
   const { serial, replacements = [] } = signer.spec.token;

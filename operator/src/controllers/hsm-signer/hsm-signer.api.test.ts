@@ -562,6 +562,11 @@ it('stalls on an empty database after an edit, and again after the signer is rec
   await client.patch(PODS, { namespace, name: 'a-0' }, { status: { podIP: '192.0.2.1' } }, { subresource: 'status' });
   await expect.poll(delivered, poll).toEqual({ id: 'one', create: false, closed: false });
 
+  for (const service of ['alpha-signer', 'alpha-signer-ops']) {
+    const selector = async () => (await get(SERVICES, namespace, service))?.spec.selector;
+    await expect.poll(selector, poll).toEqual({ [labels.signer]: key.name, [labels.instance]: 'a' });
+  }
+
   // The patch of `kubectl apply` leaves the defaulted `embedded` in place.
   const postgres = { host: 'db.example', port: 5432, name: 'signer' };
   const database = { postgres: { ...postgres, user: 'signer', certificate: {} } };

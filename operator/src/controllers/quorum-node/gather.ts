@@ -2,13 +2,7 @@ import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { bannedKeys } from '@quorum-operator/common/api/permissioning.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
-import {
-  CONSORTIUMS,
-  HSMSIGNERS,
-  QUORUMBACKUPS,
-  QUORUMNODES,
-  TESSERANODES,
-} from '@quorum-operator/common/api/resources.ts';
+import { CONSORTIUMS, HSMSIGNERS, QUORUMBACKUPS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { gethReadsKey, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
@@ -17,7 +11,7 @@ import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube
 import { earlierConfigurations } from '../../domain/consensus/earlier-configurations.ts';
 import { isGenesisConfirmed } from '../../domain/consensus/genesis-use.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { standing } from '../../domain/directory/accepted.ts';
+import { databaseNode, nodesOfSigner } from '../../domain/gateway/database-node.ts';
 import { gatewaysOf, readDirectory, readGenesis, readGenesisValidators } from '../../domain/gateway/inputs.ts';
 import { nodeIssuers, readIssuers } from '../../domain/gateway/issuers.ts';
 import { inPodSigner } from '../../domain/gateway/signer.ts';
@@ -99,7 +93,7 @@ export async function gather(
     peerService: cached(SERVICES, objectNames.peerService(name)),
     externalService: cached(SERVICES, objectNames.externalPeerService(name)),
     signer,
-    signerDatabaseNode: signerRef && (signer?.status?.database?.node ?? signerDatabaseNode(deps, node, signerRef.name)),
+    signerDatabaseNode: signer && databaseNode(nodesOfSigner(deps.informers, signer), signer.status?.database?.node),
     tessera,
     senders: defaultSenders(deps, [tesseraOf(node), tesseraIn(cached(PODS, podName(name)), { node, consortium })]),
     tesseraStates: inPodSigner({ node, signer })
@@ -129,17 +123,6 @@ function defaultSenders(
     return key && typeof sender === 'string' ? [[key.name, sender]] : [];
   });
   return Object.fromEntries(entries);
-}
-
-function signerDatabaseNode({ informers }: GatherDeps, { metadata }: QuorumNode, signer: string): string | undefined {
-  const age = ({ metadata: { creationTimestamp, name } }: QuorumNode) => `${creationTimestamp} ${name}`;
-  const [first] = informers
-    .of(QUORUMNODES)
-    .list(metadata.namespace)
-    // An invalid node keeps its place. Once corrected, it would otherwise take the database from a running node.
-    .filter((node) => node.spec.signerRef?.name === signer && standing(informers, node) !== 'misplaced')
-    .sort((one, other) => (age(one) < age(other) ? -1 : 1));
-  return first?.metadata.name;
 }
 
 export function copyRequest(

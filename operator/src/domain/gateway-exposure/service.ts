@@ -1,6 +1,7 @@
-import { labels as labelNames, objectNames } from '@quorum-operator/common/base/names.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Service } from '@quorum-operator/common/kube/manifests.ts';
 import type { ExternalListener, GatewayOwner } from '../gateway/external-listener.ts';
+import { signingPods } from '../gateway/signer.ts';
 import { serviceSelector } from '../workload/children/labels.ts';
 import { manifest } from '../workload/children/manifest.ts';
 import { normalizeCidrs } from '../workload/networking/cidr.ts';
@@ -16,8 +17,12 @@ export interface ExposureParent {
 }
 
 /** Selects the same pods as the resource's Service in the cluster. */
-export function gatewaySelector({ kind, metadata: { name }, spec }: GatewayOwner): Record<string, string> {
-  if (kind === 'HsmSigner') return { [labelNames.signer]: name };
+export function gatewaySelector(owner: GatewayOwner): Record<string, string> {
+  if (owner.kind === 'HsmSigner') return signingPods(owner);
+  const {
+    spec,
+    metadata: { name },
+  } = owner;
   return serviceSelector({ name, consortium: spec.consortiumRef.name, organization: spec.organization }, 'node');
 }
 

@@ -1,7 +1,7 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { isEmbedded } from '@quorum-operator/common/api/signer-database.ts';
-import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
+import { labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import { selectorLabels } from '../workload/children/labels.ts';
 import { databasePeers } from '../workload/networking/database-pods.ts';
 import { type PolicyPeer, podsInOwnNamespace } from '../workload/networking/network-policy.ts';
@@ -17,6 +17,15 @@ export const DATABASE_USER = 'signer';
 /** URL at which Tessera keys are unsealed. It is the `doors` setting of `tessera-keys`. */
 export function keyOpeningUrl(signer: string, namespace: string): string {
   return `https://${objectNames.signerOps(signer)}.${namespace}.svc:${ports.ops}`;
+}
+
+/**
+ * Selector of a signer's Services. With an embedded database it names the one node that runs it, because another node
+ * that references the signer may keep an earlier configuration, and would refuse its share of the requests.
+ */
+export function signingPods({ metadata, spec, status }: HsmSigner): Record<string, string> {
+  const node = isEmbedded(spec.database) ? status?.database?.node : undefined;
+  return { [labels.signer]: metadata.name, ...(node && { [labels.instance]: node }) };
 }
 
 /** Undefined for an embedded database. */

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { signer } from '../../../../test/hsm-signer/fixtures.ts';
 import { goldenText } from '../../../../test/workload/golden.ts';
 import { modulePlan } from '../../../domain/gateway/module.ts';
-import { keyOpeningUrl } from '../../../domain/gateway/signer.ts';
+import { keyOpeningUrl, signingPods } from '../../../domain/gateway/signer.ts';
 import { parentOf } from '../parent.ts';
 import { postgresNetworkPolicy, postgresService, postgresStatefulSet } from './postgres.ts';
 import { postgresConfigMap } from './postgres-config.ts';
@@ -65,7 +65,7 @@ const manifests: Record<string, KubeObject[]> = {
     tokenConfigMap(parent, vendor),
     tokenJob(parent, vendor),
   ],
-  service: [signerService(parent), signerOpsService(parent)],
+  service: [signerService(parent, signingPods(signer())), signerOpsService(parent, signingPods(signer()))],
   postgres: [
     postgresService(parent),
     postgresNetworkPolicy(parent),
@@ -135,7 +135,7 @@ it('every container is non-root and unprivileged, with a read-only root filesyst
 });
 
 it('the key-opening URL also resolves to gateways that are not ready', () => {
-  const { metadata, spec } = signerOpsService(parent);
+  const { metadata, spec } = signerOpsService(parent, signingPods(signer()));
   expect(keyOpeningUrl('alpha-signer', 'demo-alpha')).toBe(`https://${metadata.name}.${metadata.namespace}.svc:9443`);
   expect(spec).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true });
 });

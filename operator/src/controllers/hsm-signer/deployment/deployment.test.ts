@@ -20,7 +20,7 @@ import {
   quorumNode,
 } from '../../../../test/quorum-node/testing.ts';
 import { goldenText } from '../../../../test/workload/golden.ts';
-import { inPodSigner } from '../../../domain/gateway/signer.ts';
+import { inPodSigner, signingPods } from '../../../domain/gateway/signer.ts';
 import { accessOf, gatewayPlanOf, parentOf as nodeParentOf, podPlanOf } from '../../quorum-node/plan.ts';
 import { signerService } from '../build/service.ts';
 import { decide } from '../decide.ts';
@@ -71,7 +71,7 @@ function manifests(
   const plan = deploymentPlanOf(of);
   const secret = signerGatewaySecret(parent, plan.gateway);
   return [
-    signerService(parent),
+    signerService(parent, signingPods(of.signer)),
     signerNetworkPolicy(parent, of),
     signerDisruptionBudget(parent),
     gatewaysConfigMap(parent, of.pods!.gateways, of.pods!.directory),
