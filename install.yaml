@@ -6791,7 +6791,7 @@ spec:
                       default: InPlace
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: "adopt cannot be changed: a node adopts data only once. Create a new resource"
+                      message: "adopt cannot be changed: a node adopts data only once. Create a new resource. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 resources:
                   description: CPU and memory of the main container. A resource with neither a request nor a limit keeps its defaults.
@@ -7252,7 +7252,7 @@ spec:
                   type: boolean
               x-kubernetes-validations:
                 - rule: has(self.adopt) == has(oldSelf.adopt)
-                  message: "adopt can be neither added nor removed: a node adopts data only at its first start. Create a new resource"
+                  message: "adopt can be neither added nor removed: a node adopts data only at its first start. Create a new resource. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                   reason: FieldValueForbidden
                 - rule: self.environment == 'Development' || (has(self.image))
                   message: "image must be set: only environment Development has a default image; use <registry>/<name>:<tag>@sha256:<digest>"

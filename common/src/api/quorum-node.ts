@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { ports } from '../base/names.ts';
 import { checklistStatus } from './checklist-report.ts';
 import {
+  BEFORE_RECREATING,
   certificateStatuses,
   deletionPolicy,
   dnsLabel,
@@ -140,7 +141,7 @@ const adopt = rules(
         'InPlace (default) runs the node on this volume. Copy copies the data to a new volume and does not modify this one.',
       ),
   }),
-  immutable('adopt', 'a node adopts data only once. Create a new resource'),
+  immutable('adopt', `a node adopts data only once. Create a new resource. ${BEFORE_RECREATING}`),
 ).describe(
   'Adopts the chain data of an existing node. The operator verifies that the data belongs to this network before anything writes to it. The node key goes into Secret <name>-nodekey.',
 );
@@ -192,7 +193,10 @@ const specShape = z.strictObject({
 
 export const quorumNodeSpec = rules(
   specShape,
-  neverAddedOrRemoved('adopt', 'a node adopts data only at its first start. Create a new resource'),
+  neverAddedOrRemoved(
+    'adopt',
+    `a node adopts data only at its first start. Create a new resource. ${BEFORE_RECREATING}`,
+  ),
   ...imagePinned<z.output<typeof specShape>>('image', (self) => self.image),
   notEmpty('storage.size', "has(self.adopt) && self.adopt.mode == 'InPlace'", (self) =>
     self.adopt?.mode === 'InPlace' ? undefined : self.storage.size,

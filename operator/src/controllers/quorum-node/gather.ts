@@ -78,9 +78,6 @@ export async function gather(
         consortium?.status?.transitions,
       ),
     genesisValidators: readGenesisValidators(cached(CONFIGMAPS, objectNames.genesis(consortiumRef.name))),
-    hasSealed: nodesOf(deps.informers, consortiumRef.name).some(
-      ({ status }) => (status?.lastBlock?.number ?? 0) > 0 || status?.lastStop?.block !== undefined,
-    ),
     genesisUnconfirmed: consortium && genesis && !isGenesisConfirmed(consortium, genesis.sha256),
     directory: withoutBanned(directory, bannedKeys(consortium?.spec), key.identity?.publicKey),
     undeclaredPermissioning: nodesOf(deps.informers, consortiumRef.name).some(reportsUndeclared),

@@ -82,8 +82,9 @@ describe('a chain at block 0', () => {
     });
   });
 
-  it('does not advise starting afresh if a node has blocks, or if the other validators are a quorum', () => {
-    expect(verdictOf({ ...typo, hasSealed: true }, atStart).reason).toBe('NoPeers');
+  it('does not advise starting afresh if the chain had blocks, or if the other validators are a quorum', () => {
+    const consortium = { ...demoConsortium(), status: { highestBlock: { number: 7 } } };
+    expect(verdictOf({ ...typo, consortium }, atStart).reason).toBe('NoPeers');
     const others = ['bravo', 'charlie', 'delta'].map((name) => `${name}/${name}-validator`);
     expect(verdictOf({ genesisValidators: [...typo.genesisValidators, ...others] }, atStart).reason).toBe('NoPeers');
   });

@@ -41,7 +41,8 @@ export function rejectedBlocks(observation: NodeObservation): string | undefined
 
 /** Explains a chain that cannot seal block 1, because too many validators of its genesis are no longer declared. */
 export function absentGenesisValidators(observation: NodeObservation): string | undefined {
-  const { consortium, gateway, genesisValidators: listed = [], hasSealed } = observation;
+  const { consortium, gateway, genesisValidators: listed = [] } = observation;
+  const hasSealed = (consortium?.status?.highestBlock?.number ?? 0) > 0;
   if (!consortium || hasSealed || gateway?.status?.blockNumber !== 0) return undefined;
   const { validators } = consortium.spec;
   // Validators in other clusters may have a chain that no hosted node has reached yet.

@@ -35,8 +35,6 @@ export interface NodeObservation {
   readonly genesisUnconfirmed?: boolean | undefined;
   /** Names of the validators of block 0, as `organization/node`. Empty for an imported genesis. */
   readonly genesisValidators?: readonly string[] | undefined;
-  /** Whether any hosted node of the consortium has reported a block after block 0. */
-  readonly hasSealed?: boolean | undefined;
   /** Chain configurations that transitions have replaced, as `<SHA-256>/<configHash>`. */
   readonly earlierConfigurations?: readonly string[] | undefined;
   /** The member directory, without the other nodes that the Consortium bans. */
