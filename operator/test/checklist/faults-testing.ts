@@ -272,6 +272,7 @@ hsm.concurrent-account | every pod | signers.0.gateways.1.metrics | absent
 hsm.concurrent-account | mined | signers.0.gateways.0.metrics quorum_signer_oldest_open_seconds{account="0x1"} | 900
 hsm.concurrent-account | HsmSigner second assigns nonces | signers | + @signers.0
 & signers.1.name | "second"
+& signers.1.declared.spec.database.postgres.host | "other.example"
 hsm.any-node | fewer | signers.0.gateways.1.status.signer.ready | false
 hsm.user-secrets | run.*self-test | signers.0.gateways.0.evidence.door.selfTests.userSecrets | absent
 hsm.token-lookup | report.*token | signers.0.gateways.1.evidence.door.token | absent

@@ -307,7 +307,7 @@ function signer(gateways: SignerObservation['gateways']): SignerObservation {
     module: { image: IMAGE, path: '/opt/vendor/libpkcs11.so' },
     token: { pinSecretRef: { name: 'hsm-pins' } },
   });
-  delete (declared.spec.database as { provision?: unknown }).provision;
+  Object.assign(declared.spec, { database: { postgres: { host: 'db.example', podLabels: { app: 'postgres' } } } });
   return {
     kind: 'HsmSigner',
     namespace: 'demo-alpha',
@@ -316,6 +316,12 @@ function signer(gateways: SignerObservation['gateways']): SignerObservation {
     declared,
     gateways,
     access: access('demo-alpha', 'alpha-signer-postgres', 'database'),
+    database: at([
+      {
+        pod: { ...pod('payloads', 'machine-4', 'postgres'), name: 'payloads-1' },
+        volumes: [{ claim: 'payloads-1', volume: 'p', regions: [], kubeNodes: ['machine-4'] }],
+      },
+    ]),
   };
 }
 

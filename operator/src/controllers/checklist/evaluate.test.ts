@@ -217,6 +217,7 @@ it('tessera.single-tenancy fails when two organizations share a token or a vault
   injectFault(running, { path: 'signers.1.gateways.*.evidence.door.token.serial', value: '"own"' });
   expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toContain('token 4567');
   injectFault(running, { path: 'signers.1.gateways.*.evidence.door.serviceToken', value: 'absent' });
+  injectFault(running, { path: 'signers.1.declared.spec.database.postgres.host', value: '"other.example"' });
   expect(fails(running, 'tessera.single-tenancy')).toEqual([]);
   injectFault(running, { path: 'signers.1.gateways.*.evidence.door.token', value: 'absent' });
   expect(fails(running, 'tessera.single-tenancy')[0]?.verdict.reason).toMatch(/report.*token/);
