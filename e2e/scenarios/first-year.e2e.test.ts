@@ -242,7 +242,8 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
   const transitionAhead = async () => {
     // The margin is for a busy host.
     const block = (await head()) + rollOutBlocks({ validators: 1, members: 1, ...consensusDefaults }) + 10;
-    await user.edit(CONSORTIUM, { transitions: [{ block, blockPeriodSeconds: PERIOD }] });
+    const timeouts = { requestTimeoutSeconds: 6, maxRequestTimeoutSeconds: 30 };
+    await user.edit(CONSORTIUM, { transitions: [{ block, blockPeriodSeconds: PERIOD, ...timeouts }] });
     return block;
   };
   /** The shortest time between two of the five blocks after `first`, in seconds. */
@@ -273,7 +274,7 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
     expect(await periodAfter(at)).toBe(PERIOD);
     await expect
       .poll(async () => (await user.get<Consortium>(CONSORTIUM)).status?.transitions, POLL)
-      .toMatchObject([{ block: at, passed: true }]);
+      .toMatchObject([{ state: 'Missed' }, { block: at, state: 'Applied' }]);
     await user.ready(CONSORTIUM, VALIDATOR, MEMBER);
   });
 
