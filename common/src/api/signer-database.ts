@@ -67,10 +67,10 @@ export const signerDatabaseStatus = z
     ready: z.boolean().optional().describe('Whether the server is ready, if the operator runs it.'),
     id: text(64).optional().describe("Identity of the signer's database. Gateways sign with no other."),
     state: z
-      .enum(['Serving', 'Closed', 'Missing', 'Loading'])
+      .enum(['Serving', 'Closed', 'Missing', 'Loading', 'Comparing'])
       .optional()
       .describe(
-        "What the gateways find: the signer's database (Serving or Closed), another or an empty one (Missing), or an empty one that waits for `spec.database.restore` (Loading).",
+        "What the gateways find: the signer's database (Serving or Closed), another or an empty one (Missing), an empty one that waits for `spec.database.restore` (Loading), or a restored one that waits for a comparison with the chain (Comparing).",
       ),
     movedFrom: text(512).optional().describe("Where the signer's data is, if the spec names another place."),
   })

@@ -44,6 +44,8 @@ export interface SignerStatus {
   database?: { kind: 'embedded' } | { kind: 'postgres'; host: string; port?: number; name?: string };
   /** Absent until the gateway has read the database, and from an older sidecar. */
   identity?: DatabaseIdentity;
+  /** Set while a serving database signs nothing, because it has yet to be compared with the chain. */
+  uncompared?: true;
   /** Absent for an embedded database, or if there is no recent observation. */
   replication?: ReplicationObservation;
   /** Absent without a service token, and from an older sidecar. */

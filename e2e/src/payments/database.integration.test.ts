@@ -7,6 +7,7 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { nodeUri, post, type Reply, TestChain } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { sectionOf } from '../docs/page.ts';
 import { CHAIN, Treasury } from './treasury.ts';
 
 const PAYEE = `0x${'5a'.repeat(20)}`;
@@ -206,6 +207,8 @@ describe.skipIf(postgresBinaries() === undefined || process.env.QUORUM_NIGHTLY !
         return (await treasury.chain.getBlockNumber()) > height + 2;
       });
 
+      expect(await treasury.status(0)).toMatchObject({ uncompared: true });
+
       await treasury.switchDatabase(restored);
       await until(async () => (await pay('inv-3', 3)).body.reason !== 'database_unavailable');
       await ready();
@@ -244,6 +247,25 @@ describe.skipIf(postgresBinaries() === undefined || process.env.QUORUM_NIGHTLY !
       treasury.expectDatabase({ create: true });
       await ready();
       expect(await frozen()).toMatchObject({ missingTransactions: 1 });
+    });
+
+    test("freezes a database that Postgres's own tools have restored, after the manual's statement", async () => {
+      await admin('unfreeze');
+      id = ((await identity()) as { id: string }).id;
+      treasury.expectDatabase({ id });
+      await treasury.switchDatabase(treasury.postgres.config);
+      await treasury.postgres.sql('CREATE DATABASE rewound TEMPLATE third');
+      await treasury.switchDatabase({ ...treasury.postgres.config, database: 'third' });
+      await ready();
+      expect((await pay('inv-5', 5)).status).toBe(202);
+      const before = await paid();
+
+      const [, statement] = /^```sql\n(.*)\n```/m.exec(sectionOf('RESTORE.md', "Restore with Postgres's own tools"))!;
+      await treasury.postgres.sql(statement!, 'rewound');
+      await treasury.switchDatabase({ ...treasury.postgres.config, database: 'rewound' });
+      await ready();
+      expect((await pay('inv-5', 5)).body.reason).toBe('account_frozen');
+      expect(await paid()).toEqual(before);
     });
   },
 );

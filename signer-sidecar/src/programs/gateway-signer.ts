@@ -265,6 +265,7 @@ function statusReader(
       hsm,
       database,
       identity: signerDatabase?.identity(),
+      isUncompared: signerDatabase?.uncompared() !== undefined,
       replication,
       separation: separation?.latest(),
     });

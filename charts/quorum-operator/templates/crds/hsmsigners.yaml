@@ -2632,13 +2632,14 @@ spec:
                       minLength: 1
                       maxLength: 64
                     state:
-                      description: "What the gateways find: the signer's database (Serving or Closed), another or an empty one (Missing), or an empty one that waits for `spec.database.restore` (Loading)."
+                      description: "What the gateways find: the signer's database (Serving or Closed), another or an empty one (Missing), an empty one that waits for `spec.database.restore` (Loading), or a restored one that waits for a comparison with the chain (Comparing)."
                       type: string
                       enum:
                         - Serving
                         - Closed
                         - Missing
                         - Loading
+                        - Comparing
                     movedFrom:
                       description: Where the signer's data is, if the spec names another place.
                       type: string

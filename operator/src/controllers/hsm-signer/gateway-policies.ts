@@ -16,10 +16,10 @@ type Deps = Pick<ControllerDeps, 'informers' | 'gateways' | 'now'>;
 
 /** Whether a gateway enforces the policies in the spec, and no change of its database is under way. */
 export function isSettled({ metadata, spec }: HsmSigner, report: GatewayPolicies['signing']): boolean {
-  const { policies, identity, databaseReady } = report ?? {};
+  const { policies, identity, uncompared, databaseReady } = report ?? {};
   if (policies?.hash !== policiesHash(spec.policies, policySettings(spec)) || policies.error) return false;
   if (identity === undefined) return databaseReady !== false;
-  return identity.state === 'serving' && metadata.annotations?.[CLOSE_DATABASE] !== identity.id;
+  return identity.state === 'serving' && !uncompared && metadata.annotations?.[CLOSE_DATABASE] !== identity.id;
 }
 
 /** Polls a signer's gateways for the policies that they enforce and the database that they use. */

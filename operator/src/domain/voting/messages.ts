@@ -96,7 +96,7 @@ function blocked(
     case 'last-validator':
       return found(
         'RemovalNeedsConfirmation',
-        `has not been voted out: ${LAST_VALIDATOR}. Declare it in spec.validators, or add another validator first`,
+        `has not been voted out: ${LAST_VALIDATOR}. Declare it in spec.validators and keep it running until another validator has been voted in. If the chain has no blocks yet, see docs/runbooks/GenesisValidatorsAbsent.md`,
       );
     case 'other-removal':
       return found('RemovalWaiting', 'is waiting to be voted out: another validator is being removed first');

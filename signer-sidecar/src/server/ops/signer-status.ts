@@ -19,6 +19,7 @@ export interface Observed {
   readonly database: DatabaseConfig;
   /** Absent until the database has been read. */
   readonly identity?: SignerStatus['identity'] | undefined;
+  readonly isUncompared?: boolean;
   /** Absent for an embedded database. */
   readonly replication?: ReplicationWatch | undefined;
   /** Absent if there is no service token. */
@@ -27,7 +28,7 @@ export interface Observed {
 
 export function withObserved(
   status: SignerStatus,
-  { hsm, database, identity, replication, separation }: Observed,
+  { hsm, database, identity, isUncompared, replication, separation }: Observed,
 ): SignerStatus {
   const replicationStatus = replication?.latest();
   const accounts = status.accounts.map((account) => {
@@ -45,6 +46,7 @@ export function withObserved(
         ? { kind: 'postgres', host: database.host, port: database.port, name: database.database }
         : { kind: 'embedded' },
     ...(identity === undefined ? {} : { identity }),
+    ...(isUncompared && { uncompared: true }),
     ...(replicationStatus === undefined ? {} : { replication: replicationStatus }),
     ...(separation === undefined ? {} : { separation }),
   };

@@ -210,6 +210,13 @@ describe('a move', () => {
     expect(decide(input).state).toBe(state);
   });
 
+  test('is not ready until the loaded database has been compared with the chain', () => {
+    const { node, signing } = gateway(provisioned, serving('two', 'one'));
+    const input = given({ database, gateways: [{ node, signing: { ...signing!, uncompared: true } }] });
+    expect(databaseStatus(input)).toMatchObject({ id: 'two', state: 'Comparing' });
+    expect(identityVerdict(input)).toMatchObject({ kind: 'progressing', reason: 'DatabaseLoading' });
+  });
+
   test('records the loaded database, which the annotation does not close', () => {
     const gateways = [gateway(onA, closed), waiting, gateway(provisioned, serving('two', 'one'))];
     expect(decide({ annotations, database, gateways })).toMatchObject({

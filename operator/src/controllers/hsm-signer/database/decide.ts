@@ -32,6 +32,7 @@ interface Report {
   readonly place: Place;
   /** False for a gateway that still runs with an earlier spec. */
   readonly isCurrent: boolean;
+  readonly uncompared: boolean;
 }
 
 export function decideDatabase(observation: SignerObservation): DatabaseDecision {
@@ -62,11 +63,11 @@ function declaredPlace({ signer, nodes = [] }: SignerObservation, known: Databas
 
 function reportsOf({ gateways = [] }: SignerObservation, declared: Place | undefined): Report[] {
   return gateways.flatMap(({ node, signing }) => {
-    const { identity, database } = signing ?? {};
+    const { identity, database, uncompared = false } = signing ?? {};
     if (!identity || !database) return [];
     const place =
       database.kind === 'embedded' ? { node } : { host: database.host, port: database.port!, name: database.name! };
-    return [{ identity, place, isCurrent: isDeepStrictEqual(place, declared) }];
+    return [{ identity, place, uncompared, isCurrent: isDeepStrictEqual(place, declared) }];
   });
 }
 
@@ -99,6 +100,7 @@ function signsElsewhere({ gateways = [] }: SignerObservation, { id }: DatabaseRe
 function stateOf({ signer, nodes = [] }: SignerObservation, { id }: DatabaseRecord, reports: readonly Report[]): State {
   const own = reports.filter(({ identity }) => isAccepted(identity) && identity.id === id);
   if (reports.some(({ isCurrent }) => isCurrent) && !own.some(({ isCurrent }) => isCurrent)) return 'Missing';
+  if (own.some(({ uncompared }) => uncompared)) return 'Comparing';
   if (own.length > 0) return own.every(({ identity }) => identity.state === 'closed') ? 'Closed' : 'Serving';
   if (signer.spec.placement === 'Sidecar' && nodes.length === 0) return undefined;
   // The gateways are restarting.

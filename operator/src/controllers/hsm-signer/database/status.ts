@@ -32,6 +32,11 @@ export function identityVerdict(observation: SignerObservation): Verdict | undef
   if (decision.state === 'Loading') {
     return { kind: 'progressing', reason: reasons.DatabaseLoading, message: loadingMessage(observation) };
   }
+  if (decision.state === 'Comparing') {
+    const message =
+      'The restored database signs nothing until it has been compared with the chain. The comparison waits for a new block.';
+    return { kind: 'progressing', reason: reasons.DatabaseLoading, message };
+  }
   if (decision.state !== 'Closed') return undefined;
   const message = `The database is closed for a move, and nothing is signed. Take a backup, then change the spec (${MOVE}). To cancel the move, remove the annotation ${CLOSE_DATABASE}.`;
   return { kind: 'progressing', reason: reasons.DatabaseClosed, message };
