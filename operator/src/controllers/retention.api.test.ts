@@ -404,3 +404,25 @@ it('a QuorumBackup starts no Job while its claim is Terminating', async () => {
   await reasonOf(QUORUMBACKUPS, 'nightly').toBe('VolumeTerminating');
   expect((await get(QUORUMBACKUPS, 'nightly'))!.status!.running).toBeUndefined();
 });
+
+describe('a resource over an existing claim', () => {
+  const storage = { size: '5Gi', storageClassName: 'fast' };
+
+  it.each<[ResourceType, string, string, object]>([
+    [
+      TESSERANODES,
+      'moved',
+      'data-moved-0',
+      {
+        keys: [{ name: 'default', secretRef: { name: 'moved-key', generate: true } }],
+        database: { embedded: {} },
+        storage,
+      },
+    ],
+    [HSMSIGNERS, 'moved-signer', 'data-moved-signer-postgres-0', { database: { provision: { storage } } }],
+  ])('reports that the storage class differs (%#)', async (type, name, claim, spec) => {
+    await provisionClaim(claim);
+    await client.create(type, testMember(consortium, type.kind, name, spec));
+    await reasonOf(type, name, 'VolumesMatch').toBe('VolumeDiffers');
+  });
+});

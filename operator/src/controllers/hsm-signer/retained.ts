@@ -14,7 +14,7 @@ import { followDeletionPolicy } from '../../domain/retention/deletion-policy.ts'
 import { type Retained, readHeads, recordUsedKeys } from '../../domain/retention/objects.ts';
 import { usedKeys, wasCreatedFor, wasUsedBy } from '../../domain/retention/remnants.ts';
 import type { Volumes } from '../../domain/retention/restored-volumes.ts';
-import { type ObjectHead, ownedKeys, terminatingClaims } from '../../domain/retention/risks.ts';
+import { differingClaim, type ObjectHead, ownedKeys, terminatingClaims } from '../../domain/retention/risks.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { keysOfToken, remnantProblem } from './decide-remnants.ts';
 import { jobNeeded, type SignerObservation, tokenKnown } from './observation.ts';
@@ -46,13 +46,18 @@ export async function readRetained(deps: Deps, signer: HsmSigner): Promise<Retai
     readHeads(deps, CONFIGMAPS, namespace, postgres || hasRecord ? [databaseRecordName(signer)] : []),
     readHeads(deps, SECRETS, namespace, [...pins, objectNames.token(name), ...password]),
   ]);
+  const statefulSet = deps.informers.of(STATEFULSETS).get({ namespace, name: objectNames.postgres(name) });
   const isSupplied = ({ metadata }: ObjectHead) => provision && !metadata.labels?.[labels.component];
   const provisioned = named.filter((claim) => wasCreatedFor(signer, 'postgres', claim) || isSupplied(claim));
   return {
     claims: [...provisioned, ...embedded],
     created: [...records, ...secrets].filter((object) => wasCreatedFor(signer, 'signer-token', object)),
     needsRecord: postgres !== undefined && records.length === 0,
-    risks: { VolumeTerminating: provision && terminatingClaims(named), KeyHasOwner: ownedKeys(signer, secrets) },
+    risks: {
+      VolumeTerminating: provision && terminatingClaims(named),
+      VolumeDiffers: provision && differingClaim(named[0], provision.storage, statefulSet),
+      KeyHasOwner: ownedKeys(signer, secrets),
+    },
   };
 }
 
