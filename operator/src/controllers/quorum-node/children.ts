@@ -45,6 +45,7 @@ import { transitionsFile } from './build/transition-guard.ts';
 import { exposedByService } from './exposure.ts';
 import { isDeclaredValidator, type KeptTemplate, type NodeObservation, podSettingsOf } from './observation.ts';
 import { accessOf, embeddedDatabaseClaim, gatewayPlanOf, parentOf, podPlanOf } from './plan.ts';
+import { sealingFiles } from './sealing-hold.ts';
 import { certificateSecretOf, deployedTesseras, tesserasInUse } from './tessera-connection.ts';
 
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
@@ -194,6 +195,7 @@ export async function applyPeers(deps: ChildDeps, observation: NodeObservation):
     ...tesseraFiles(observation),
     ...bansFile(observation),
     ...transitionsFile(observation.genesis, observation.consortium?.status?.transitions),
+    ...sealingFiles(observation),
   });
   const { name, namespace } = lists.metadata;
   const live = deps.informers.of(CONFIGMAPS).get({ name, namespace });

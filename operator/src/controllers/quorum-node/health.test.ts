@@ -84,7 +84,7 @@ describe('a chain at block 0', () => {
 
   it('does not advise starting afresh if the chain had blocks, or if the other validators are a quorum', () => {
     const consortium = { ...demoConsortium(), status: { highestBlock: { number: 7 } } };
-    expect(verdictOf({ ...typo, consortium }, atStart).reason).toBe('NoPeers');
+    expect(verdictOf({ ...typo, consortium, others: [] }, atStart).reason).toBe('SealingHeld');
     const others = ['bravo', 'charlie', 'delta'].map((name) => `${name}/${name}-validator`);
     expect(verdictOf({ genesisValidators: [...typo.genesisValidators, ...others] }, atStart).reason).toBe('NoPeers');
   });

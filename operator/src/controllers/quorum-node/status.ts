@@ -39,6 +39,7 @@ import {
 import { matchesRemnants, risksOf } from './retention.ts';
 import { rolloutRecord } from './rollout/record.ts';
 import { startedAt } from './rollout/stops.ts';
+import { sealingHeld } from './sealing-hold.ts';
 import { settingWarnings } from './setting-warnings.ts';
 
 /** Minimum interval between updates of `status.lastBlock`. Fast-changing values belong in metrics. */
@@ -138,6 +139,8 @@ function gatewayVerdict(observation: NodeObservation): Verdict | undefined {
   if (absent) return failing(reasons.GenesisValidatorsAbsent, absent);
   const rejected = rejectedBlocks(observation);
   if (rejected) return failing(reasons.BlocksRejected, rejected);
+  const held = sealingHeld(observation);
+  if (held) return held;
   if (expected > 0 && (status.peers ?? 0) === 0) {
     const hint = consortium?.spec.genesis.import
       ? ` Peers reject a node with a different network ID. This node uses ${consortium.spec.networkId ?? consortium.spec.chainId} (spec.networkId of the Consortium).`

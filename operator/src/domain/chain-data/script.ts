@@ -24,6 +24,8 @@ export const REPORT_LINE_FUNCTION = `say() { printf '%s\\n' "$1" >> "$REPORT"; }
 export const TEXT_FUNCTION = `text() { fold -w 128 | awk '{ for (i = 1; i < length($0); i += 2) printf "%c", (index("0123456789abcdef", substr($0, i, 1)) - 1) * 16 + index("0123456789abcdef", substr($0, i + 1, 1)) - 1 }'; }`;
 /** Prints the transitions of a stored configuration. */
 export const TRANSITIONS_FUNCTION = `transitions() { printf '%s\\n' "$1" | sed -n 's/.*"transitions":\\(.*\\),"isQuorum".*/\\1/p'; }`;
+/** `read_key DATADIR KEY` prints a value of `DATADIR/geth/lightchaindata` in hex. It needs the variable SCRATCH. */
+export const READ_KEY_FUNCTION = `read_key() { geth --datadir "$1" --syncmode light --cache 64 db get "$2" 2> "$SCRATCH/words" | sed -n 's/^key 0x[0-9a-f]*: 0x//p'; }`;
 
 /** A termination message holds 4096 bytes. The other lines of a report take less than 300. */
 const MAX_CONFIG_BYTES = 3700;
@@ -59,7 +61,7 @@ if [ "\${#short}" -le ${MAX_CONFIG_BYTES} ]; then say "config.gz=$short"; fi`;
 export const ADOPTION_SCRIPT = `
 set -u
 ${REPORT_LINE_FUNCTION}
-read_key() { geth --datadir "$1" --syncmode light --cache 64 db get "$2" 2> "$SCRATCH/words" | sed -n 's/^key 0x[0-9a-f]*: 0x//p'; }
+${READ_KEY_FUNCTION}
 ${TEXT_FUNCTION}
 # A corrected genesis replaces the ConfigMap under the same name, so the mounted file may not be the one that this Job is for.
 if [ -n "\${GENESIS_SHA256-}" ]; then

@@ -5,6 +5,7 @@ import { dnsReasons } from '../workload/networking/dns.ts';
 import { defaultsReasons, quantityReasons } from '../workload/sizing/setting-warnings.ts';
 import { exposureReasons } from './exposure.ts';
 import { issuerReasons } from './issuers.ts';
+import { sealingHoldReasons } from './sealing-hold.ts';
 
 /**
  * Reasons of a QuorumNode's conditions and events. Each reason needs a runbook. Waiting reasons resolve by themselves,
@@ -45,6 +46,7 @@ export const reasons = {
   ...volumeReasons,
   ...ownerReasons,
   ...remnantReasons,
+  ...sealingHoldReasons,
   ...exposureReasons,
   SignerNotFound: 'SignerNotFound',
   /** The signer's token or accounts are not known yet. */

@@ -548,7 +548,7 @@ spec:
           command:
             - /bin/sh
             - -c
-            - ulimit -c 0 && echo 0 > /proc/self/coredump_filter && unset HOME && exec geth "$@"
+            - "ulimit -c 0 && echo 0 > /proc/self/coredump_filter && unset HOME && for file in /config/peers/seal-from-*; do height=${file##*-}; done && case $height in \"\"|*[!0-9]*) height=0; esac && { [ \"$height\" = 0 ] || ( cd /tmp && SCRATCH=. && read_key() { geth --datadir \"$1\" --syncmode light --cache 64 db get \"$2\" 2> \"$SCRATCH/words\" | sed -n 's/^key 0x[0-9a-f]*: 0x//p'; } && mkdir -p head/geth && ln -sfn /data/geth/chaindata head/geth/lightchaindata && last=$(read_key head 0x4c617374426c6f636b) && [ -n \"$last\" ] && head=$(read_key head \"0x48$last\") && [ \"$((0x0$head))\" -ge \"$height\" ] ) || { printf 'var height = %s, peers = \"%s\"; %s' \"$height\" /config/peers 'var first = eth.blockNumber, started = Date.now() / 1000, held = true; function exists(file) { try { loadScript(file + \"/\") } catch (error) { return /not a directory/.test(error) } } function check() { var head = held && eth.getBlock(\"latest\"); if (!head) return; held = !(head.number >= height || (head.number > first && head.timestamp > started) || exists(peers + \"/seal-from-\" + head.number)); if (!held) miner.start(1) } check(); setInterval(check, 250)' > /tmp/seal-guard.js && set -- \"$@\" --mine=false js /tmp/seal-guard.js; }; } && exec geth \"$@\""
             - geth
           args:
             - --datadir

@@ -9,6 +9,7 @@ import { watchedCommand } from '../../../domain/workload/pod-template/stall-watc
 import { containerResources, type Environment } from '../../../domain/workload/sizing/resources.ts';
 import { type GethFlagOptions, gethFlags, gethPaths } from './geth-flags.ts';
 import { type PermissionPlan, permissionCommands, permissionVariables } from './permission-files.ts';
+import { sealGuard } from './seal-guard.ts';
 import { transitionGuard } from './transition-guard.ts';
 
 export interface GethPlan extends GethFlagOptions, PermissionPlan {
@@ -153,7 +154,7 @@ export function gethContainer(plan: GethPlan): Container {
     name: 'geth',
     image: plan.image,
     imagePullPolicy: 'IfNotPresent',
-    command: hardenedCommand('geth', ['unset HOME', ...(plan.cleanNodeKey ? [`(${clean})`] : [])]),
+    command: hardenedCommand('geth', ['unset HOME', ...(plan.cleanNodeKey ? [`(${clean})`] : []), ...sealGuard(plan)]),
     args: gethFlags(plan),
     env: member ? undefined : NO_TESSERA,
     ...REPORT_ERRORS,

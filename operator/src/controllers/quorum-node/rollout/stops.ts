@@ -13,6 +13,7 @@ import { BlockNotFoundError, block } from '../../../domain/rollout/seals.ts';
 import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
 import { podIsReady, podName } from '../../../domain/workload/pod-status/pod.ts';
 import type { LastStop, NodeObservation } from '../observation.ts';
+import { withoutLostBlocks } from '../sealing-hold.ts';
 
 type Stop = Pick<LastStop, 'time' | 'exitCode' | 'graceful' | 'message'>;
 
@@ -117,7 +118,7 @@ export class Stops {
       const unobserved = unobservedStop(node, pod, this.#observed.get(id));
       if (unobserved) this.#record(id, unobserved);
     }
-    const last = this.#last(id, node);
+    const last = withoutLostBlocks(this.#last(id, node), observation.consortium);
     if (last) this.#latest.set(id, last);
     const reported = gateway?.status?.reachable ? gateway.status : undefined;
     const head = reported?.blockNumber;
