@@ -50,7 +50,7 @@ function verify(node: NodeObservation, observed: Observations): Verdict {
     return failUnmetRequirement(
       'spread',
       'Tessera uses an embedded database, on its own host',
-      'Set database.postgres of the TesseraNode.',
+      'Move its payloads to a TesseraNode with database.postgres (docs/import-tessera.md). An empty database has none of them.',
     );
   }
   const placements: Placement[] = [];

@@ -55,7 +55,7 @@ function verify(signer: SignerObservation, observed: Observations): Verdict {
     return failUnmetRequirement(
       'databases',
       'its database is not replicated',
-      'Set database.postgres of the HsmSigner to a server that is replicated and backed up.',
+      'Move the database to a server that is replicated and backed up (docs/database.md). Setting database.postgres alone copies nothing.',
       evidence,
       gateways.at,
     );
