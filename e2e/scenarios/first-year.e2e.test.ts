@@ -282,8 +282,9 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
     await backUp();
     const missing = await payAs('clerk', 3);
     expect(missing).toMatchObject({ state: 'mined' });
+    // The gateways stop too, as when their host fails. A running one would write the payment back from its memory.
     await user.run(`kubectl annotate pvc/data-signer-postgres-0 -n ${NAMESPACE} quorum-operator.io/confirm-deletion=data-signer-postgres-0
-      kubectl delete pvc/data-signer-postgres-0 pod/signer-postgres-0 -n ${NAMESPACE} --wait=false`);
+      kubectl delete pvc/data-signer-postgres-0 pod/signer-postgres-0 pod/validator-0 pod/member-0 -n ${NAMESPACE} --wait=false`);
     await user.reports(SIGNER, 'Stalled', { reason: 'DatabaseMissing' });
 
     const { database } = (await user.manifest<HsmSigner>(SIGNER)).spec;
@@ -291,7 +292,8 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
     await user.edit(SIGNER, { database: { ...database, restore: restoreOfManual() } });
     await user.run(commandsUnder('database.md', 'Move the database') + commandsUnder('database.md', '4. Finish'));
     await user.edit(SIGNER, { database });
-    await user.ready(SIGNER);
+    await user.reports(SIGNER, 'SigningAllowed', { status: 'False', reason: 'AccountFrozen' });
+    await user.ready(SIGNER, VALIDATOR, MEMBER);
     expect(await payAs('clerk', 3)).toMatchObject({ state: 'refused', reason: 'account_frozen' });
     expect(await received(3)).toBe(AMOUNT);
     expect(await user.admin('unfreeze default --show-missing')).toContain(missing.hash);
