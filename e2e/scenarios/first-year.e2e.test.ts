@@ -79,7 +79,9 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
   const block = (node: string, number: number) =>
     callNode<{ hash: string; timestamp: string }>(cluster, STARTER, node, 'eth_getBlockByNumber', [hex(number), false]);
   const allowHalt = (allowed: boolean) =>
-    user.run(`kubectl annotate --overwrite ${VALIDATOR} -n ${NAMESPACE} quorum-operator.io/allow-halt${allowed ? '=true' : '-'}`);
+    user.run(
+      `kubectl annotate --overwrite ${VALIDATOR} -n ${NAMESPACE} quorum-operator.io/allow-halt${allowed ? '=true' : '-'}`,
+    );
   const unfreeze = () => user.admin('unfreeze default --password-file password');
   const backUp = () => user.run(`kubectl quorum backup alpha-nightly -n ${NAMESPACE} --wait`);
 
@@ -317,14 +319,14 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
   test('the only validator loses its volume, and continues the chain instead of starting another', async () => {
     const reached = await memberHead();
     const { hash } = await block('member', reached);
-    // Without its peer, nothing but the operator keeps the validator from sealing block 1.
-    await user.edit(MEMBER, { suspend: true });
-    await user.run(`kubectl wait pod/member-0 -n ${NAMESPACE} --for=delete --timeout=3m
+    // Without its peer, only the guard keeps the validator from sealing block 1. The member's claim is retained.
+    const member = await user.manifest(MEMBER);
+    await user.run(`kubectl delete ${MEMBER} -n ${NAMESPACE} --cascade=foreground --timeout=3m
       kubectl delete pvc/data-validator-0 pod/validator-0 -n ${NAMESPACE} --wait=false`);
     await user.reports(VALIDATOR, 'Ready', { status: 'False', reason: 'SealingHeld' });
     expect(await head()).toBe(0);
 
-    await user.edit(MEMBER, { suspend: undefined });
+    await user.apply(member);
     await expect.poll(head, POLL).toBeGreaterThan(reached + 10);
     expect((await block('validator', reached)).hash).toBe(hash);
     await user.ready(CONSORTIUM, VALIDATOR, MEMBER, SIGNER);
