@@ -104,11 +104,14 @@ async function allPages(get: (query: string) => Promise<Missing>): Promise<Missi
   return { ...page, transactions: transactions.reverse() };
 }
 
-function renderMissing({ count, pending, transactions }: Missing): string {
+export function renderMissing({ count, pending, transactions }: Missing): string {
   if (count === 0) return 'No restore has found missing transactions of this account.\n';
   const rows = transactions.map((each) => MISSING_COLUMNS.map((column) => printable(String(each[column] ?? '-'))));
   const unlisted = pending === 0 ? '' : ` Not listed, because they are in no block yet: ${pending}.`;
-  const summary = `Transactions that the database lacks: ${count}.${unlisted} Amounts are in base units.`;
+  // A gateway that ran through the restore writes its recent transactions back, as after a failover.
+  const recovered = count - pending - transactions.length;
+  const back = recovered > 0 ? ` Not listed, because a gateway has since recovered them: ${recovered}.` : '';
+  const summary = `Transactions that the database lacks: ${count}.${unlisted}${back} Amounts are in base units.`;
   return `${table([MISSING_COLUMNS.map((column) => column.toUpperCase()), ...rows])}\n${summary}\n`;
 }
 

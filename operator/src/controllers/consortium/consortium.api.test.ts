@@ -392,6 +392,18 @@ describe('a Consortium', () => {
     expect(again.map((secret) => secret?.metadata.uid)).toEqual(keys.map((secret) => secret?.metadata.uid));
   });
 
+  it('keeps its genesis and validators when reapplied in Production', async () => {
+    const before = (await get(name)).status!;
+    await client.delete(CONSORTIUMS, { name });
+    await create(consortium(name, { environment: 'Production' }));
+    await expect.poll(() => condition(name, 'GenesisReady'), { timeout: 30_000 }).toMatchObject({ status: 'True' });
+    const { genesis, validators } = (await get(name)).status!;
+    expect(genesis?.sha256).toBe(before.genesis?.sha256);
+    expect(validators?.map(({ address }) => address)).toEqual(before.validators?.map(({ address }) => address));
+    const namespace = await client.get(NAMESPACES, { name: `${name}-alpha` });
+    expect(namespace?.metadata.labels?.[`${GROUP}/environment`]).toBe('Production');
+  });
+
   it('stalls when reapplied with another alloc, and keeps the stored genesis', async () => {
     const sha256 = (await get(name)).status?.genesis?.sha256;
     await client.delete(CONSORTIUMS, { name });
