@@ -32,6 +32,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { Attempt } from '../fixtures/client/stream.ts';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
+import { closingCheck, EXAMPLE_NETWORK, testClosingCheck } from '../src/scenario/closing-check.ts';
 import { callGeth, callGethBatch } from '../src/scenario/geth-rpc.ts';
 import { PROGRAM, quorum } from '../src/scenario/kubectl-quorum.ts';
 import { identityOf } from '../src/scenario/lost-organization.ts';
@@ -262,4 +263,6 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
     expect(mined).not.toEqual([]);
     expect(mined.filter(({ nonce }) => !audited.has(`${Number(nonce)}`))).toEqual([]);
   }, 420_000);
+
+  testClosingCheck(() => closingCheck(cluster, EXAMPLE_NETWORK));
 });
