@@ -1,4 +1,4 @@
-/** How a gateway tells the signer's database from any other. See docs/adr/0062-a-signer-database-has-an-identity.md. */
+/** Contract by which a gateway distinguishes the signer's database from any other. See docs/adr/0062-a-signer-database-has-an-identity.md. */
 import { z } from 'zod';
 
 /** File beside policies.json. Absent if an operator of an earlier release wrote the ConfigMap. */

@@ -1,4 +1,4 @@
-/** What a backup Job or a load Job needs to reach gateways and the destination. */
+/** The certificate and NetworkPolicy with which backup and load Jobs reach gateways and the destination. */
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { namespaceOf, organizationOf } from '@quorum-operator/common/api/membership.ts';
 import { certificateUri } from '@quorum-operator/common/base/names.ts';

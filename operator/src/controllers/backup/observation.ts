@@ -88,7 +88,7 @@ export interface JobObservation {
   readonly copy?: 'pending' | 'running' | 'done' | undefined;
 }
 
-/** What a load Job was created for. Stored in an annotation of the Job. */
+/** The inputs of a load Job. Stored in an annotation of the Job. */
 export interface LoadAttempt {
   readonly signer: string;
   /** Hash of the signer's UID and the id of the database to replace. */
