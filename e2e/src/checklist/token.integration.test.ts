@@ -66,12 +66,17 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
   }, 200_000);
 
   test('tessera.single-tenancy fails while two organizations share a token', async () => {
+    const withOwnDatabase = (organization: string) => {
+      const { declared } = passingObservations().signers[0]!;
+      declared.spec.database.postgres!.host = `${organization}.example`;
+      return declared;
+    };
     const signer = (organization: string, { record }: TestToken) => ({
       kind: 'HsmSigner' as const,
       namespace: `demo-${organization}`,
       name: `${organization}-signer`,
       organization,
-      declared: passingObservations().signers[0]!.declared,
+      declared: withOwnDatabase(organization),
       gateways: [
         { name: organization, evidence: reading({ door: { token: record, serviceToken: record.service } }) as never },
       ],
