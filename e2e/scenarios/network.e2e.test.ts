@@ -236,8 +236,12 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
         // A new leader runs the ingress probe Job in its own namespace.
         const isIngressProbe = (resource: string, namespace?: string) =>
           resource === 'jobs' && namespace === OPERATOR_NAMESPACE;
+        // Each validator is given the Consortium's highest block about once a minute.
+        const isHeight = (resource: string, name = '') =>
+          resource === 'configmaps' && name.endsWith('-validator-peers');
         const children = writes.filter(
-          ({ resource, namespace }) => !bookkeeping(resource) && !isIngressProbe(resource, namespace),
+          ({ resource, namespace, name }) =>
+            !bookkeeping(resource) && !isIngressProbe(resource, namespace) && !isHeight(resource, name),
         );
         expect(children).toEqual([]);
         expect(await podIdentities(cluster)).toEqual(pods);

@@ -33,6 +33,7 @@ function withoutIdentity(text: string, consortium: string): string {
   return text
     .replaceAll(/[A-Za-z0-9+/]{43}=/g, 'KEY')
     .replaceAll(consortium, 'CONSORTIUM')
+    .replaceAll(/seal-from-\d+/g, 'seal-from-HEIGHT')
     .replaceAll(/-[0-9a-f]{8}(?=["\\])/g, '-HASH')
     .replaceAll(/\b[0-9a-f]{16,128}\b/g, 'DIGEST')
     .replaceAll(/\b10\.\d+\.\d+\.\d+\b/g, 'IP');
