@@ -6,12 +6,10 @@ import { withExposure } from '../../domain/gateway-exposure/status.ts';
 import { CaMissingError } from '../../domain/pki/certificate.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import { removeOldConfigurations } from '../../domain/workload/children/config-garbage.ts';
-import { shortHash } from '../../domain/workload/children/hash.ts';
 import { nodeLabels } from '../../domain/workload/children/node-parent.ts';
 import { annotatePod } from '../../domain/workload/pod-status/annotate-pod.ts';
 import { waiting } from '../../runtime/finding.ts';
 import type { Rejections } from '../../runtime/rejections.ts';
-import { bansFile } from './bans.ts';
 import {
   applyBaseResources,
   applyPeers,
@@ -19,7 +17,6 @@ import {
   createNodeKey,
   ensureCertificates,
   removeOldCertificates,
-  tesseraFiles,
 } from './children.ts';
 import { decide, type Finding } from './decide.ts';
 import { type NodeObservation, orphansChildren } from './observation.ts';
@@ -53,7 +50,8 @@ export async function applyChildren(deps: ApplyDeps, before: Assessment, rolledB
   const { findings } = certified;
   const exposure = await applyExposure(deps, keyed.observation.node, nodeLabels(parentOf(keyed.observation)));
   const observation = withExposure(certified.observation, exposure);
-  if (await rejections.attempt(() => applyPeers(deps, observation))) await refreshPeerMount(deps, observation);
+  const peersHash = await rejections.attempt(() => applyPeers(deps, observation));
+  if (peersHash) await refreshPeerMount(deps, observation, peersHash);
   await rejections.attempt(() => recordAddress(deps, observation));
   if (keepsTemplate(certified)) return { observation, findings };
   const statefulSet = await rejections.attempt(() => applyWorkload(deps, observation));
@@ -92,12 +90,9 @@ async function withCertificates(
 }
 
 /** The kubelet refreshes mounted ConfigMaps once a minute, but immediately when the pod changes. */
-async function refreshPeerMount(deps: ApplyDeps, observation: NodeObservation): Promise<void> {
-  const { pod, directory } = observation;
-  const files = { ...tesseraFiles(observation), ...bansFile(observation) };
-  const annotations = { [PEERS_ANNOTATION]: shortHash(JSON.stringify([directory, files])) };
+async function refreshPeerMount(deps: ApplyDeps, { pod }: NodeObservation, hash: string): Promise<void> {
   try {
-    await annotatePod(deps.client, pod!, annotations);
+    await annotatePod(deps.client, pod!, { [PEERS_ANNOTATION]: hash });
   } catch (error) {
     deps.log.debug({ err: error }, 'Failed to notify the pod of its new peers. The kubelet syncs them within a minute');
   }

@@ -26,7 +26,7 @@ import { tesseraStatesFile } from '../../domain/tessera/network-states.ts';
 import { isSameTessera, type TesseraRef, tesseraOf } from '../../domain/tessera/node-link.ts';
 import { nodesCaName } from '../../domain/tessera/secrets.ts';
 import { applyChild } from '../../domain/workload/children/apply.ts';
-import { stableJson } from '../../domain/workload/children/hash.ts';
+import { shortHash, stableJson } from '../../domain/workload/children/hash.ts';
 import { gatewayNames, type NodeParent, nodeLabels } from '../../domain/workload/children/node-parent.ts';
 import { applyBudget } from '../../domain/workload/disruption/disruption-budget.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
@@ -39,6 +39,7 @@ import { databaseClaim } from './build/database-claim.ts';
 import { disruptionBudget } from './build/disruption-budget.ts';
 import { externalPeerService } from './build/external-service.ts';
 import { HOLD_FILE } from './build/geth-containers.ts';
+import { onlyHeightRose } from './build/seal-guard.ts';
 import { gatewayService } from './build/service.ts';
 import { GENERATION_ANNOTATION, IMAGES_ANNOTATION, nodeStatefulSet } from './build/stateful-set.ts';
 import { transitionsFile } from './build/transition-guard.ts';
@@ -175,7 +176,7 @@ export async function removeOldCertificates(
     await deps.client.delete(SECRETS, { namespace, name: metadata.name }, { uid: metadata.uid! });
 }
 
-export function tesseraFiles({
+function tesseraFiles({
   senders = {},
   heldFor,
   tesseraStates,
@@ -187,10 +188,10 @@ export function tesseraFiles({
   };
 }
 
-/** Returns whether a running pod should reload the peer lists. */
-export async function applyPeers(deps: ChildDeps, observation: NodeObservation): Promise<boolean> {
+/** Returns a hash of the files if the running pod should reload them. */
+export async function applyPeers(deps: ChildDeps, observation: NodeObservation): Promise<string | undefined> {
   const { directory, identity, pod } = observation;
-  if (!directory || !identity) return false;
+  if (!directory || !identity) return undefined;
   const lists = peersConfigMap(parentOf(observation), directory, identity.publicKey, observation.gateways, {
     ...tesseraFiles(observation),
     ...bansFile(observation),
@@ -200,9 +201,9 @@ export async function applyPeers(deps: ChildDeps, observation: NodeObservation):
   const { name, namespace } = lists.metadata;
   const live = deps.informers.of(CONFIGMAPS).get({ name, namespace });
   // Skip a new node until the directory lists it, since the lists would only be rewritten.
-  if (!live && !allNodes(directory).some(({ publicKey }) => publicKey === identity.publicKey)) return false;
+  if (!live && !allNodes(directory).some(({ publicKey }) => publicKey === identity.publicKey)) return undefined;
   const { changed } = await deps.applier.apply(CONFIGMAPS, lists, live ?? null);
-  return changed && pod !== undefined;
+  return changed && pod && !onlyHeightRose(live?.data, lists.data) ? shortHash(stableJson(lists.data)) : undefined;
 }
 
 export async function applyWorkload(deps: ChildDeps, observation: NodeObservation): Promise<StatefulSet> {

@@ -46,6 +46,7 @@ const heightInPod = () =>
       Object.keys((await get(CONFIGMAPS, `${NAME}-peers`))?.data ?? {}).filter((key) => key.startsWith('seal-from-')),
     POLL,
   );
+const peersHash = async () => (await get(PODS, `${NAME}-0`))?.metadata.annotations?.['quorum-operator.io/peers'];
 const confirm = (value: string) =>
   client.patch(
     CONSORTIUMS,
@@ -96,9 +97,14 @@ it('holds the only validator after the loss of its volume, until the height is c
   await heightInPod().toEqual(['seal-from-500']);
   expect((await get(QUORUMNODES, NAME))?.status?.lastStop).toMatchObject({ block: 500, headVerified: false });
 
+  // Only a lower height is worth a write to the pod.
+  const held = await peersHash();
   await confirm('500');
   await heightInPod().toEqual(['seal-from-0']);
+  await expect.poll(peersHash, POLL).not.toBe(held);
+  const lowered = await peersHash();
   head = 3;
   await heightInPod().toEqual(['seal-from-3']);
   await expect.poll(async () => (await get(QUORUMNODES, NAME))?.status?.lastStop?.headVerified, POLL).toBe(true);
+  expect(await peersHash()).toBe(lowered);
 });

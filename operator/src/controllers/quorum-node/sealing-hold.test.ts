@@ -3,6 +3,7 @@ import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { describe, expect, it } from 'vitest';
 import { demoConsortium, observeServing, quorumNode } from '../../../test/quorum-node/testing.ts';
 import type { OtherNode } from '../../domain/rollout/rules.ts';
+import { onlyHeightRose } from './build/seal-guard.ts';
 import type { NodeObservation } from './observation.ts';
 import { sealingFiles, sealingHeld, withoutLostBlocks } from './sealing-hold.ts';
 
@@ -44,4 +45,13 @@ it('a confirmed loss clears the height of an earlier stop only', () => {
   expect(withoutLostBlocks(stop('2026-03-01T11:59:00Z'), confirmed)).toMatchObject({ block: 0, headVerified: false });
   expect(withoutLostBlocks(stop('2026-03-01T12:01:00Z'), confirmed)?.block).toBe(500);
   expect(withoutLostBlocks(stop('2026-03-01T11:59:00Z'), consortium)?.block).toBe(500);
+});
+
+it.each<[string, Record<string, string>, boolean]>([
+  ['a higher height', { 'seal-from-1000': '', peers: 'a' }, false],
+  ['a lower height', { 'seal-from-60': '', peers: 'a' }, true],
+  ['a higher height and a changed file', { 'seal-from-501': '', peers: 'b' }, true],
+  ['a higher height and a removed file', { 'seal-from-501': '' }, true],
+])('whether a running pod reloads its files after %s', (_, files, reloads) => {
+  expect(!onlyHeightRose({ 'seal-from-500': '', peers: 'a' }, files)).toBe(reloads);
 });

@@ -17,6 +17,21 @@ export function sealFromFile(height: number): Record<string, string> {
 }
 
 /**
+ * Returns whether a pod's files changed in nothing but a higher height. A running geth does not need that change: the
+ * guard reads the height at the start, and afterwards waits only for a lower one.
+ */
+export function onlyHeightRose(before: Record<string, string> = {}, after: Record<string, string> = {}): boolean {
+  const height = (files: object): number =>
+    Number(
+      Object.keys(files)
+        .find((name) => name.startsWith(PREFIX))
+        ?.slice(PREFIX.length),
+    );
+  const isKept = (name: string): boolean => name.startsWith(PREFIX) || before[name] === after[name];
+  return height(after) > height(before) && Object.keys({ ...before, ...after }).every(isKept);
+}
+
+/**
  * Runs inside geth, and starts the miner in one of three cases. During a sync, geth defers that until the sync ends.
  * - The node has reached `height`.
  * - It has received a block that was sealed after its start, so the network runs without it.
