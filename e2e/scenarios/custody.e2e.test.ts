@@ -6,6 +6,7 @@ import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
 import { rollOutBlocks } from '@quorum-operator/operator/domain/rollout/pace.ts';
+import { mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { type Images, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
@@ -68,17 +69,50 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       if (cluster) await removeNetworks(cluster);
     });
 
-    test('rolls a transition out one validator at a time before its block, and the chain then uses the new period', async () => {
+    /** Replaces `spec.transitions` with one that leaves time for a rollout, and returns its block. */
+    async function setTransition(): Promise<number> {
       const rolloutLength = rollOutBlocks({ validators: 4, members: 1, ...consensusDefaults });
       const at = (await head(cluster, 'alpha')) + rolloutLength + 20; // 20 blocks of margin for a busy host.
       const transitions = [
         { block: at, blockPeriodSeconds: PERIOD, requestTimeoutSeconds: 6, maxRequestTimeoutSeconds: 30 },
       ];
-      const patch = JSON.stringify({ spec: { transitions } });
-      const [{ mostDown }] = await Promise.all([
-        watchReplacement(cluster, 280),
-        cluster.kubectl(['patch', 'consortium', CONSORTIUM, '--type=merge', '-p', patch]),
-      ]);
+      await mergePatch(cluster, ['consortium', CONSORTIUM], { spec: { transitions } });
+      return at;
+    }
+
+    test.skipIf(process.env.QUORUM_NIGHTLY !== '1')(
+      'never rolls out a transition that four paused validators missed (QUORUM_NIGHTLY=1)',
+      async () => {
+        const slowly = { timeout: 600_000, interval: 2_000 };
+        const nodes = await quorumNodes(cluster);
+        const setRollout = async (rollout: object | null) => {
+          for (const { metadata } of nodes.filter(({ spec }) => spec.role === 'Validator'))
+            await mergePatch(cluster, ['quorumnode', metadata.name, '-n', metadata.namespace], { spec: { rollout } });
+        };
+        await setRollout({ paused: true });
+        await waitReady(cluster, consoleOutput(), 60);
+        const at = await setTransition();
+        await expect.poll(transitionReady, slowly).toMatchObject({ reason: 'TransitionMissed' });
+        expect((await consortium()).status.transitions).toMatchObject([{ block: at, state: 'Missed' }]);
+
+        await cluster.kubectl(['delete', 'pod', 'delta-validator-0', '-n', organizationNamespace('delta')]);
+        await setRollout(null);
+        const reached = await head(cluster, 'alpha');
+        for (const { metadata } of nodes) {
+          const ask = (method: string) => callGeth<Live>(cluster, metadata.namespace, `${metadata.name}-0`, method);
+          await expect.poll(async () => Number(await ask('eth_blockNumber')), slowly).toBeGreaterThan(reached + 10);
+          await expect
+            .poll(async () => (await ask('admin_nodeInfo')).protocols.eth.config.transitions ?? [], slowly)
+            .not.toContainEqual(expect.objectContaining({ block: at }));
+        }
+        await mergePatch(cluster, ['consortium', CONSORTIUM], { spec: { transitions: null } });
+        await waitReady(cluster, consoleOutput(), 420);
+      },
+      1_200_000,
+    );
+
+    test('rolls a transition out one validator at a time before its block, and the chain then uses the new period', async () => {
+      const [{ mostDown }, at] = await Promise.all([watchReplacement(cluster, 280), setTransition()]);
       expect(mostDown).toBe(1);
       await expect.poll(transitionReady, { timeout: 60_000, interval: 1_000 }).toMatchObject({
         reason: 'TransitionConfirmed',
@@ -103,7 +137,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
       expect(Math.min(...gaps.slice(6)), 'period of the transition').toBe(PERIOD);
       await expect
         .poll(async () => (await consortium()).status.transitions, { timeout: 60_000, interval: 1_000 })
-        .toMatchObject([{ block: at, passed: true }]);
+        .toContainEqual(expect.objectContaining({ block: at, passed: true, state: 'Applied' }));
       expect(await transitionReady()).toMatchObject({ status: 'True' });
       await waitReady(cluster, consoleOutput(), 60);
       const receipts = await sendTransactions(cluster, images, issuer, [{ user: 'carol', node: MEMBER, count: 1 }]);

@@ -82,6 +82,7 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
     user.run(
       `kubectl annotate --overwrite ${VALIDATOR} -n ${NAMESPACE} quorum-operator.io/allow-halt${allowed ? '=true' : '-'}`,
     );
+  const claimsOf = (pod: string) => user.run(`kubectl get pod ${pod} -n ${NAMESPACE} -o jsonpath='{..claimName}'`);
   const unfreeze = () => user.admin('unfreeze default --password-file password');
   const backUp = () => user.run(`kubectl quorum backup alpha-nightly -n ${NAMESPACE} --wait`);
 
@@ -109,13 +110,14 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
     expect(await received(1)).toBe(AMOUNT);
   }
 
-  /** Follows "Move the database" of docs/database.md. */
-  async function move(database: object): Promise<void> {
+  /** Follows "Move the database" of docs/database.md. `editNodes` is the end of its step 3. */
+  async function move(database: object, editNodes?: () => Promise<void>): Promise<void> {
     const steps = (...headings: string[]) =>
       user.run(['Move the database', ...headings].map((heading) => commandsUnder('database.md', heading)).join(''));
     const before = (await signer()).database!.id;
     await steps('1. Close the database', '2. Back it up');
     await user.edit(SIGNER, { database: { ...database, restore: restoreOfManual() } });
+    await editNodes?.();
     await steps('4. Finish');
     await user.edit(SIGNER, { database });
     await user.ready(SIGNER, VALIDATOR, MEMBER);
@@ -189,8 +191,7 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
     const message = expect.stringContaining('validator-signer-database');
     await user.reports(SIGNER, 'Stalled', { reason: 'DatabaseMissing', message });
     // Wait until no gateway has the former database any more.
-    const claims = () => user.run(`kubectl get pod validator-0 -n ${NAMESPACE} -o jsonpath='{..claimName}'`);
-    await expect.poll(claims, POLL).toBe('data-validator-0');
+    await expect.poll(() => claimsOf('validator-0'), POLL).toBe('data-validator-0');
     const from = await vi.waitFor(head, POLL);
     await expect.poll(head, POLL).toBeGreaterThan(from + 5);
 
@@ -209,14 +210,26 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
     expect(await payAs('clerk', 2)).toMatchObject({ state: 'refused', reason: 'account_frozen' });
   });
 
-  test('the move to provisioned Postgres keeps users, references, limits, the freeze and the audit log', async () => {
+  test('the embedded database moves to the second node', async () => {
     const identity = await generateX25519Identity();
     await writeFile(join(user.folder, 'identity.txt'), `${identity}\n`, { mode: 0o600 });
     const example = withStarterNames(await readFile(join(repository, 'examples/backup.yaml'), 'utf8'));
     const backup = example.replace(/age1\w+/, await identityToRecipient(identity));
     await user.apply(...parseAllDocuments(backup).map((document) => document.toJS()));
 
-    await move({ provision: {} });
+    await user.edit(MEMBER, { signerRef: undefined });
+    await move({}, async () => {
+      await user.edit(VALIDATOR, { signerRef: undefined });
+      await user.edit(MEMBER, { signerRef: { name: 'signer' } });
+    });
+    expect((await signer()).database).toMatchObject({ kind: 'Embedded', state: 'Serving' });
+    expect(await claimsOf('member-0')).toContain('member-signer-database');
+    expect(await payAs('clerk', 2)).toMatchObject({ state: 'refused', reason: 'account_frozen' });
+    await expectAuditLogIntact();
+  });
+
+  test('the move to provisioned Postgres keeps users, references, limits, the freeze and the audit log', async () => {
+    await move({ provision: {} }, () => user.edit(VALIDATOR, { signerRef: { name: 'signer' } }));
     expect((await signer()).database).toMatchObject({ kind: 'Provision', state: 'Serving' });
 
     expect(await payAs('clerk', 2)).toMatchObject({ state: 'refused', reason: 'account_frozen' });

@@ -180,6 +180,11 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
     expect(await identities()).toEqual(before);
   });
 
+  test('the signer adopts its database', async () => {
+    const database = await kubectl('get', 'hsmsigner', SIGNER, '-n', NAMESPACE, '-o', 'jsonpath={.status.database}');
+    expect(JSON.parse(database)).toMatchObject({ state: 'Serving', id: expect.any(String) });
+  });
+
   test('a session opened before the upgrade still signs', () => tenMoreAreAcknowledged());
 
   // The signer has two gateways, and a provisioned database with one pod.
