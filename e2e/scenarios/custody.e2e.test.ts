@@ -49,7 +49,7 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
     const transitionReady = async () =>
       (await consortium()).status.conditions.find(({ type }: Live) => type === 'TransitionReady');
     const block = (number: number | string, organization = 'alpha') =>
-      callGeth<{ hash: string; timestamp: string }>(
+      callGeth<{ number: string; hash: string; timestamp: string }>(
         cluster,
         organizationNamespace(organization),
         `${organization}-validator-0`,
@@ -96,8 +96,8 @@ describe.skipIf(!hasCluster() || !isLocal() || !hasGoQuorum())(
         expect((await consortium()).status.transitions).toMatchObject([{ block: at, state: 'Missed' }]);
 
         await cluster.kubectl(['delete', 'pod', 'delta-validator-0', '-n', organizationNamespace('delta')]);
+        const reached = Number((await block('latest')).number);
         await setRollout(null);
-        const reached = await head(cluster, 'alpha');
         for (const { metadata } of nodes) {
           const ask = (method: string) => callGeth<Live>(cluster, metadata.namespace, `${metadata.name}-0`, method);
           await expect.poll(async () => Number(await ask('eth_blockNumber')), slowly).toBeGreaterThan(reached + 10);
