@@ -54,6 +54,8 @@ export interface SignerStatus {
   policies?: PolicyFileStatus;
   /** Absent from an older sidecar, which enforces no freeze and no token rules. */
   controls?: ControlsObservation;
+  /** Accounts with a transaction that has waited for three minutes, and their lowest unmined nonce. */
+  stuck?: { address: string; nonce: number }[];
   /** The most recent error, without secrets. */
   lastError?: string;
 }

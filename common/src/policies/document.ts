@@ -10,6 +10,9 @@ export const POLICIES_FILE = 'policies.json';
 /** A separate file, because older gateways refuse new fields in policies.json. */
 export const ACCOUNTS_FILE = 'accounts.json';
 
+/** Holds `spec.geth.minGasPrice` of the Consortium, so that gateways follow a change before they restart. Absent where gas is free. */
+export const MIN_GAS_PRICE_FILE = 'min-gas-price';
+
 const accountsSchema = z.object({ active: z.array(z.string()), retired: z.array(z.string()) });
 
 /** Names in `spec.keys`, from the same generation as the policies. */

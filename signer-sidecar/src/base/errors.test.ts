@@ -23,6 +23,8 @@ const rows: Row[] = [
   ['accountFrozen', errors.accountFrozen('default', 'noon'), -32001, 403, 403, 'account_frozen', false],
   ['olderGateway', errors.olderGateway(), -32000, 409, 409, 'older_gateway', false],
   ['referenceConflict', errors.referenceConflict({ approvalId: 'a' }), -32000, 409, 409, 'reference_conflict', false],
+  ['notReplaceable', errors.notReplaceable('it is mined', 'Read it.'), -32000, 409, 409, 'not_replaceable', false],
+  ['transactionCancelled', errors.transactionCancelled('a'), -32000, 409, 409, 'cancelled', false],
   ['noSuchApproval', errors.noSuchApproval(), -32602, 404, 404, 'not_found', false],
   ['noSuchRecord', errors.noSuchRecord('checkpoint 9', 'Use another.'), -32602, 404, 404, 'not_found', false],
   ['approvalClosed', errors.approvalClosed('a', 'expired'), -32000, 409, 409, 'approval_closed', false],
@@ -156,7 +158,7 @@ const rows: Row[] = [
   ],
   [
     'insufficientFunds',
-    errors.insufficientFunds({ balance: 1n, pending: 0n, needed: 2n, token: '' }),
+    errors.insufficientFunds({ account: '0x01', balance: 1n, pending: 0n, needed: 2n, token: '' }),
     -32000,
     422,
     422,

@@ -56,6 +56,14 @@ export type Intent =
       /** The unit of the token that is paid, for messages only. */
       unit?: Unit | undefined;
       reference?: string | undefined;
+      /** Set if the transaction takes the nonce of one that the daily limits have already counted. */
+      replaces?: {
+        /** Wei. */
+        addedCost: bigint;
+        /** Skips the rules about the call. A cancellation makes none, and the gateway does not keep a private one. */
+        feeOnly: boolean;
+        isApproved: boolean;
+      };
       /** The approval request that is being signed. Its approvers are distinct, and exclude the requester. */
       approval?:
         | { id: string; approvers: readonly { issuer: string; subject: string; roles: readonly string[] }[] }

@@ -49,6 +49,10 @@ export class Metrics {
     'quorum_signer_oldest_open_seconds',
     'Age of the oldest unmined transaction, in seconds.',
   );
+  readonly #pendingNonce = this.#perAccount(
+    'quorum_signer_pending_nonce',
+    'Lowest nonce of an unmined transaction, or -1.',
+  );
   readonly #resent = new Counter({
     name: 'quorum_signer_resent_total',
     help: 'Resubmitted transactions that a node accepted.',
@@ -169,6 +173,7 @@ export class Metrics {
       nonceGap: number;
       open: number;
       oldestSeconds: number;
+      pendingNonce?: number | undefined;
       resent: number;
       dropped: number;
       filled: number;
@@ -178,6 +183,7 @@ export class Metrics {
     this.#nonceGap.set({ account }, observed.nonceGap);
     this.#open.set({ account }, observed.open);
     this.#oldest.set({ account }, observed.oldestSeconds);
+    this.#pendingNonce.set({ account }, observed.pendingNonce ?? -1);
     this.#resent.inc({ account }, observed.resent);
     this.#dropped.inc({ account }, observed.dropped);
     this.#filled.inc({ account }, observed.filled);

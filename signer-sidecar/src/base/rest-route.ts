@@ -40,6 +40,7 @@ export interface RestRoute<Body = unknown> {
   /** Set if the handler verifies a password, session, invitation code or PIN, and refuses disabled users itself. */
   verifiesUser?: true | ((body: Body) => boolean);
   body?: z.ZodType<Body>;
+  query?: z.ZodObject;
   handle(request: RestRequest<Body>): Promise<RestResponse>;
 
   // The remaining fields are for the OpenAPI document. The router does not enforce them.
@@ -52,10 +53,12 @@ export interface RestRoute<Body = unknown> {
   fields?: Partial<Record<keyof Body, string>>;
   /** The `{name}` parts of the path. */
   params?: z.ZodObject;
-  query?: z.ZodObject;
   headers?: z.ZodObject;
-  /** The successful responses by HTTP status. */
-  responses?: Record<number, { description: string; body?: z.ZodType; mediaType?: string }>;
+  /** The successful responses by HTTP status. `headers` has their descriptions. */
+  responses?: Record<
+    number,
+    { description: string; body?: z.ZodType; mediaType?: string; headers?: Record<string, string> }
+  >;
 }
 
 /** Type-checks a route against its body, then erases that type so that the router can hold all routes in one list. */

@@ -166,6 +166,7 @@ function createSigner(
     organization: config.node.organization,
     hsm,
     store,
+    isValidator: config.node.role === 'Validator',
     auditStore: database?.beforeComparison,
     chain: nodes,
     privates,

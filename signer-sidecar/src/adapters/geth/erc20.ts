@@ -48,8 +48,9 @@ export function transferredAmount(data: string): bigint | undefined {
   return data.startsWith(SELECTOR.transfer) ? tokenCall(data)?.amount : undefined;
 }
 
-export function balanceOfData(owner: string): string {
-  return `${SELECTOR.balanceOf}${word(owner)}`;
+/** The owner makes the call, because some tokens show a balance only to its holder. */
+export function balanceCall(token: string, owner: string): { from: string; to: string; data: string } {
+  return { from: owner, to: token, data: `${SELECTOR.balanceOf}${word(owner)}` };
 }
 
 /**
@@ -58,20 +59,20 @@ export function balanceOfData(owner: string): string {
  * @throws RpcError when there is no token at that address
  */
 export async function balanceOf(chain: ChainClient, token: string, owner: string, block = 'latest'): Promise<bigint> {
-  return BigInt(`0x${await callToken(chain, token, balanceOfData(owner), 'balanceOf', block)}`);
+  return BigInt(`0x${await callToken(chain, balanceCall(token, owner), 'balanceOf', block)}`);
 }
 
 /** @returns one word, 64 hex digits */
 async function callToken(
   chain: ChainClient,
-  to: string,
-  data: string,
+  call: { to: string },
   functionName: string,
   block: string,
 ): Promise<string> {
+  const { to } = call;
   let result: unknown;
   try {
-    result = await chain.call('eth_call', [{ to, data }, block]);
+    result = await chain.call('eth_call', [call, block]);
   } catch (error) {
     if (error instanceof UpstreamRpcError) throw notAToken(to, functionName);
     throw error;

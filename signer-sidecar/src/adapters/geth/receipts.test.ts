@@ -24,8 +24,8 @@ const transactions = Array.from({ length: 120 }, (_, index) => ({
   id: `id-${index}`,
   hash: `0x${index.toString(16)}`,
 }));
-const expected = transactions.map(({ id }, index) =>
-  index % 2 === 0 ? { id, blockNumber: index, receiptStatus: 1, gasUsed: 21_000 } : undefined,
+const expected = transactions.map(({ id, hash }, index) =>
+  index % 2 === 0 ? { id, hash, blockNumber: index, receiptStatus: 1, gasUsed: 21_000 } : undefined,
 );
 
 test('requests at most 50 receipts per batch', async () => {
@@ -70,7 +70,7 @@ test.each([
       },
     };
     expect(await receiptsOf(chain, transactions)).toEqual(
-      transactions.map(({ id }, index) => ({
+      transactions.map(({ id, hash }, index) => ({
         id,
         blockNumber: blockOf(index),
         receiptStatus: index % 2,

@@ -47,6 +47,7 @@ export async function receiptsOf(
     if (receipt === undefined) return undefined;
     return {
       id,
+      hash,
       blockNumber: Number(BigInt(receipt.blockNumber)),
       receiptStatus: receipt.status === '0x0' ? 0 : 1,
       gasUsed: Number(BigInt(receipt.gasUsed ?? '0x0')),

@@ -1,3 +1,4 @@
+import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { PrivateArgs, PrivateSend } from '../../base/private-args.ts';
 import { REVOKED_VOTE } from './migrations/0027-removed-users.ts';
@@ -43,6 +44,8 @@ export interface Approval extends NewApproval {
   readonly votes: readonly (Participant & { readonly at: string; readonly valid: boolean })[];
   /** Set for `signed`. */
   readonly transaction: { id: string; hash: string; privateSend: PrivateSend | undefined } | undefined;
+  /** The token's unit when the request was signed. */
+  readonly unit?: Unit | undefined;
   readonly closedBy: AuditActor | undefined;
   readonly reason: string | undefined;
 }
@@ -82,13 +85,13 @@ const IS_VALID_VOTE = `CASE
 
 const SELECT = `SELECT * FROM (
   SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.private_args AS private_send,
-    coalesce(signed.address, a.address) AS payer, ${isEnabled('a.user_id')} AS enabled,
+    coalesce(signed.address, a.address) AS payer, signed.unit, ${isEnabled('a.user_id')} AS enabled,
     CASE WHEN signed.id IS NOT NULL THEN 'signed' WHEN a.closed IS NOT NULL THEN a.closed
       WHEN a.expires_at <= clock_timestamp() THEN 'expired' ELSE 'pending' END AS state,
     (SELECT coalesce(json_agg(json_build_object('issuer', v.issuer, 'subject', v.subject, 'roles', v.roles,
        'at', v.created_at, 'valid', ${IS_VALID_VOTE}) ORDER BY v.created_at), '[]')
      FROM approval_votes v WHERE v.approval_id = a.id) AS votes
-  FROM approvals a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.private_args, p.approvers ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
+  FROM approvals a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.private_args, p.approvers, p.unit ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
 
 interface Row {
   id: string;
@@ -116,6 +119,7 @@ interface Row {
   transaction_id: string | null;
   hash: string;
   private_send: string | null;
+  unit: Unit | null;
 }
 
 async function select(queries: Queries, rest: string, parameters: unknown[], name?: string): Promise<Approval[]> {
@@ -155,6 +159,7 @@ function approvalOf(row: Row): Approval {
       transactionId === null ? undefined : { id: transactionId, hash, privateSend: readPrivateSend(row.private_send) },
     closedBy:
       row.closed_by_issuer === null ? undefined : { issuer: row.closed_by_issuer, subject: row.closed_by_subject },
+    unit: row.unit ?? undefined,
     reason: row.reason ?? undefined,
   };
 }

@@ -1,3 +1,4 @@
+import { NEWEST_MIGRATION } from './migrate.ts';
 import { addSpending } from './spending.ts';
 import type { Queries } from './store.ts';
 import { countKnown, insertTransactions, lockNonce, type NewTransaction } from './transactions.ts';
@@ -30,10 +31,11 @@ export async function readCheckIn(queries: Queries, name: string): Promise<Check
 /** Records that the gateway has nothing more to restore on `server`, and removes those that stopped renewing their rows there. */
 export async function checkIn(queries: Queries, name: string, server: string): Promise<void> {
   await queries.query(
-    `INSERT INTO gateways AS g (name, server, controls_seen_at) VALUES ($1, $2, now()) ON CONFLICT (name) DO UPDATE
-     SET server = $2, seen_at = now(), controls_seen_at = now(),
+    `INSERT INTO gateways AS g (name, server, controls_seen_at, migration, migration_seen_at)
+     VALUES ($1, $2, now(), $3, now()) ON CONFLICT (name) DO UPDATE
+     SET server = $2, seen_at = now(), controls_seen_at = now(), migration = $3, migration_seen_at = now(),
        checked_at = CASE WHEN g.server = $2 THEN g.checked_at ELSE now() END`,
-    [name, server],
+    [name, server, NEWEST_MIGRATION],
   );
   await queries.query(
     `DELETE FROM gateways WHERE server = ${SERVER} AND seen_at < now() - make_interval(secs => ${RENEW_SECONDS * 6})`,

@@ -25,6 +25,7 @@ import { sql as mints } from './migrations/0026-mints.ts';
 import { sql as removedUsers } from './migrations/0027-removed-users.ts';
 import { sql as sentInPlace } from './migrations/0028-sent-in-place.ts';
 import { sql as identity } from './migrations/0029-identity.ts';
+import { sql as replacements } from './migrations/0030-replacements.ts';
 import type { Exec, Queries } from './store.ts';
 
 /** In order. Never change a released migration: add a new one instead. */
@@ -55,7 +56,10 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 27, name: 'removed-users', sql: removedUsers },
   { version: 28, name: 'sent-in-place', sql: sentInPlace },
   { version: 29, name: 'identity', sql: identity },
+  { version: 30, name: 'replacements', sql: replacements },
 ];
+
+export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;
 
 /**
  * Indexes of tables that grow without bound. They are separate from the migrations, because they take minutes on a
@@ -70,6 +74,7 @@ const indexes: Record<string, string> = {
     "transactions (address, nonce) WHERE status = 'mined' AND private_args IS NOT NULL AND private_status IS NULL",
   transactions_ended_keys:
     "transactions (issuer, subject, idempotency_key) WHERE status IN ('failed', 'replaced') AND idempotency_key IS NOT NULL",
+  transactions_earlier_hashes: 'transactions USING gin (earlier_hashes) WHERE earlier_hashes IS NOT NULL',
   payments_reference_key: `payments (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
   approvals_reference_key: `approvals (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
 };

@@ -11,7 +11,7 @@ export interface UncheckedTransaction {
 }
 
 const UNCHECKED = `SELECT id, hash, nonce, private_args FROM transactions
-  WHERE status = 'mined' AND private_args IS NOT NULL AND private_status IS NULL`;
+  WHERE status = 'mined' AND private_args IS NOT NULL AND private_status IS NULL AND replaced_by IS NULL`;
 
 interface Row {
   id: string;

@@ -9,7 +9,7 @@ export const hasReference = (value: string): string =>
   `reference = ANY ((SELECT reference_spellings(${value}))::text[])`;
 
 /**
- * Returns the ID of the payment that holds the reference. Ignores `unpaid`, which release 0.3.0 set without proof.
+ * Returns the ID of the payment that holds the reference, other than `except`. Ignores `unpaid`, which release 0.3.0 set without proof.
  * @param nonce the nonce of the new transfer, if known. An abandoned transaction cannot be mined beside it with the same one.
  */
 export async function paymentWithReference(
@@ -17,14 +17,15 @@ export async function paymentWithReference(
   address: string,
   reference: string,
   nonce?: number,
+  except?: string,
 ): Promise<string | undefined> {
   const [row] = await queries.query<{ id: string }>(
     `SELECT t.id FROM payments p JOIN transactions t ON t.id = p.transaction_id
-     WHERE ${hasReference('$2')} AND ${inLineage('t.address', '$1')}
+     WHERE ${hasReference('$2')} AND ${inLineage('t.address', '$1')} AND t.id IS DISTINCT FROM $4::uuid
        AND NOT EXISTS (SELECT 1 FROM payment_outcomes o WHERE o.transaction_id = t.id AND o.outcome <> 'moved')
        AND ${mayBeMined('CASE WHEN t.address = $1 THEN $3::bigint ELSE t.nonce + 1 END')}
      ORDER BY p.unpaid, t.created_at LIMIT 1`,
-    [address, reference, nonce ?? null],
+    [address, reference, nonce ?? null, except ?? null],
     'payments-reference',
   );
   return row?.id;

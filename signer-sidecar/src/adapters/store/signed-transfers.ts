@@ -7,7 +7,7 @@ export type OpenTransfer = Pick<SignedTransfer, 'id' | 'hash' | 'privateSend'>;
 
 /** Stores identical bytes once, because only one copy can be mined. */
 export async function insertSignedTransfer(queries: Queries, transfer: SignedTransfer): Promise<void> {
-  const { id, address, nonce, hash, issuer, subject, node, privateSend, policyVersion, payment } = transfer;
+  const { id, address, nonce, hash, issuer, subject, node, privateSend, policyVersion, payment, unit } = transfer;
   await queries.query(
     `WITH signed AS (
        INSERT INTO signed_transfers (id, address, nonce, hash, issuer, subject, node, private_args, policy_version)
@@ -18,7 +18,7 @@ export async function insertSignedTransfer(queries: Queries, transfer: SignedTra
       ...[
         privateSend ? JSON.stringify(privateSend) : null,
         policyVersion ?? null,
-        JSON.stringify([{ id, ...payment }]),
+        JSON.stringify([{ id, ...payment, unit }]),
       ],
     ],
   );

@@ -1,4 +1,6 @@
+import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
+import { keccak256 } from 'ethers';
 import type { PrivateSend } from '../../base/private-args.ts';
 import { inLineage } from './lineages.ts';
 import { hasReference } from './references.ts';
@@ -35,6 +37,16 @@ export interface TransactionView extends Payment {
   reason?: string;
   /** Set for a transfer of eth_signTransaction, which the gateway does not send. */
   signedOnly?: true;
+  /** Hashes of the same call at other gas prices. */
+  earlierHashes?: string[];
+  /** Hash of the transaction that was sent to cancel this one. */
+  cancellation?: string;
+  /** Hash of the different transaction that took the nonce. */
+  replacedBy?: string;
+  /** Set for a `replaced` payment that the other transaction may have made. */
+  inDoubt?: true;
+  /** The token's unit at the time of signing. */
+  unit?: Unit;
 }
 
 export interface Owner {
@@ -45,10 +57,13 @@ export interface Owner {
 /** Amounts are decimal strings, and times RFC 3339. `user` and `approver` are subjects. `token` may be `native`. */
 type Filters = Partial<Record<keyof typeof FILTERS, string | undefined>>;
 
+/** A payment in doubt is stored as mined (migration 0030). */
+const STATE = `CASE WHEN replaced_by IS NULL THEN ${STATUS} ELSE 'replaced' END`;
+
 /** SQL conditions, in which `?` is the filter's value. */
 const FILTERS = {
   // The first condition lets Postgres use the partial indexes on `status`.
-  state: `status IN (?, replace(?, 'sent', 'signed')) AND ${STATUS} = ?`,
+  state: `status IN (?, replace(?, 'sent', 'signed'), replace(?, 'replaced', 'mined')) AND ${STATE} = ?`,
   account: inLineage('address', '?'),
   user: 'subject = ?',
   token: "transaction_id IS NOT NULL AND coalesce(token, 'native') = lower(?)",
@@ -70,7 +85,6 @@ const SENT_OR_APPROVED =
   "approval_id IS NOT NULL AND (approvers || jsonb_build_object('issuer', issuer, 'subject', subject)) @> ?::jsonb";
 
 export interface Page extends Filters {
-  /** Page size, from 1 to 200. */
   limit: number;
   /** Selects transactions older than the one with this id. */
   before?: string | undefined;
@@ -79,13 +93,15 @@ export interface Page extends Filters {
   payments?: boolean;
 }
 
-const COLUMNS = `id, hash, address, nonce, ${STATUS} AS status, node, issuer, subject, accepted_at, created_at, sent_at, ended_at,
+const COLUMNS = `id, hash, address, nonce, ${STATE} AS status, node, issuer, subject, accepted_at, created_at, sent_at, ended_at,
   block_number, coalesce(private_status, receipt_status) AS receipt_status, gas_used, private_args, error, policy_version,
-  token, recipient, amount::text, reference, approval_id, approvers, operation`;
+  token, recipient, amount::text, reference, approval_id, approvers, operation, unit, earlier_hashes, cancellation,
+  nullif(replaced_by, '') AS replaced_by, status = 'mined' AND replaced_by IS NOT NULL AS in_doubt`;
 
 /** Signed transfers with the columns of `transactions`, except those whose bytes the gateway has also sent. */
 const SIGNED_TRANSFERS = `(SELECT *, 'request' AS purpose, NULL::timestamptz AS accepted_at, NULL::timestamptz AS sent_at,
-    NULL::smallint AS private_status, 'another transaction with its nonce was mined' AS error
+    NULL::smallint AS private_status, 'another transaction with its nonce was mined' AS error,
+    NULL::text[] AS earlier_hashes, NULL::text AS cancellation, NULL::text AS replaced_by
   FROM signed_transfers s
   WHERE NOT EXISTS (SELECT 1 FROM transactions same WHERE same.hash = s.hash AND same.status <> 'failed'))`;
 
@@ -99,20 +115,21 @@ function selectViews(condition: string, order: string): string {
 
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
-/** `id` may also be the hash. Returns undefined for an unknown transaction or a filler. */
+/** `id` may also be the hash, or an earlier one. Returns undefined for an unknown transaction or a filler. */
 export async function transactionById(
   queries: Queries,
   id: string,
 ): Promise<{ owner: Owner; transaction: TransactionView } | undefined> {
   const isHash = /^0x[0-9a-f]{64}$/i.test(id);
   if (!isHash && !UUID.test(id)) return undefined;
-  const [row] = await queries.query<Record<string, unknown>>(
-    selectViews(
-      `${isHash ? 'hash' : 'id'} = $1 AND purpose = 'request'`,
-      "status IN ('failed', 'replaced'), created_at DESC LIMIT 1",
-    ),
-    [id.toLowerCase()],
-  );
+  const find = async (condition: string): Promise<Record<string, unknown> | undefined> => {
+    const order = "status IN ('failed', 'replaced'), created_at DESC LIMIT 1";
+    const sql = selectViews(`${condition} AND purpose = 'request'`, order);
+    return (await queries.query<Record<string, unknown>>(sql, [id.toLowerCase()]))[0];
+  };
+  const row = isHash
+    ? ((await find('hash = $1')) ?? (await find('earlier_hashes @> ARRAY[$1::text]')))
+    : await find('id = $1');
   if (row === undefined) return undefined;
   return { owner: { issuer: String(row.issuer), subject: String(row.subject) }, transaction: viewOf(row) };
 }
@@ -123,7 +140,7 @@ export async function listTransactions(
   owner: Owner | undefined,
   { limit, payments, ...filters }: Page,
 ): Promise<TransactionView[]> {
-  const parameters: unknown[] = [Math.min(Math.max(Math.trunc(limit), 1), 200)];
+  const parameters: unknown[] = [limit];
   const conditions = ["purpose = 'request'", ...(payments ? ['transaction_id IS NOT NULL'] : [])];
   const where = (sql: string, value: string | undefined): void => {
     if (value !== undefined) conditions.push(sql.replaceAll('?', () => `$${parameters.push(value)}::text`));
@@ -184,6 +201,8 @@ function viewOf(row: Record<string, unknown>): TransactionView {
     };
   }
   if (row.error !== null && (state === 'failed' || state === 'replaced')) view.reason = String(row.error);
+  if (row.cancellation !== null) view.cancellation = keccak256(String(row.cancellation));
+  if (row.in_doubt) view.inDoubt = true;
   if (row.signed_only) view.signedOnly = true;
   return view;
 }
@@ -201,7 +220,8 @@ function recordOf(row: Record<string, unknown>): Partial<TransactionView> {
   } = row;
   const parties = token === null ? undefined : readPrivateSend(row.private_args)?.args;
   const record = { token, recipient, amount, reference, approvalId, approvers, policyVersion, operation, ...parties };
-  return Object.fromEntries(Object.entries(record).filter(([, value]) => value !== null));
+  const more = { unit: row.unit, earlierHashes: row.earlier_hashes, replacedBy: row.replaced_by };
+  return Object.fromEntries(Object.entries({ ...record, ...more }).filter(([, value]) => value !== null));
 }
 
 function historyOf(row: Record<string, unknown>, state: TransactionState): TransactionView['history'] {

@@ -1,3 +1,4 @@
+import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import type { Charge } from './spending.ts';
@@ -8,7 +9,10 @@ export type TransactionStatus = 'signed' | 'sent' | 'mined' | 'failed' | 'replac
 /** The outcome of a user's request being admitted. */
 export interface TransactionRecord {
   policyVersion?: string | undefined;
+  policy?: string | undefined;
   payment?: Payment | undefined;
+  /** The unit of the payment's token, if a node supplied it. */
+  unit?: Unit | undefined;
   /** Not stored in the row. After a failover, they are charged again with the restored transaction. */
   charges?: readonly Charge[] | undefined;
 }
@@ -36,8 +40,10 @@ export interface NewTransaction extends TransactionRecord {
 export interface OpenTransaction {
   id: string;
   nonce: number;
+  /** `sent` once a node has accepted it. */
   status: 'signed' | 'sent';
   purpose: 'request' | 'filler';
+  /** The bytes to send, which are those of the cancellation if there is one. */
   raw: string;
   hash: string;
   privateSend?: PrivateSend | undefined;
@@ -77,10 +83,10 @@ export async function setNextNonce(queries: Queries, address: string, next: numb
 
 /** SQL that inserts a JSON array of payments, each with its transaction's `id`. */
 export const insertPayments = (json: string): string => `
-  INSERT INTO payments (transaction_id, token, recipient, amount, reference, approval_id, approvers, operation)
+  INSERT INTO payments (transaction_id, token, recipient, amount, reference, approval_id, approvers, operation, unit)
   SELECT * FROM json_to_recordset(${json}::json)
     AS p (id uuid, token text, recipient text, amount numeric, reference text, "approvalId" uuid, approvers jsonb,
-      operation text)`;
+      operation text, unit jsonb)`;
 
 export async function insertTransactions(
   queries: Queries,
@@ -93,13 +99,13 @@ export async function insertTransactions(
     `WITH paid AS (${insertPayments('$16')})
      INSERT INTO transactions
        (id, address, nonce, status, purpose, request_hash, raw, hash, issuer, subject, node, accepted_at, private_args,
-        idempotency_key, policy_version)
+        idempotency_key, policy_version, policy)
      SELECT id, address, nonce, $14::text, purpose, request_hash, raw, hash, issuer, subject, node, accepted_at, private_args,
-       idempotency_key, policy_version
+       idempotency_key, policy_version, policy
      FROM unnest($1::uuid[], $2::text[], $3::bigint[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[],
-       $9::text[], $10::text[], $11::timestamptz[], $12::text[], $13::text[], $15::text[])
+       $9::text[], $10::text[], $11::timestamptz[], $12::text[], $13::text[], $15::text[], $17::text[])
        AS new (id, address, nonce, purpose, request_hash, raw, hash, issuer, subject, node, accepted_at, private_args,
-         idempotency_key, policy_version)`,
+         idempotency_key, policy_version, policy)`,
     [
       column('id'),
       column('address'),
@@ -116,7 +122,10 @@ export async function insertTransactions(
       rows.map(({ idempotencyKey }) => idempotencyKey ?? null),
       status,
       rows.map(({ policyVersion }) => policyVersion ?? null),
-      JSON.stringify(rows.flatMap(({ id, payment }) => (payment === undefined ? [] : [{ id, ...payment }]))),
+      JSON.stringify(
+        rows.flatMap(({ id, payment, unit }) => (payment === undefined ? [] : [{ id, ...payment, unit }])),
+      ),
+      rows.map(({ policy }) => policy ?? null),
     ],
     'transactions-insert',
   );
@@ -132,6 +141,13 @@ export async function markAccepted(queries: Queries, ids: string[]): Promise<voi
     [ids],
     'transactions-accepted',
   );
+}
+
+/** Records that a client was told `sent` before a node accepted the transaction, so that its state does not go back. */
+export async function markReported(queries: Queries, id: string): Promise<void> {
+  await queries.query(`UPDATE transactions SET status = 'sent' WHERE id = $1 AND ${UNFINISHED} AND sent_at IS NULL`, [
+    id,
+  ]);
 }
 
 /** Records that a node accepted resent transactions. */
@@ -173,6 +189,8 @@ export async function confirmStored(queries: Queries, id: string): Promise<boole
 
 export interface MinedTransaction {
   id: string;
+  /** Becomes the row's hash. It differs if the same call was mined at another gas price. */
+  hash: string;
   blockNumber: number;
   /** 1 success, 0 reverted. */
   receiptStatus: 0 | 1;
@@ -184,14 +202,21 @@ export interface MinedTransaction {
  * bytes, only one is marked. An abandoned transaction gets its idempotency key back unless the key was reused.
  * private-outcomes.ts sets the status of a private transaction, because the queried node may not be a party.
  */
-export async function markMined(queries: Queries, mined: MinedTransaction[]): Promise<void> {
+export async function markMined(
+  queries: Queries,
+  mined: (Pick<MinedTransaction, 'id'> & Partial<MinedTransaction>)[],
+): Promise<void> {
   if (mined.length === 0) return;
   await queries.query(
     `WITH mined AS (
-     UPDATE transactions SET status = 'mined', block_number = found.block_number,
+     UPDATE transactions SET status = 'mined', block_number = found.block_number, replaced_by = NULL,
+       hash = coalesce(found.hash, transactions.hash), earlier_hashes = CASE WHEN transactions.hash <> found.hash
+         THEN array_append(array_remove(earlier_hashes, found.hash), transactions.hash) ELSE earlier_hashes END,
        receipt_status = CASE WHEN private_args IS NULL THEN found.receipt_status ELSE private_status END,
-       gas_used = found.gas_used, error = NULL, sent_at = coalesce(transactions.sent_at, now()), ended_at = now()
-     FROM unnest($1::uuid[], $2::bigint[], $3::smallint[], $4::bigint[]) AS found (id, block_number, receipt_status, gas_used)
+       gas_used = found.gas_used, error = NULL, sent_at = coalesce(transactions.sent_at, now()),
+       ended_at = CASE WHEN status = 'mined' THEN ended_at ELSE now() END
+     FROM unnest($1::uuid[], $2::bigint[], $3::smallint[], $4::bigint[], $5::text[])
+       AS found (id, block_number, receipt_status, gas_used, hash)
      WHERE transactions.id = found.id AND (transactions.status IN ('signed', 'sent', 'mined') OR NOT EXISTS (
        SELECT 1 FROM transactions AS t
        WHERE t.address = transactions.address AND t.nonce = transactions.nonce AND t.status IN ('signed', 'sent', 'mined')))
@@ -200,9 +225,10 @@ export async function markMined(queries: Queries, mined: MinedTransaction[]): Pr
      SELECT issuer, subject, idempotency_key, request_hash, id FROM mined WHERE idempotency_key IS NOT NULL ON CONFLICT DO NOTHING`,
     [
       mined.map(({ id }) => id),
-      mined.map(({ blockNumber }) => blockNumber),
-      mined.map(({ receiptStatus }) => receiptStatus),
-      mined.map(({ gasUsed }) => gasUsed),
+      mined.map(({ blockNumber }) => blockNumber ?? null),
+      mined.map(({ receiptStatus }) => receiptStatus ?? null),
+      mined.map(({ gasUsed }) => gasUsed ?? null),
+      mined.map(({ hash }) => hash ?? null),
     ],
   );
 }
@@ -231,7 +257,7 @@ export async function reopen(queries: Queries, ids: string[]): Promise<void> {
   await queries.query(
     `WITH forgotten AS (DELETE FROM payment_outcomes WHERE transaction_id = ANY($1::uuid[]))
      UPDATE transactions SET status = 'sent', block_number = NULL, receipt_status = NULL, private_status = NULL,
-       gas_used = NULL, ended_at = NULL
+       gas_used = NULL, ended_at = NULL, replaced_by = NULL
      WHERE id = ANY($1::uuid[]) AND status = 'mined'`,
     [ids],
   );
@@ -288,7 +314,8 @@ export async function openTransactions(
   limit: number,
 ): Promise<{ next: number | undefined; open: OpenTransaction[] }> {
   const rows = await queries.query<Record<string, unknown>>(
-    `SELECT n.next, t.id, t.nonce, ${STATUS} AS status, t.purpose, t.raw, t.hash, t.private_args,
+    `SELECT n.next, t.id, t.nonce, t.purpose, t.hash, coalesce(t.cancellation, t.raw) AS raw,
+       CASE WHEN t.cancellation IS NULL THEN t.private_args END AS private_args,
        extract(epoch FROM now() - t.created_at) AS age, extract(epoch FROM now() - t.sent_at) AS sent
      FROM nonces n LEFT JOIN transactions t ON t.address = n.address AND t.status IN ('signed', 'sent')
      WHERE n.address = $1 ORDER BY t.nonce LIMIT $2`,
@@ -301,7 +328,7 @@ export async function openTransactions(
           {
             id: row.id as string,
             nonce: Number(row.nonce),
-            status: row.status as 'signed' | 'sent',
+            status: row.sent === null ? ('signed' as const) : ('sent' as const),
             purpose: row.purpose as 'request' | 'filler',
             raw: row.raw as string,
             hash: row.hash as string,

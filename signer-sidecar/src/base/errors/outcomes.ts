@@ -1,10 +1,12 @@
 import { codes, RpcError } from './rpc-error.ts';
 
 /** Has the reason `outcome_unknown`, because released clients read 200 as paid and a refusal as not paid. */
-export const unconfirmed = (transaction: { id: string; hash: string }): RpcError =>
+export const unconfirmed = (transaction: { id: string; hash: string; state?: string }): RpcError =>
   new RpcError(
     codes.server,
-    `the transaction ${transaction.hash} was mined, but neither the token's events nor its balances show whether it paid`,
+    transaction.state === 'replaced'
+      ? `another transaction took the nonce of ${transaction.hash}, and may have made this payment`
+      : `the transaction ${transaction.hash} was mined, but neither the token's events nor its balances show whether it paid the recipient`,
     {
       reason: 'outcome_unknown',
       outcome: 'unconfirmed',

@@ -30,20 +30,55 @@ export const accountFrozen = (account: string, since: string): RpcError =>
     { since },
   );
 
-export const olderGateway = (): RpcError =>
-  conflict(
-    'older_gateway',
+const OLDER_GATEWAY = {
+  freeze: [
     'the account was not frozen: an older gateway shares the database and would keep signing',
     'Finish the upgrade of the nodes, then freeze again. To stop signing now, disable the users (POST /v1/users/{id}/disable).',
+  ],
+  replace: [
+    'the transaction was not replaced: an older gateway shares the database and could let its payment be made twice',
+    'Finish the upgrade of the nodes, then repeat the request.',
+  ],
+} as const;
+
+export const olderGateway = (feature: keyof typeof OLDER_GATEWAY = 'freeze'): RpcError =>
+  conflict('older_gateway', OLDER_GATEWAY[feature][0], OLDER_GATEWAY[feature][1]);
+
+export const notReplaceable = (why: string, action: string): RpcError =>
+  conflict('not_replaceable', `the transaction was not replaced: ${why}`, action);
+
+export const transactionCancelled = (transactionId: string): RpcError =>
+  conflict(
+    'cancelled',
+    `transaction ${transactionId} was cancelled`,
+    'Nothing was transferred. To send it after all, use a new Idempotency-Key.',
+    { transactionId },
   );
 
-export const referenceConflict = (holder: { transactionId: string } | { approvalId: string }): RpcError =>
-  conflict(
+/** @param matches by term, whether the holder has the request's value. Undefined if it is not recorded. */
+export function referenceConflict(
+  holder: { transactionId: string } | { approvalId: string },
+  matches: Readonly<Record<string, boolean | undefined>> = {},
+): RpcError {
+  const terms = (value: boolean | undefined): string =>
+    Object.keys(matches)
+      .filter((term) => matches[term] === value)
+      .join(' and ');
+  const [different, unknown] = [terms(false), terms(undefined)];
+  const comparison = different
+    ? `a different ${different}`
+    : unknown
+      ? `an unrecorded ${unknown}`
+      : 'the same recipient, token and amount';
+  return conflict(
     'reference_conflict',
-    `this reference already belongs to ${'approvalId' in holder ? `approval request ${holder.approvalId}` : `transaction ${holder.transactionId}`} of the account; nothing was signed`,
-    'Check whether the payment was already made. A different payment needs a different reference.',
-    holder,
+    `this reference already belongs to ${'approvalId' in holder ? `approval request ${holder.approvalId}` : `transaction ${holder.transactionId}`} of the account, with ${comparison}; nothing was signed`,
+    different
+      ? "Do not count this payment as made. If it is for another invoice, use another reference, such as one with the supplier's name."
+      : 'Check whether the payment was already made. A different payment needs a different reference.',
+    { ...holder, matches },
   );
+}
 
 /** Also returned for a request that the caller may not see. */
 export const noSuchApproval = (): RpcError =>

@@ -5,34 +5,31 @@ import { codes, RpcError } from './rpc-error.ts';
 
 /** Amounts are in base units, or in wei where `token` is empty. */
 export const insufficientFunds = (
-  found: { balance: bigint; pending: bigint; needed: bigint; token: string },
+  found: { account: string; balance: bigint; pending: bigint; needed: bigint; token: string },
   unit?: Unit,
 ) => {
-  const { balance, pending, needed, token } = found;
+  const { account, balance, pending, needed, token } = found;
   const text = (amount: bigint) => formatAmount(amount, token === '' ? COIN : unit);
   return new RpcError(
     codes.server,
-    `insufficient funds: the account has ${withToken(text(balance), token || undefined)}, of which pending transactions spend ${text(pending)}, and ${text(needed)} are needed`,
+    `insufficient funds: the account has ${withToken(text(balance), token || undefined)}, of which pending transactions spend ${text(pending)}, and ${text(needed)} are needed${token === '' ? `. The address to fund is ${account}` : ''}`,
     {
       reason: 'insufficient_funds',
+      account,
       balance: String(balance),
       pending: String(pending),
       needed: String(needed),
       ...(token === '' ? {} : { token }),
-      action: 'Send less, or fund the account. Nothing was signed and no nonce was used.',
+      action: `Send less, or fund ${account}. Nothing was signed and no nonce was used.`,
     },
     { httpStatus: 422 },
   );
 };
 
 /** Also returned for another user's transaction. */
-export const noSuchTransaction = () =>
-  new RpcError(
-    codes.invalidParams,
-    'no such transaction',
-    { reason: 'not_found', action: 'Use the id from the response to your transfer, or from GET /v1/transactions.' },
-    { httpStatus: 404 },
-  );
+export const noSuchTransaction = (
+  action = 'Use an id from GET /v1/transactions. A transfer that needed approval is at GET /v1/approvals/{id}, which names its transaction once it is signed.',
+) => new RpcError(codes.invalidParams, 'no such transaction', { reason: 'not_found', action }, { httpStatus: 404 });
 
 export const wouldRevert = (why: string, revert: object) =>
   new RpcError(

@@ -110,13 +110,16 @@ export function wrongAccountEntry(
   return auditEntry(origin, account, NO_DIGEST, { kind: 'refused', what: kindOf[method] ?? 'transaction' });
 }
 
+/** The issuer of the signer's own actions. */
+export const OWN_ISSUER = 'quorum-operator';
+
 /** Origin of an action that the signer starts itself. `rule` gives the reason. */
 export function ownOrigin(
   node: string,
   method: 'anchor' | 'checkpoint' | 'filler' | 'gap' | 'restore' | 'self-test',
   rule: string,
 ): Origin {
-  const who = { issuer: 'quorum-operator', subject: `node/${node}` };
+  const who = { issuer: OWN_ISSUER, subject: `node/${node}` };
   return { who, method, verdict: { result: 'allowed', rules: [rule] } };
 }
 

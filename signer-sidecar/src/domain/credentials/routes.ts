@@ -25,7 +25,16 @@ const NEEDS_ADMINISTRATOR = "Also requires an administrator's session or passwor
 
 const newPassword = password.min(MIN_NEW_PASSWORD, `must be at least ${MIN_NEW_PASSWORD} characters`);
 const pin = z.string().min(1).max(255);
-const name = z.string().min(1).max(500);
+/** Refuses a name that would look like another user's in a list of approvers. Some scripts need joiners between their letters. */
+const name = z
+  .string()
+  .min(1)
+  .max(500)
+  .refine(
+    (text) =>
+      !/^ | $| {2}|[^\S ]|[\p{C}\p{DI}\u2800]/u.test(text.replace(/(?<=\P{ASCII})[\u200c\u200d](?=\p{L})/gu, '')),
+    'must not have control or invisible characters, or leading, trailing or repeated spaces',
+  );
 const role = z.enum(['user', 'administrator']);
 const invitationLifetime = z
   .int()

@@ -3,6 +3,7 @@ import { toQuantity } from 'ethers';
 import { z } from 'zod';
 import { tokenCall } from '../../adapters/geth/erc20.ts';
 import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
+import type { BlockTransaction } from '../../adapters/geth/transaction-by-nonce.ts';
 import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { minedNonce } from '../signing/transactions/unmined.ts';
@@ -32,16 +33,6 @@ export const missingPage = z
     next: z.int().optional().meta({ description: 'The value of `block` for the next page. Absent on the last page.' }),
   })
   .meta({ id: 'MissingTransactions' });
-
-interface BlockTransaction {
-  hash: string;
-  from: string;
-  to: string | null;
-  nonce: string;
-  blockNumber: string;
-  value: string;
-  input: string;
-}
 
 /**
  * Reads blocks backwards until it has passed the first missing nonce of each key.

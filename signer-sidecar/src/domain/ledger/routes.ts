@@ -6,13 +6,12 @@ import {
 import { z } from 'zod';
 import type { Store } from '../../adapters/store/store.ts';
 import { invalidParams } from '../../base/errors.ts';
+import { parseQuery, timeParameter as time } from '../../base/rest-input.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { queryReport } from './queries.ts';
 import { LedgerStore } from './store.ts';
 
 const MAX_ROWS = 10_000;
-
-const time = z.iso.datetime({ offset: true, message: 'must be a time such as 2026-01-31T12:00:00Z' });
 
 const reportQuery = z.strictObject({
   since: time
@@ -72,13 +71,7 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
       if (!LEDGER_QUERIES.includes(name)) {
         throw invalidParams(`unknown ledger report ${name}`, { action: `Use one of ${LEDGER_QUERIES.join(', ')}.` });
       }
-      const parsed = reportQuery.safeParse(Object.fromEntries(query));
-      if (!parsed.success) {
-        throw invalidParams('the query accepts only since and until (RFC 3339), and limit (1 to 10000)', {
-          action: 'For example ?since=2026-01-31T00:00:00Z&limit=100',
-        });
-      }
-      return { status: 200, body: await queryReport(store, organization, name, parsed.data) };
+      return { status: 200, body: await queryReport(store, organization, name, parseQuery(reportQuery, query)) };
     },
   });
   const rescan = route({

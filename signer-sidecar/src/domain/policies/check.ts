@@ -47,6 +47,7 @@ export function checkPolicies(
   if (!snapshot.policies.some((policy) => governs(policy, account))) return defaultVerdict(snapshot, account);
   const candidates = policiesOf(snapshot, caller, account);
   if (candidates.length === 0) return { kind: 'refused', refusals: [noMatchingPolicy(account, caller)] };
+  const rules = intent.kind === 'transaction' && intent.replaces?.feeOnly ? [methods, hours, amounts] : allRules;
   const allowing: { permit: Permit; limits: Limit[] }[] = [];
   const refusals: { refusal: Refusal; passed: number }[] = [];
   for (const policy of candidates) {
@@ -186,7 +187,7 @@ const amounts: PolicyRule = (_policy, intent, { limits }) => {
 };
 
 /** Ordered from general to specific: the later the refusing rule, the closer the policy came to matching. */
-const rules: readonly PolicyRule[] = [
+const allRules: readonly PolicyRule[] = [
   methods,
   creation,
   privacy,

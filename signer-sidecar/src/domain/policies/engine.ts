@@ -8,7 +8,11 @@ import { type Limit, limitsOf } from './limits.ts';
 import { type Disclosure, disclosureBy, FULL_DISCLOSURE, NO_DISCLOSURE } from './payment.ts';
 
 /** Policies, and the accounts that they were written for. An older operator does not list the accounts. */
-export type LoadedPolicies = PolicySnapshot & { readonly accounts?: DeclaredAccounts };
+export type LoadedPolicies = PolicySnapshot & {
+  readonly accounts?: DeclaredAccounts;
+  /** `spec.geth.minGasPrice` of the Consortium, in wei. */
+  readonly minGasPrice?: bigint;
+};
 
 export class PolicyEngine {
   readonly snapshot: () => LoadedPolicies | undefined;

@@ -6,7 +6,12 @@ import { existsSync, type FSWatcher, readFileSync, realpathSync, watch } from 'n
 import { dirname, join } from 'node:path';
 import type { PolicyFileStatus } from '@quorum-operator/common/contracts/status.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
-import { ACCOUNTS_FILE, parseAccounts, parsePolicies } from '@quorum-operator/common/policies/document.ts';
+import {
+  ACCOUNTS_FILE,
+  MIN_GAS_PRICE_FILE,
+  parseAccounts,
+  parsePolicies,
+} from '@quorum-operator/common/policies/document.ts';
 import type { Logger } from 'pino';
 import type { LoadedPolicies } from './engine.ts';
 
@@ -69,15 +74,19 @@ export class PolicyFile {
 
   check(): void {
     try {
-      const { policies, accounts } = read(this.#file);
-      const text = JSON.stringify([policies, accounts]);
+      const { policies, accounts, price } = read(this.#file);
+      const text = JSON.stringify([policies, accounts, price]);
       if (text === this.#text) {
         this.#error = undefined;
         return;
       }
       const parsed = parsePolicies(policies);
       const next = compilePolicies(parsed.policies, parsed.settings);
-      this.#snapshot = accounts === undefined ? next : { ...next, accounts: parseAccounts(accounts) };
+      this.#snapshot = {
+        ...next,
+        ...(accounts !== undefined && { accounts: parseAccounts(accounts) }),
+        ...(price !== undefined && { minGasPrice: BigInt(price) }),
+      };
       this.#text = text;
       this.#loadedAt = new Date().toISOString();
       this.#error = undefined;
@@ -100,14 +109,15 @@ export class PolicyFile {
   }
 }
 
-/** Reads both files from the same version of the mount. */
-function read(file: string): { policies: string; accounts: string | undefined } {
+/** Reads all files from the same version of the mount. */
+function read(file: string): { policies: string; accounts: string | undefined; price: string | undefined } {
   try {
     const resolved = realpathSync(file);
-    const beside = join(dirname(resolved), ACCOUNTS_FILE);
     // Policies last: if the kubelet deletes this version meanwhile, the accounts must not seem absent.
-    const accounts = existsSync(beside) ? readFileSync(beside, 'utf8') : undefined;
-    return { policies: readFileSync(resolved, 'utf8'), accounts };
+    const [accounts, price] = [ACCOUNTS_FILE, MIN_GAS_PRICE_FILE]
+      .map((name) => join(dirname(resolved), name))
+      .map((path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
+    return { policies: readFileSync(resolved, 'utf8'), accounts, price };
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? 'unreadable';
     throw new Error(

@@ -39,6 +39,8 @@ export function limitsOf(
   const add = (rule: string, limit: bigint | undefined, amount: bigint, token?: string, operation?: 'mint'): void => {
     if (limit === undefined) return;
     const user = rule.endsWith('UserAndDay') ? identityKey(identity) : '';
+    const isDaily = rule.endsWith('Day');
+    const added = token === undefined ? intent.replaces?.addedCost : intent.replaces && 0n;
     limits.push({
       policy: policy.name,
       rule,
@@ -46,8 +48,8 @@ export function limitsOf(
       unit: token === undefined ? COIN : intent.unit,
       operation,
       limit,
-      amount,
-      day: rule.endsWith('Day') ? day : undefined,
+      amount: isDaily ? (added ?? amount) : amount,
+      day: isDaily ? day : undefined,
       user,
     });
   };

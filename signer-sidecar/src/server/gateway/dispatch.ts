@@ -1,4 +1,6 @@
 /** Refuses JSON-RPC calls from HTTP and WebSocket, handles them locally, or forwards them to geth. */
+
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Logger } from 'pino';
 import { normalizedParams } from '../../adapters/geth/call-params.ts';
 import { errorFor } from '../../adapters/geth/log-scan.ts';
@@ -237,7 +239,7 @@ export class Dispatcher {
     if (isPrivateEstimate(call)) return 'here';
     refusePrivate(call.params);
     const needsOwner = call.method === 'eth_getTransactionReceipt' && this.#state.tesseras().length > 1;
-    if (needsOwner && this.#signer !== undefined && !identity.isNode) return 'here';
+    if ((needsOwner || call.method === 'eth_gasPrice') && this.#signer !== undefined && !identity.isNode) return 'here';
     if (isFilterMethod(call.method) || call.method === PAYLOAD_METHOD) return 'here';
     if (!needsWebSocket(call.method)) return 'passed';
     if (subscriptions !== undefined) return 'here';
@@ -262,6 +264,7 @@ export class Dispatcher {
       result = await this.#tracing!.trace(call.params, identityKey(caller.identity), budget);
     else if (isFilterMethod(call.method))
       result = await (caller.filters?.handle(call, budget) ?? this.#filters.handle(call, caller.identity, budget));
+    else if (call.method === 'eth_gasPrice') result = hex((await this.#signer!.context.facts.get()).gasPrice);
     else if (kind.kind === 'passed')
       result = chargeResult(
         await receiptFor(this.#signer!.context.store, this.#state, call.params, caller.identity),

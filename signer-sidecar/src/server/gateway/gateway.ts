@@ -24,6 +24,7 @@ import { type ParsedBody, parseBody } from '../../base/jsonrpc.ts';
 import { InFlight, RateLimiter } from '../../base/limits.ts';
 import type { Charge } from '../../base/memory-pool.ts';
 import type { Metrics } from '../../base/metrics.ts';
+import { checkQuery } from '../../base/rest-input.ts';
 import { ReaderGoneError, writeStream } from '../../base/streamed-response.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
 import type { DisabledUsers } from '../../domain/credentials/disabled-users.ts';
@@ -214,7 +215,9 @@ export class Gateway {
     const user = limitKey(identity);
     const reader = { user, hasSent: route.method !== 'GET' };
     const result = await this.#withinLimits<HttpResponse | undefined>(user, async (charge, budget) => {
-      const body = parseRestBody(route, await readChargedBody(request, this.#maxBodyBytes, charge));
+      const sent = await readChargedBody(request, this.#maxBodyBytes, charge);
+      checkQuery(route, query(request));
+      const body = parseRestBody(route, sent);
       this.#spend(user, 1);
       const {
         status,

@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import type { RestRoute } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE } from '../../domain/credentials/route-shared.ts';
+import { TRANSFER_OUTCOMES } from '../../domain/signing/transfers/outcomes.ts';
+import { matchesField } from '../../domain/signing/transfers/payment-fields.ts';
 
 const problemSchema = z
   .looseObject({
@@ -11,6 +13,25 @@ const problemSchema = z
     reason: z.string().meta({ description: 'A stable, machine-readable identifier of the error.' }),
     action: z.string().meta({ description: 'How to resolve the error.' }),
     retryable: z.boolean().meta({ description: 'Whether the same request may succeed if it is retried unchanged.' }),
+    field: z.string().optional().meta({ description: 'The invalid field or parameter.' }),
+    transactionId: z
+      .uuid()
+      .optional()
+      .meta({ description: 'The transaction that the error is about, or that has the reference.' }),
+    approvalId: z
+      .uuid()
+      .optional()
+      .meta({ description: 'The approval request that the error is about, or that has the reference.' }),
+    holder: z
+      .strictObject({ state: z.string(), outcome: z.enum(TRANSFER_OUTCOMES).optional() })
+      .optional()
+      .meta({ description: 'Set for reference_conflict: the state of the payment that has the reference.' }),
+    matches: matchesField,
+    outcome: z
+      .string()
+      .optional()
+      .meta({ description: 'With outcome_unknown, "unconfirmed" means that the payment must be settled.' }),
+    account: z.string().optional().meta({ description: 'With insufficient_funds, the address to fund.' }),
   })
   .meta({ id: 'Problem', description: 'Problem details (RFC 9457).' });
 
@@ -20,12 +41,13 @@ type Json = Record<string, unknown>;
 class Components {
   readonly schemas: Json = {};
 
-  of(schema: z.ZodType, io: 'input' | 'output'): Json {
+  of(schema: z.ZodType, io: 'input' | 'output', isBody = false): Json {
     const json = z.toJSONSchema(schema, {
       target: 'draft-2020-12',
       io,
       reused: 'inline',
       unrepresentable: 'any',
+      override: ({ jsonSchema }) => isBody && describeDefault(jsonSchema),
     }) as Json;
     delete json.$schema;
     const { $defs, ...rest } = json as { $defs?: Json };
@@ -40,6 +62,13 @@ class Components {
     const { id: _id, ...rest } = relinked(definition) as { id?: string };
     this.schemas[name] = rest;
   }
+}
+
+/** Moves a default into the description, because openapi-typescript makes a field with `default` required. */
+function describeDefault(schema: Json): void {
+  if (schema.default === undefined) return;
+  schema.description = `${schema.description ?? ''} Defaults to ${JSON.stringify(schema.default)}.`.trim();
+  delete schema.default;
 }
 
 /** Rewrites a schema's local `$defs` references to the document's components. */
@@ -140,6 +169,7 @@ function operation(definition: RestRoute, components: Components, problem: Json)
     status,
     {
       description: response.description,
+      ...(response.headers && { headers: headersOf(response.headers) }),
       ...(response.body && content(components.of(response.body, 'output'), response.mediaType)),
     },
   ]);
@@ -150,7 +180,10 @@ function operation(definition: RestRoute, components: Components, problem: Json)
     security: credentials.map((scheme) => (scheme === 'none' ? { token: [] } : { token: [], [scheme]: [] })),
     ...(parameters.length === 0 ? {} : { parameters }),
     ...(body && {
-      requestBody: { required: !body.safeParse(undefined).success, ...content(described(input(body)!, fields)) },
+      requestBody: {
+        required: !body.safeParse(undefined).success,
+        ...content(described(components.of(body, 'input', true), fields)),
+      },
     }),
     responses: {
       ...Object.fromEntries(responses),
@@ -159,13 +192,18 @@ function operation(definition: RestRoute, components: Components, problem: Json)
   };
 }
 
+const headersOf = (descriptions: Record<string, string>): Json =>
+  Object.fromEntries(
+    Object.entries(descriptions).map(([name, description]) => [name, { description, schema: { type: 'string' } }]),
+  );
+
 const content = (schema: Json, mediaType = 'application/json') => ({ content: { [mediaType]: { schema } } });
 
 function described(schema: Json, fields: Record<string, string>): Json {
   if (schema.properties === undefined) return schema;
   const properties = Object.entries(schema.properties as Record<string, Json>).map(([name, property]) => [
     name,
-    name in fields ? { description: fields[name], ...property } : property,
+    name in fields ? { ...property, description: `${fields[name]} ${property.description ?? ''}`.trim() } : property,
   ]);
   return { ...schema, properties: Object.fromEntries(properties) };
 }

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { readFreezes } from '../../adapters/store/freezes.ts';
+import { parseQuery } from '../../base/rest-input.ts';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
 import type { Account } from '../../domain/accounts/accounts.ts';
 import { ADMIN_SCOPE } from '../../domain/credentials/route-shared.ts';
@@ -8,8 +9,8 @@ import type { SignerContext } from '../../domain/signing/transactions/context.ts
 import { freezeAccount, unfreezeAccount } from '../../domain/signing/transactions/freeze-account.ts';
 import { userSchema } from '../../domain/signing/transfers/approval-views.ts';
 import { balanceSchema, balancesOf, policyTokens } from '../../domain/signing/transfers/balances.ts';
+import { briefly } from '../../domain/signing/transfers/receipt.ts';
 import { address, namedAccount } from '../../domain/signing/transfers/request.ts';
-import { parseQuery } from './rest.ts';
 import { reasonBody, withDatabaseErrors } from './rest-shared.ts';
 
 const accountSchema = z.strictObject({
@@ -49,6 +50,10 @@ const balancesQuery = z.strictObject({
 const balancesResponse = z
   .strictObject({
     accounts: z.array(accountSchema.extend({ retired: z.literal(true).optional(), balances: z.array(balanceSchema) })),
+    gasPrice: z
+      .string()
+      .optional()
+      .meta({ description: 'Wei per gas that a transfer offers now. Absent if gas is free, or no node answers.' }),
   })
   .meta({ id: 'Balances' });
 
@@ -152,5 +157,6 @@ async function listBalances(
     frozen: freezes.get(account.address),
     balances: await balancesOf(context, caller, account, tokens),
   }));
-  return { accounts: await Promise.all(accounts) };
+  const [read, facts] = await Promise.all([Promise.all(accounts), briefly(context.facts.get())]);
+  return { accounts: read, gasPrice: facts?.gasPrice ? String(facts.gasPrice) : undefined };
 }

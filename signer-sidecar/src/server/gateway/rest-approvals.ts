@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { APPROVAL_STATES } from '../../adapters/store/approvals.ts';
+import { APPROVAL_STATES, approvalById } from '../../adapters/store/approvals.ts';
 import { noSuchApproval } from '../../base/errors.ts';
+import { parseQuery } from '../../base/rest-input.ts';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
 import { PAYMENTS_SCOPE } from '../../domain/credentials/route-shared.ts';
 import type { SignerContext } from '../../domain/signing/transactions/context.ts';
@@ -10,8 +11,7 @@ import { approvalSchema, approvalView, approvalViews } from '../../domain/signin
 import { approve, close } from '../../domain/signing/transfers/approvals.ts';
 import { waitSeconds } from '../../domain/signing/transfers/request.ts';
 import { mayLearnState, mayNotListAll, readsAllPayments, restrictedSchema, wantsAll } from './payment-access.ts';
-import { parseQuery } from './rest.ts';
-import { isAdministrator, nextPage, pageQuery, reasonBody, withDatabaseErrors } from './rest-shared.ts';
+import { isAdministrator, nextPage, pageQuery, reasonBody, unknownCursor, withDatabaseErrors } from './rest-shared.ts';
 import { transferResponses, transferResult } from './rest-transfers.ts';
 
 const READ_SCOPE = 'rpc://eth_getTransactionByHash';
@@ -55,12 +55,14 @@ export function approvalRoutes(context: SignerContext): RestRoute[] {
         const isAll = wantsAll(caller, all);
         if (isAll && !readsAllPayments(caller)) throw mayNotListAll();
         const addresses = context.accounts.known().map(({ address }) => address);
-        const page = { addresses, viewer: isAll ? undefined : participantOf(caller), state, before, limit };
+        const page = { addresses, viewer: isAll ? undefined : participantOf(caller), state, before, limit: limit + 1 };
+        if (before !== undefined && !(await withDatabaseErrors(() => approvalById(context.store, before))))
+          throw unknownCursor();
         const approvals = await withDatabaseErrors(() => visibleApprovals(context, page));
         return {
           status: 200,
           body: {
-            approvals: await approvalViews(context, approvals),
+            approvals: await approvalViews(context, approvals.slice(0, limit)),
             next: nextPage(approvals, limit),
           },
         };

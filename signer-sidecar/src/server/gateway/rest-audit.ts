@@ -1,10 +1,10 @@
 import { z } from 'zod';
 import { databaseError, noSuchRecord } from '../../base/errors.ts';
+import { parseQuery } from '../../base/rest-input.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { exportAudit, UnknownCheckpointError } from '../../domain/audit/export.ts';
 import { policyVersion } from '../../domain/policies/history.ts';
 import type { SignerContext } from '../../domain/signing/transactions/context.ts';
-import { parseQuery } from './rest.ts';
 import { withDatabaseErrors } from './rest-shared.ts';
 
 /** This scope permits nothing else. */

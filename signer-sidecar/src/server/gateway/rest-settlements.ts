@@ -18,7 +18,14 @@ const settleBody = z.strictObject({
     .meta({ description: 'The evidence, for the record and the audit log.' }),
 });
 
-const settled = z.strictObject({ id: z.uuid(), outcome: z.enum(['moved', 'not_moved']), settlement: settlementSchema });
+const settled = z.strictObject({
+  id: z.uuid(),
+  outcome: z.enum(['moved', 'not_moved']),
+  settlement: settlementSchema,
+  warnings: z.array(
+    z.strictObject({ reason: z.literal('duplicate_payment'), message: z.string(), transactionId: z.uuid() }),
+  ),
+});
 
 export function settlementRoutes(context: SignerContext): RestRoute[] {
   return [
@@ -33,7 +40,13 @@ export function settlementRoutes(context: SignerContext): RestRoute[] {
       body: settleBody,
       responses: { 200: { description: 'The settled payment.', body: settled } },
       async handle({ params, caller, body }) {
-        return { status: 200, body: await withDatabaseErrors(() => settlePayment(context, params.id!, caller, body)) };
+        const { duplicate, ...payment } = await withDatabaseErrors(() =>
+          settlePayment(context, params.id!, caller, body),
+        );
+        const message = `Payment ${duplicate} has the same reference, so the invoice may be paid twice. Check it, and ask the recipient for a refund.`;
+        const warnings =
+          duplicate === undefined ? [] : [{ reason: 'duplicate_payment', message, transactionId: duplicate }];
+        return { status: 200, body: { ...payment, warnings } };
       },
     }),
   ];

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
-import { databaseError } from '../../base/errors.ts';
+import { databaseError, invalidParams, type RpcError } from '../../base/errors.ts';
 import { ADMIN_SCOPE } from '../../domain/credentials/route-shared.ts';
 
 const DEFAULT_PAGE = 50;
@@ -39,8 +39,12 @@ export function pageQuery(items: string) {
   };
 }
 
+export const unknownCursor = (): RpcError =>
+  invalidParams('before: is not an id of this list', { field: 'before', action: 'Use `next` from the previous page.' });
+
+/** @param items read with a limit that is one higher, to show whether more follow */
 export function nextPage(items: readonly { id: string }[], limit: number): string | undefined {
-  return items.length === limit ? items.at(-1)!.id : undefined;
+  return items.length > limit ? items[limit - 1]!.id : undefined;
 }
 
 export async function withDatabaseErrors<T>(work: () => Promise<T>): Promise<T> {

@@ -1,8 +1,8 @@
 /** REST routes for tickets, which authenticate WebSocket clients that cannot set headers. */
 import { z } from 'zod';
 import { invalidRequest } from '../../base/errors.ts';
+import { parseQuery } from '../../base/rest-input.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
-import { parseQuery } from './rest.ts';
 import type { Tickets } from './tickets.ts';
 
 const SCOPE = 'rpc://eth_subscribe';

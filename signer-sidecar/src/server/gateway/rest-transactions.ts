@@ -1,15 +1,17 @@
 import { z } from 'zod';
 import { listTransactions, type TransactionView, transactionById } from '../../adapters/store/transaction-views.ts';
 import { noSuchTransaction, privateStateUnavailable } from '../../base/errors.ts';
+import { parseQuery, timeParameter as time } from '../../base/rest-input.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE, PAYMENTS_SCOPE } from '../../domain/credentials/route-shared.ts';
 import type { SignerContext } from '../../domain/signing/transactions/context.ts';
 import { checkNow } from '../../domain/signing/transactions/private-outcomes.ts';
 import { amountFilters } from '../../domain/signing/transfers/amount-filters.ts';
 import { userSchema } from '../../domain/signing/transfers/approval-views.ts';
+import { feeFields, feesOf } from '../../domain/signing/transfers/fees.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from '../../domain/signing/transfers/outcomes.ts';
 import { paymentFields } from '../../domain/signing/transfers/payment-fields.ts';
-import { amountFields, receivedText, withAmountText } from '../../domain/signing/transfers/readable.ts';
+import { amountFields, movedFields, withAmountText } from '../../domain/signing/transfers/readable.ts';
 import { receiptOf, whyReverted } from '../../domain/signing/transfers/receipt.ts';
 import { address, namedAccount, reference } from '../../domain/signing/transfers/request.ts';
 import { revertText } from '../../domain/signing/transfers/revert.ts';
@@ -21,9 +23,8 @@ import {
   transactionAccess,
   wantsAll,
 } from './payment-access.ts';
-import { parseQuery } from './rest.ts';
 import { settlementSchema } from './rest-settlements.ts';
-import { isAdministrator, nextPage, pageQuery, withDatabaseErrors } from './rest-shared.ts';
+import { isAdministrator, nextPage, pageQuery, unknownCursor, withDatabaseErrors } from './rest-shared.ts';
 
 const states = ['accepted', 'signed', 'sent', 'mined', 'replaced', 'failed'] as const;
 
@@ -60,7 +61,7 @@ const transactionResponse = z
       }),
     outcome: z.enum(TRANSFER_OUTCOMES).optional().meta({
       description:
-        'Set for a mined ERC-20 transfer or mint. Only "moved" means paid: a token can refuse without reverting, which is "not_moved". "unknown" means that no node can supply the evidence now. "unconfirmed" means that the chain does not show the outcome, which an administrator can then settle.',
+        'Set for a mined ERC-20 transfer or mint, and for a replaced payment that the other transaction may have made. Only "moved" means paid: a token can refuse without reverting, which is "not_moved". "unknown" means that no node can supply the evidence now. "unconfirmed" means that the chain does not show the outcome, which an administrator can then settle.',
     }),
     received: z.string().optional().meta({
       description:
@@ -77,7 +78,20 @@ const transactionResponse = z
       .optional()
       .meta({ description: 'Set for a transfer of eth_signTransaction, which the gateway does not send.' }),
     ...amountFields,
-    receivedText,
+    ...movedFields,
+    ...feeFields,
+    earlierHashes: z
+      .array(z.string())
+      .optional()
+      .meta({ description: 'Hashes of the same call at other gas prices. Each also finds this transaction.' }),
+    cancellation: z
+      .string()
+      .optional()
+      .meta({ description: 'Hash of the transaction that was sent to cancel this one.' }),
+    replacedBy: z
+      .string()
+      .optional()
+      .meta({ description: 'Hash of the transaction that took the nonce, if it is known.' }),
   })
   .meta({ id: 'Transaction' });
 
@@ -87,7 +101,6 @@ const text = z
   .max(1024)
   .refine((value) => !value.includes('\0'), 'must not contain NUL');
 const quantity = z.string().min(1).max(160);
-const time = z.iso.datetime({ offset: true });
 const filter = <Schema extends z.ZodType>(schema: Schema, selection: string) =>
   schema.optional().meta({ description: `Return only ${selection}.` });
 
@@ -181,13 +194,25 @@ async function getTransaction(context: SignerContext, { params, caller }: RestRe
   if (access === 'state') {
     return { status: 200, body: await withDatabaseErrors(() => restrictedTransaction(context, transaction)) };
   }
-  const outcomes = await withDatabaseErrors(() => transferOutcomes(context, [transaction]));
-  const body = { ...(await withRevert(context, transaction)), ...outcomes.get(transaction.id) };
-  return { status: 200, body: await withAmountText(context.units, body) };
+  return { status: 200, body: (await responsesOf(context, [await withRevert(context, transaction)]))[0] };
+}
+
+async function responsesOf(context: SignerContext, views: readonly TransactionView[]): Promise<object[]> {
+  const [outcomes, fees] = await withDatabaseErrors(() =>
+    Promise.all([transferOutcomes(context, views), feesOf(context, views)]),
+  );
+  return Promise.all(
+    views.map(({ inDoubt: _, ...view }) =>
+      withAmountText(context.units, { ...view, ...outcomes.get(view.id), ...fees.get(view.id) }),
+    ),
+  );
 }
 
 /** Adds the revert reason, determined on demand. Omits it if the node is unavailable. */
-async function withRevert({ chain }: SignerContext, transaction: TransactionView): Promise<object> {
+async function withRevert(
+  { chain }: SignerContext,
+  transaction: TransactionView,
+): Promise<TransactionView & { revert?: object }> {
   const { hash, receipt } = transaction;
   if (receipt?.status !== 'reverted' || transaction.private) return transaction;
   try {
@@ -208,7 +233,9 @@ async function transactionListRoute(context: SignerContext, { query, caller }: R
   const payments = filters.payments === 'true' || (owner === undefined && !isAdministrator(caller));
   const account = filters.account && namedAccount(context.accounts.known(), filters.account).address;
   const amounts = await amountFilters(context, filters);
-  const page = { ...filters, ...amounts, account, payments, limit, before, state };
+  const page = { ...filters, ...amounts, account, payments, limit: limit + 1, before, state };
+  if (before !== undefined && !(await withDatabaseErrors(() => transactionById(context.store, before))))
+    throw unknownCursor();
   const read = () => withDatabaseErrors(() => listTransactions(context.store, owner, page));
   let transactions = await read();
   if (transactions.some((one) => one.private && one.state === 'mined')) {
@@ -219,9 +246,6 @@ async function transactionListRoute(context: SignerContext, { query, caller }: R
     );
   }
   const next = nextPage(transactions, limit);
-  const outcomes = await withDatabaseErrors(() => transferOutcomes(context, transactions));
-  const listed = await Promise.all(
-    transactions.map((each) => withAmountText(context.units, { ...each, ...outcomes.get(each.id) })),
-  );
+  const listed = await responsesOf(context, transactions.slice(0, limit));
   return { status: 200, body: { transactions: listed, ...(next === undefined ? {} : { next }) } };
 }

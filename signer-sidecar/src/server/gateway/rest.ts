@@ -1,7 +1,6 @@
 /** REST routing under /v1, with scope checks and body parsing. Errors are problem details (RFC 9457). */
 
 import { parseJson } from '@quorum-operator/common/base/json.ts';
-import type { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { accessDenied, invalidParams, parseError, type RpcError, wrongHttp } from '../../base/errors.ts';
 import { checkJson } from '../../base/json-text.ts';
@@ -87,16 +86,6 @@ export function parseRestBody({ body }: RestRoute, text: string): unknown {
   throw invalidParams(all.slice(0, 1000), { faults, action: 'Correct the listed fields and send the request again.' });
 }
 
-/** @throws RpcError that names each invalid parameter */
-export function parseQuery<Schema extends z.ZodObject>(schema: Schema, query: URLSearchParams): z.output<Schema> {
-  const parsed = schema.safeParse(Object.fromEntries(query));
-  if (parsed.success) return parsed.data;
-  const faults = parsed.error.issues
-    .map((issue) => `${issue.path.join('.') || 'query'}: ${describeIssue(issue)}`)
-    .join('; ');
-  throw invalidParams(faults.slice(0, 500), { action: 'Correct the listed query parameters.' });
-}
-
 /** REST status of the errors that JSON-RPC returns with HTTP 200. */
 const statusOfReason: Record<string, number> = {
   invalid_params: 400,
@@ -106,9 +95,16 @@ const statusOfReason: Record<string, number> = {
   method_not_exposed: 404,
 };
 
+/** Replaces advice that is about JSON-RPC. */
+const actionOfReason: Record<string, string> = {
+  parse_error: 'Send the body as one JSON object in UTF-8. GET /v1/openapi.json describes its fields.',
+  invalid_request: 'Correct the request as the title says. GET /v1/openapi.json describes the route.',
+};
+
 /** `reason`, `action` and `retryable` match JSON-RPC's `error.data`. */
 export function problem(error: RpcError): { status: number; body: object } {
   const status = error.httpStatus === 200 ? (statusOfReason[error.data.reason] ?? 422) : error.httpStatus;
   const type = `urn:quorum-operator:problem:${error.data.reason}`;
-  return { status, body: { type, title: error.message, status, code: error.code, ...error.data } };
+  const action = actionOfReason[error.data.reason] ?? error.data.action;
+  return { status, body: { type, title: error.message, status, code: error.code, ...error.data, action } };
 }

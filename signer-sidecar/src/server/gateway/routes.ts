@@ -4,6 +4,7 @@ import { openApiRoute } from './openapi.ts';
 import { accountRoutes } from './rest-accounts.ts';
 import { approvalRoutes } from './rest-approvals.ts';
 import { auditRoutes } from './rest-audit.ts';
+import { replacementRoutes } from './rest-replacements.ts';
 import { settlementRoutes } from './rest-settlements.ts';
 import { transactionRoutes } from './rest-transactions.ts';
 import { transferRoutes } from './rest-transfers.ts';
@@ -12,9 +13,15 @@ import { transferRoutes } from './rest-transfers.ts';
 export function signerRoutes(context: SignerContext, more: readonly RestRoute[]): RestRoute[] {
   const routes = [
     ...more,
-    ...[transferRoutes, transactionRoutes, settlementRoutes, approvalRoutes, accountRoutes, auditRoutes].flatMap(
-      (routesOf) => routesOf(context),
-    ),
+    ...[
+      transferRoutes,
+      transactionRoutes,
+      settlementRoutes,
+      replacementRoutes,
+      approvalRoutes,
+      accountRoutes,
+      auditRoutes,
+    ].flatMap((routesOf) => routesOf(context)),
   ];
   return [...routes, openApiRoute(routes)];
 }

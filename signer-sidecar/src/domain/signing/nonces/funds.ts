@@ -64,7 +64,8 @@ export class Funds {
 
   async #assertEnough(chain: ChainClient, token: string, needed: bigint, unit?: Unit): Promise<void> {
     const { balance, pending } = await this.position(chain, token);
-    if (balance - pending < needed) throw insufficientFunds({ balance, pending, needed, token }, unit);
+    if (balance - pending < needed)
+      throw insufficientFunds({ account: this.#address, balance, pending, needed, token }, unit);
   }
 
   #taken(token: string): bigint {

@@ -1,14 +1,17 @@
 /** Checks of daily limits, funds and references. They run under the account's lock, so that all gateways decide consistently. */
 
+import { approvalById } from '../../../adapters/store/approvals.ts';
 import {
   approvalWithReference,
   paymentWithReference,
   unsavedWithReference,
 } from '../../../adapters/store/references.ts';
 import type { Transaction } from '../../../adapters/store/store.ts';
+import { transactionById } from '../../../adapters/store/transaction-views.ts';
 import type { TransactionRecord } from '../../../adapters/store/transactions.ts';
 import { referenceConflict } from '../../../base/errors.ts';
 import type { TransactionIntent } from '../../../base/intent.ts';
+import { matchingTerms } from '../../policies/payment.ts';
 import { DaySpending } from '../../policies/spending.ts';
 import { Funds } from './funds.ts';
 
@@ -29,15 +32,22 @@ export class LockedAccount {
   }
 
   /** @throws RpcError if another payment or approval request of the account has the transfer's reference */
-  async checkReference({ reference, approval }: TransactionIntent, nonce?: number): Promise<void> {
+  async checkReference(intent: TransactionIntent, nonce?: number): Promise<void> {
+    const { reference, approval } = intent;
     if (reference === undefined) return;
     const unsaved = [...this.#records].map(([id, { payment }]) => ({ id, reference: payment?.reference }));
     const transactionId =
       (await unsavedWithReference(this.queries, unsaved, reference)) ??
       (await paymentWithReference(this.queries, this.#address, reference, nonce));
-    if (transactionId !== undefined) throw referenceConflict({ transactionId });
+    if (transactionId !== undefined) {
+      const holder =
+        this.#records.get(transactionId)?.payment ?? (await transactionById(this.queries, transactionId))!.transaction;
+      throw referenceConflict({ transactionId }, matchingTerms(intent, holder));
+    }
     const approvalId = await approvalWithReference(this.queries, this.#address, reference, approval?.id);
-    if (approvalId !== undefined) throw referenceConflict({ approvalId });
+    if (approvalId === undefined) return;
+    const holder = (await approvalById(this.queries, approvalId))!;
+    throw referenceConflict({ approvalId }, matchingTerms(intent, { ...holder, amount: String(holder.amount) }));
   }
 
   /** Sets what is stored with transaction `id` if it is signed. */

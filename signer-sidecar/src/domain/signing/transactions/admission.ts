@@ -5,7 +5,7 @@ import type { TransactionBody, TransactionIntent } from '../../../base/intent.ts
 import type { Account } from '../../accounts/accounts.ts';
 import type { Outflow } from '../nonces/funds.ts';
 import type { Admission, LockedAccount } from '../nonces/locked.ts';
-import { recordedPayment } from './authorize.ts';
+import { recordedPayment, recordedUnit } from './authorize.ts';
 import type { SignerContext } from './context.ts';
 import { costOf } from './prepare.ts';
 import { chargeFirst, type Prepared } from './simulate.ts';
@@ -39,9 +39,12 @@ export function admission(
     const priced = { ...intent, cost: outflow.native };
     if (checkFunds) await locked.funds.check(context.chain, outflow, context.units);
     const granted = await context.policies?.charge(locked, id, caller, account, priced);
+    const payment = recordedPayment(context, caller, account, intent);
     const record = {
       policyVersion: granted?.policyVersion,
-      payment: recordedPayment(context, caller, account, intent),
+      policy: granted?.policy,
+      payment,
+      unit: recordedUnit(context, payment),
     };
     locked.funds.take(id, outflow);
     locked.record(id, record);

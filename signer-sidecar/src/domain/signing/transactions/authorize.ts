@@ -1,6 +1,6 @@
 /** Decides whether a caller may have a request signed, and audits the refusals. */
 
-import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Caller } from '../../../base/caller.ts';
 import { RpcError } from '../../../base/errors.ts';
@@ -96,6 +96,11 @@ export function recordedPayment(
   );
   if (payment?.amount === undefined) return payment;
   return { ...payment, amountText: formatAmount(BigInt(payment.amount), units.known(payment.token)) };
+}
+
+export function recordedUnit({ units }: SignerContext, payment: Payment | undefined): Unit | undefined {
+  const unit = payment?.token === undefined ? undefined : units.known(payment.token);
+  return unit?.decimals === undefined ? undefined : unit;
 }
 
 function writeRefusal(

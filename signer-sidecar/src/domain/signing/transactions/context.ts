@@ -14,7 +14,7 @@ import type { Authorizer, PolicyAuthorizer } from '../nonces/authorizer.ts';
 import type { NonceAllocator } from '../nonces/nonces.ts';
 import type { ChainFactsCache } from './chain-facts.ts';
 import type { Freezes } from './freezes.ts';
-import type { Sender } from './sender.ts';
+import type { PrivateSender, Sender } from './sender.ts';
 import type { MinedNonces } from './unmined.ts';
 
 export interface SignerContext {
@@ -35,7 +35,7 @@ export interface SignerContext {
   readonly sender: Sender;
   readonly refusals: RefusalLog;
   /** Stores private payloads. Absent if the organization has no Tessera. */
-  readonly privates: PayloadStore | undefined;
+  readonly privates: (PayloadStore & PrivateSender) | undefined;
   readonly state?: PrivateState | undefined;
   /** Verify the user's session or password, in this order. */
   readonly authorizers: readonly Authorizer[];

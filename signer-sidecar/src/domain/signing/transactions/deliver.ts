@@ -1,6 +1,6 @@
 import { ENHANCEMENTS_DISABLED } from '../../../adapters/geth/outcome.ts';
+import { markReplaced } from '../../../adapters/store/replacements.ts';
 import type { Queries } from '../../../adapters/store/store.ts';
-import { endTransaction } from '../../../adapters/store/transactions.ts';
 import {
   privacyEnhancementsDisabled,
   recipientUnavailable,
@@ -89,7 +89,7 @@ async function isReplaced(
 
 /** Another gateway may have closed the transaction already. Returns false if it is recorded as mined. */
 async function endReplaced(queries: Queries, id: string, reason: string): Promise<boolean> {
-  if (await endTransaction(queries, id, 'replaced', reason)) return true;
+  await markReplaced(queries, id, '', reason);
   const [row] = await queries.query<{ status: string }>('SELECT status FROM transactions WHERE id = $1', [id]);
   return row?.status !== 'mined';
 }

@@ -17,6 +17,7 @@ import {
   idempotencyConflict,
   repetitionNotCompared,
   throwDatabaseError,
+  transactionCancelled,
 } from '../../../base/errors.ts';
 import type { Identity } from '../../../base/identity.ts';
 import type { Account } from '../../accounts/accounts.ts';
@@ -34,18 +35,20 @@ interface EarlierRow {
   private_args: string | null;
   /** Whether the transaction was abandoned while no transaction with its nonce is mined yet. */
   unsettled: boolean;
+  cancelled: boolean;
 }
 
 /** Selects the key's current transaction, and abandoned ones that had the key. Of those, `followed` ones come first. */
 const EARLIER = `
-  SELECT t.id, ${STATUS} AS status, t.nonce, t.raw, t.hash, t.private_args, false AS unsettled
+  SELECT t.id, ${STATUS} AS status, t.nonce, t.raw, t.hash, t.private_args, false AS unsettled, false AS cancelled
   FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
   WHERE k.issuer = $1 AND k.subject = $2 AND k.key = $3 AND k.request_hash = $4
   UNION ALL (
     SELECT t.id, t.status, t.nonce, t.raw, t.hash, t.private_args,
       t.followed AND t.status = 'failed' AND t.nonce < (SELECT next FROM nonces n WHERE n.address = t.address)
         AND NOT EXISTS (SELECT 1 FROM transactions m
-          WHERE m.address = t.address AND m.nonce = t.nonce AND m.status = 'mined')
+          WHERE m.address = t.address AND m.nonce = t.nonce AND m.status = 'mined'),
+      t.cancellation IS NOT NULL
     FROM transactions t
     WHERE t.issuer = $1 AND t.subject = $2 AND t.idempotency_key = $3 AND t.request_hash = $4
       AND t.status IN ('failed', 'replaced') AND t.created_at > now() - interval '7 days'
@@ -83,6 +86,8 @@ export async function sentEarlier(
   }
   const unsettled = rows.find((row) => row.unsettled);
   if (unsettled !== undefined) throw earlierNotSettled(unsettled.id, unsettled.hash);
+  const cancelled = rows.find((row) => row.cancelled);
+  if (cancelled !== undefined) throw transactionCancelled(cancelled.id);
   return undefined;
 }
 

@@ -3,6 +3,7 @@
  * 17,100 gas more than the estimate saw, which is about half of a token transfer.
  */
 import { tokenCall } from '../../../adapters/geth/erc20.ts';
+import { type ChainClient, UpstreamRpcError } from '../../../adapters/geth/upstream.ts';
 import type { ChainFacts } from './chain-facts.ts';
 
 /** One storage slot, because the whole gas limit counts against the balance and the limits. */
@@ -21,4 +22,16 @@ export function creditsPayee(data: unknown): boolean {
 export function withPayeeGas(gas: bigint, isFree: boolean, { blockGasLimit }: ChainFacts): bigint {
   const larger = gas + (isFree ? FREE : PRICED);
   return larger <= blockGasLimit ? larger : gas;
+}
+
+/**
+ * Raises an estimate to that on the latest block. The pending state can include another sender's transaction that is
+ * mined later or never, and that made the call cheaper.
+ */
+export async function withoutPool(chain: ChainClient, call: unknown, onPending: bigint): Promise<bigint> {
+  const onLatest = await chain.call('eth_estimateGas', [call, 'latest']).then(
+    (gas) => BigInt(gas as string),
+    (error: unknown) => (error instanceof UpstreamRpcError ? 0n : Promise.reject(error)),
+  );
+  return onLatest > onPending ? onLatest : onPending;
 }

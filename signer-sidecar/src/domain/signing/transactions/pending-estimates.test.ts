@@ -22,6 +22,7 @@ describe.each(['alone', 'in a batch'])('eth_estimateGas %s', (mode) => {
       async call(method, [, block]) {
         if (method === 'eth_getBlockByNumber') return { gasLimit: toQuantity(60_000_000) };
         if (method === 'eth_gasPrice') return toQuantity(gasPrice);
+        if (method === 'eth_estimateGas') return toQuantity(0);
         return toQuantity(block === 'pending' ? 2 : mined.shift()!);
       },
       batch: async () => [],

@@ -10,7 +10,7 @@ import type { CallForwarder, ChainClient } from '../../../adapters/geth/upstream
 import { codes } from '../../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../../base/jsonrpc.ts';
 import { ChainFactsCache } from './chain-facts.ts';
-import { creditsPayee, withPayeeGas } from './payee-gas.ts';
+import { creditsPayee, withoutPool, withPayeeGas } from './payee-gas.ts';
 import { awaitMined, type Backlog, minedNonce, withHeadroom } from './unmined.ts';
 
 export class PendingEstimates implements CallForwarder {
@@ -66,7 +66,8 @@ export class PendingEstimates implements CallForwarder {
     if ('error' in response) return response;
     const facts = await this.#facts.get();
     const isFree = facts.gasPrice === 0n;
-    const gas = BigInt(response.result as string);
+    let gas = BigInt(response.result as string);
+    if (!isFree && paysTokens(call)) gas = await withoutPool(this.#chain, simulatedTransaction(call), gas);
     if (backlog === undefined) return { ...response, result: toQuantity(withPayeeGas(gas, isFree, facts)) };
     // Where gas has a price, wallets send their whole balance minus exactly this estimate.
     if (!isFree && (simulatedTransaction(call)?.data ?? '0x') === '0x') return response;

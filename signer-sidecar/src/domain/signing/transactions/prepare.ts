@@ -10,14 +10,22 @@ import type { TransactionBody } from '../../../base/intent.ts';
 import { intrinsicGas } from '../../accounts/encode.ts';
 import type { ChainFacts } from './chain-facts.ts';
 import { asFreeLegacy, type TransactionRequest } from './fields.ts';
+import { withoutPool } from './payee-gas.ts';
 import { COSTLIEST_DIGEST, privateGas } from './private-gas.ts';
+import { PLAIN_GAS } from './replacement-rule.ts';
 
 /** An estimate is exact only for its state, which other transactions can change before the block. */
 const GAS_MARGIN_PERCENT = 25n;
 
+export interface PrepareOptions {
+  /** State for the estimate. Default: the pending state. */
+  readonly block?: 'latest' | undefined;
+  /** Set if the caller checks the funds itself, net of pending transactions. */
+  readonly checkFunds?: boolean | undefined;
+}
+
 /**
  * Chooses type and fees, estimates gas if none is given, and refuses what the node would refuse after signing.
- * @param block state for the estimate. Default: the pending state.
  * @throws RpcError; a revert during estimation is the node's own error
  */
 export async function prepare(
@@ -25,9 +33,10 @@ export async function prepare(
   facts: ChainFacts,
   chain: ChainClient,
   chainId: number,
-  block?: 'latest',
+  { block, checkFunds }: PrepareOptions = {},
 ): Promise<TransactionBody> {
   const fees = chooseFees(await inChainsForm(request, facts, chain), facts);
+  if (fees.type !== 2 && fees.gasPrice < facts.minGasPrice) throw underpriced(facts);
   const common = {
     chainId,
     value: request.value,
@@ -39,7 +48,7 @@ export async function prepare(
     (await (request.private ? privateGas(request, facts, chain) : estimate(request, fees, facts, chain, block)));
   const body: TransactionBody = { ...common, gas, ...fees };
   checkGas(request.private ? { ...body, data: COSTLIEST_DIGEST } : body, facts, request.accessList);
-  await checkBalance(request, body, facts, chain);
+  if (!checkFunds) await checkBalance(request, body, facts, chain);
   return body;
 }
 
@@ -127,7 +136,12 @@ async function estimate(
   };
   const params = block === undefined ? [call] : [call, block];
   const result = await chain.call('eth_estimateGas', params).catch((error) => rethrowWithEvmVersion(chain, error));
-  const estimated = BigInt(result as string);
+  let estimated = BigInt(result as string);
+  if (!isFree(facts)) {
+    // Without a margin, a plain transfer can empty the account.
+    if (estimated === BigInt(PLAIN_GAS)) return estimated;
+    if (block === undefined) estimated = await withoutPool(chain, call, estimated);
+  }
   const withMargin = estimated + (estimated * GAS_MARGIN_PERCENT) / 100n;
   return withMargin > facts.blockGasLimit ? facts.blockGasLimit : withMargin;
 }
@@ -167,7 +181,7 @@ async function checkBalance(
   if (cost > body.value && isFree(facts)) throw gasPriceNotZero();
   throw transactionRejected(
     'insufficient funds for gas * price + value',
-    `The account has ${formatAmount(balance, COIN)} but needs ${formatAmount(cost, COIN)}. Fund it, or send less.`,
+    `The account has ${formatAmount(balance, COIN)} but needs ${formatAmount(cost, COIN)}. Fund ${request.from}, or send less.`,
   );
 }
 
@@ -175,5 +189,13 @@ async function checkBalance(
 export function gasPriceNotZero(): RpcError {
   const error = transactionRejected('Gas price not 0', USE_PRICE_ZERO);
   error.data.essential = true;
+  return error;
+}
+
+/** Uses geth's exact message. */
+export function underpriced({ minGasPrice }: ChainFacts): RpcError {
+  const action = `The validators drop a transaction below ${minGasPrice} wei per gas. Omit gasPrice, or raise it. Nothing was signed.`;
+  const error = transactionRejected('transaction underpriced', action);
+  Object.assign(error.data, { essential: true, minGasPrice: String(minGasPrice) });
   return error;
 }

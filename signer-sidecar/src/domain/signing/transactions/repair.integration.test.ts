@@ -213,6 +213,35 @@ test('detects a replaced transaction on a signer with two accounts', async () =>
   await until(() => reported.foreign === 1);
 });
 
+test.each(['sent', 'failed', 'replaced'])(
+  'a %s payment keeps its key if another sender gets the same call mined',
+  async (status) => {
+    const { address } = hsm.account;
+    await evm.rpc('anvil_setBalance', [address, '0xff']);
+    chain.fault = () => ({ result: '0x' });
+    const first = await send({ value: '0x19' }, status);
+    await signer.stop();
+    // An older gateway ends a transaction without comparing it.
+    await store.query('UPDATE transactions SET status = $2, followed = true WHERE hash = $1', [first, status]);
+    if (status !== 'sent') await store.query('DELETE FROM idempotency_keys WHERE key = $1', [status]);
+    const body = {
+      type: 0 as const,
+      chainId: CHAIN_ID,
+      gas: 21_001n,
+      to: receiver,
+      value: 25n,
+      data: '0x',
+      gasPrice: 0n,
+    };
+    const { raw, hash } = await signTransaction(hsm, hsm.account, body, 0);
+    await evm.rpc('eth_sendRawTransaction', [raw]);
+    await mined(hash);
+    signer = start();
+    await until(async () => (await statusOf(hash)) === 'mined');
+    expect(await send({ value: '0x19' }, status)).toBe(hash);
+  },
+);
+
 test('reports an error when another sender takes every nonce first', async () => {
   await mined(await send());
   const other = new MemoryHsm(seed);

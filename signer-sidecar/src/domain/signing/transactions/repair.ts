@@ -6,6 +6,7 @@ import type { Logger } from 'pino';
 import type { Outcome } from '../../../adapters/geth/outcome.ts';
 import { receiptsOf } from '../../../adapters/geth/receipts.ts';
 import type { ChainClient } from '../../../adapters/geth/upstream.ts';
+import { rowById, uncomparedBelow } from '../../../adapters/store/replacements.ts';
 import {
   endTransaction,
   failedBelow,
@@ -19,11 +20,14 @@ import { Repeater } from '../../../base/repeater.ts';
 import type { Account, Accounts } from '../../accounts/accounts.ts';
 import { chainNonce } from '../nonces/nonces.ts';
 import { reopenLost } from './chain-rollback.ts';
+import { settleLostNonce } from './lost-nonce.ts';
 import { type FillerTools, fillGaps, releaseNonce } from './nonce-gaps.ts';
 import { sendPrivate, sendRaw } from './sender.ts';
 
 const PASS_SIZE = 1_000;
 const SEND_AT_ONCE = 64;
+/** Finding the transaction that took a nonce can need 30 calls. */
+const SEARCHES_AT_ONCE = 32;
 const FORGET_KEYS_MS = 3_600_000;
 /** A single failure may be transient. Warn after this many in a row, and then about once a minute. */
 const WARN_AT = 5;
@@ -60,6 +64,8 @@ export interface RepairReport {
   /** Allocated but unmined nonces: the next nonce minus the chain's transaction count. */
   nonceGap: number;
   oldestSeconds: number;
+  /** The lowest unmined nonce, if a transaction waits. */
+  pendingNonce?: number | undefined;
   resent: number;
   /** Number of resent transactions that a node had accepted and then silently dropped. */
   dropped: number;
@@ -184,6 +190,7 @@ export class Repair {
       mined: mined ?? 0,
       nonceGap: Math.max(next - latest, 0),
       oldestSeconds: waiting.reduce((oldest, { ageSeconds }) => Math.max(oldest, ageSeconds), 0),
+      pendingNonce: waiting[0]?.nonce,
       resent: sent?.resent ?? 0,
       dropped: sent?.dropped ?? 0,
       filled: filled ?? 0,
@@ -200,33 +207,36 @@ export class Repair {
     );
     const missing = used.filter((_, index) => receipts[index] === undefined);
     const suspects = this.#suspects.get(account.address);
-    for (const transaction of missing.filter(({ id }) => suspects?.has(id))) {
-      await this.#replaced(chain, account, transaction);
+    for (const transaction of missing.filter(({ id }) => suspects?.has(id)).slice(0, SEARCHES_AT_ONCE)) {
+      await this.#lostNonce(chain, account, transaction);
     }
     this.#suspects.set(account.address, new Set(missing.map(({ id }) => id)));
     return used.length - missing.length;
   }
 
-  /** Returns the nonces of abandoned transactions that a stalled or restarted node got mined anyway. */
-  async #recheckAbandoned(chain: ChainClient, account: Account, latest: number): Promise<Set<number>> {
-    const failed = await failedBelow(this.#tools.store, account.address, latest);
+  /** A stalled or restarted node, or another sender, may have got an abandoned transaction's call mined anyway. */
+  async #recheckAbandoned(chain: ChainClient, { address }: Account, latest: number): Promise<void> {
+    const { store } = this.#tools;
+    const failed = await failedBelow(store, address, latest);
     const receipts = await receiptsOf(chain, failed);
     await markMined(
-      this.#tools.store,
+      store,
       receipts.flatMap((receipt) => receipt ?? []),
     );
-    const mined = failed.filter((_, index) => receipts[index] !== undefined);
-    for (const { nonce, hash } of mined) {
-      const fields = { account: account.address, nonce: Number(nonce), hash };
-      this.#log.warn(fields, 'an abandoned transaction was mined');
-    }
-    return new Set(mined.map(({ nonce }) => Number(nonce)));
+    for (const { nonce, hash } of failed.filter((_, index) => receipts[index] !== undefined))
+      this.#log.warn({ account: address, nonce: Number(nonce), hash }, 'an abandoned transaction was mined');
+    for (const row of await uncomparedBelow(store, address, latest, SEARCHES_AT_ONCE))
+      await settleLostNonce(store, chain, row);
   }
 
-  async #replaced(chain: ChainClient, account: Account, transaction: OpenTransaction): Promise<void> {
-    const { id, nonce, hash, purpose } = transaction;
-    await endTransaction(this.#tools.store, id, 'replaced', 'another transaction with this nonce is in a block');
-    if ((await this.#recheckAbandoned(chain, account, nonce + 1)).has(nonce)) return;
+  async #lostNonce(chain: ChainClient, account: Account, transaction: OpenTransaction): Promise<void> {
+    const { id, nonce, hash, purpose, status, ageSeconds } = transaction;
+    const { store } = this.#tools;
+    const row = await rowById(store, id);
+    // Until a request returns, no other transaction can be meant as its replacement, and the request takes a new nonce.
+    const isInRequest = row?.status === 'signed' && status === 'signed' && ageSeconds < this.#options.giveUpSeconds;
+    if (row?.status !== 'signed' && row?.status !== 'sent') return;
+    if (!(await settleLostNonce(store, chain, row, isInRequest))) return;
     this.#foreign += 1;
     const fields = { account: account.address, nonce, hash, purpose };
     this.#log.error(fields, 'another sender is using this account: a different transaction has this nonce');

@@ -5,7 +5,7 @@ import type { PrivateSend } from '../../../base/private-args.ts';
 import type { Account } from '../../accounts/accounts.ts';
 import type { SignerContext } from './context.ts';
 import { parseTransaction, type TransactionRequest } from './fields.ts';
-import { prepare, privateBody } from './prepare.ts';
+import { type PrepareOptions, prepare, privateBody } from './prepare.ts';
 
 /**
  * @param repeating the account of the transaction that the request may repeat, which is accepted even if it is retired
@@ -52,9 +52,9 @@ export async function refuseLeak({ state }: SignerContext, request: TransactionR
 export async function prepareFor(
   { chain, chainConfig, facts, privates }: SignerContext,
   request: TransactionRequest,
-  block?: 'latest',
+  options?: PrepareOptions,
 ): Promise<{ body: TransactionBody; privateSend?: PrivateSend }> {
-  const body = await prepare(request, await facts.get(), chain, chainConfig.chainId, block);
+  const body = await prepare(request, await facts.get(), chain, chainConfig.chainId, options);
   if (request.private === undefined) return { body };
   if (privates === undefined) throw privateNotAvailable();
   const { digest, manager } = await privates.store(payloadOf(request), request.private.privateFrom);

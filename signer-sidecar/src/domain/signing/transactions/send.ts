@@ -73,7 +73,11 @@ async function send(
   // 1. Policy. Daily limits, funds and references need the account's lock, so `admit` checks them in step 2.
   const origin = await authorize(context, caller, account, intent);
   const reauthorize = () => authorize(context, caller, account, intent);
-  const prepared = await prepareInTurn(context, request, caller, { check: options.before, reauthorize });
+  const prepared = await prepareInTurn(context, request, caller, {
+    check: options.before,
+    checkFunds: options.checkFunds,
+    reauthorize,
+  });
   const recorded = prepared.privateSend && recordedPayment(context, caller, account, intent);
   const privateSend = prepared.privateSend && {
     ...prepared.privateSend,

@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { type Outcome, outcomeOf, privateOutcomeOf } from '../../../adapters/geth/outcome.ts';
 import type { ChainClient, UpstreamResponse } from '../../../adapters/geth/upstream.ts';
 import type { Store } from '../../../adapters/store/store.ts';
-import { markAccepted } from '../../../adapters/store/transactions.ts';
+import { markAccepted, markReported } from '../../../adapters/store/transactions.ts';
 import type { RpcError } from '../../../base/errors.ts';
 import type { PrivateSend } from '../../../base/private-args.ts';
 import type { StoredTransaction } from '../nonces/nonces.ts';
@@ -30,8 +30,9 @@ export class Sender {
   readonly #store: Store;
   readonly #log: Logger;
   readonly #queues = new Map<string, { waiting: Waiting[]; running: boolean }>();
-  #toMark: string[] = [];
-  #marking: Promise<void> | undefined;
+  /** Accepted transactions that are not marked yet, each with its write once that has begun. */
+  readonly #marks = new Map<string, Promise<void> | undefined>();
+  #timer: NodeJS.Timeout | undefined;
 
   constructor(chain: ChainClient, privates: PrivateSender | undefined, store: Store, log: Logger) {
     this.#chain = chain;
@@ -77,22 +78,35 @@ export class Sender {
 
   /** Marks transactions as sent, in delayed batches. A lost update only causes a harmless resend. */
   #mark(ids: string[]): void {
+    for (const id of ids) this.#marks.set(id, undefined);
+    if (ids.length > 0) this.#timer ??= setTimeout(() => this.#flush(), MARK_DELAY_MS);
+  }
+
+  #flush(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    const ids = [...this.#marks].flatMap(([id, write]) => (write ? [] : id));
     if (ids.length === 0) return;
-    this.#toMark.push(...ids);
-    this.#marking ??= new Promise((resolve) => {
-      setTimeout(async () => {
-        this.#marking = undefined;
-        const marked = this.#toMark.splice(0);
-        await markAccepted(this.#store, marked).catch((error) => {
-          this.#log.warn({ err: error, count: marked.length }, 'sent transactions could not be marked as sent');
-        });
-        resolve();
-      }, MARK_DELAY_MS);
-    });
+    const write = markAccepted(this.#store, ids)
+      .catch((error) =>
+        this.#log.warn({ err: error, count: ids.length }, 'sent transactions could not be marked as sent'),
+      )
+      .then(() => {
+        for (const id of ids) this.#marks.delete(id);
+      });
+    for (const id of ids) this.#marks.set(id, write);
+  }
+
+  /** Resolves once every gateway reads the transaction's state as `sent` or a later one. */
+  async recordSent(id: string): Promise<void> {
+    if (!this.#marks.has(id)) return markReported(this.#store, id);
+    if (this.#marks.get(id) === undefined) this.#flush();
+    await this.#marks.get(id);
   }
 
   async drain(): Promise<void> {
-    await this.#marking;
+    this.#flush();
+    await Promise.all(this.#marks.values());
   }
 }
 

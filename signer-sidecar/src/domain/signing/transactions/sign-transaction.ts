@@ -8,7 +8,7 @@ import { signUnsigned, unsignedTransaction } from '../../accounts/sign.ts';
 import { auditEntry, transactionPurpose, withRules } from '../../audit/entry.ts';
 import { approved, type Granted } from '../nonces/authorizer.ts';
 import { lockedChange } from './audited-change.ts';
-import { auditingRefusals, authorize, recordedPayment } from './authorize.ts';
+import { auditingRefusals, authorize, recordedPayment, recordedUnit } from './authorize.ts';
 import type { SignerContext } from './context.ts';
 import { costOf } from './prepare.ts';
 import { intentOf, requested } from './request.ts';
@@ -57,7 +57,9 @@ export async function signTransactionOnly(context: SignerContext, params: unknow
     const signer = { address: account.address, node: context.node, issuer, subject };
     const transfer = { id: randomUUID(), nonce, hash, privateSend, payment, policyVersion: granted?.policyVersion };
     // The bytes leave the gateway only once the payment is recorded.
-    await insertSignedTransfer(context.store, { ...signer, ...transfer }).catch(throwDatabaseError);
+    await insertSignedTransfer(context.store, { ...signer, ...transfer, unit: recordedUnit(context, payment) }).catch(
+      throwDatabaseError,
+    );
     return raw;
   });
 }

@@ -45,6 +45,8 @@ import { followSignedTransfers } from './signed-transfers.ts';
 import { MinedNonces } from './unmined.ts';
 
 const BIND_RETRY_MS = 2_000;
+/** As in the alert QuorumNonceGap. */
+const STUCK_SECONDS = 180;
 const ANCHOR_POLL_MS = 15_000;
 
 export interface AuditEvents {
@@ -61,6 +63,7 @@ export interface SignerParts {
   node: string;
   /** See AuditLogOptions. */
   replicaOf?: string | undefined;
+  isValidator?: boolean;
   organization: string;
   hsm: HsmClient;
   store: Store;
@@ -102,6 +105,8 @@ export class Signer {
   readonly #anchors: Anchorer | undefined;
   /** Set if the database binds these accounts to another chain. */
   #refusal: Error | undefined;
+  /** The repair loop's latest report, by address. */
+  readonly #reports = new Map<string, RepairReport>();
   #bound = false;
   #lastError: string | undefined;
   #stopped = false;
@@ -112,7 +117,10 @@ export class Signer {
     this.#parts = parts;
     const { config, store, chain, node, replicaOf, organization, log, onAudit } = parts;
     this.accounts = new Accounts(config.accounts);
-    this.#facts = new ChainFactsCache(chain);
+    this.#facts = new ChainFactsCache(chain, () => ({
+      declared: parts.policies?.snapshot()?.minGasPrice,
+      isValidator: parts.isValidator,
+    }));
     this.#audit = new AuditLog({
       store: parts.auditStore ?? store,
       node,
@@ -131,7 +139,10 @@ export class Signer {
     this.#sender = new Sender(chain, parts.privates, store, log);
     this.context = this.#newContext();
     this.#anchors = this.#anchorer();
-    const onReport = parts.onReport ?? (() => undefined);
+    const onReport = (account: Account, report: RepairReport): void => {
+      this.#reports.set(account.address, report);
+      parts.onReport?.(account, report);
+    };
     const outcomes = parts.state && new OutcomeSweep(store, parts.state);
     const { repair = defaultRepair } = parts;
     this.#repair = new Repair(this.#fillerTools(), this.accounts, chain, log, onReport, repair, {
@@ -312,6 +323,9 @@ export class Signer {
       .all()
       .filter((account) => account.retired)
       .map(({ name, address, keyId }) => ({ name, address, keyId }));
+    const stuck = [...this.#reports].flatMap(([address, { oldestSeconds, pendingNonce: nonce }]) =>
+      nonce !== undefined && oldestSeconds > STUCK_SECONDS ? [{ address, nonce }] : [],
+    );
     const hsmReady = loggedIn || idle;
     const databaseReady = store.ready() && this.#bound;
     const lastError =
@@ -326,6 +340,7 @@ export class Signer {
       loggedIn,
       databaseReady,
       accounts,
+      ...(stuck.length === 0 ? {} : { stuck }),
       ...(retired.length === 0 ? {} : { retired }),
       ...(lastError === undefined ? {} : { lastError }),
     };

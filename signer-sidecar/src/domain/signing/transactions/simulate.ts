@@ -8,7 +8,7 @@ import type { PrivateSend } from '../../../base/private-args.ts';
 import type { SignerContext } from './context.ts';
 import type { TransactionRequest } from './fields.ts';
 import { creditsPayee, withPayeeGas } from './payee-gas.ts';
-import { costOf } from './prepare.ts';
+import { costOf, type PrepareOptions } from './prepare.ts';
 import { prepareFor, refuseLeak } from './request.ts';
 import { awaitMined, withHeadroom } from './unmined.ts';
 
@@ -21,7 +21,7 @@ export interface Prepared {
   withHeadroomAt(nonce: number): TransactionBody | undefined;
 }
 
-export interface SimulationSteps {
+export interface SimulationSteps extends Pick<PrepareOptions, 'checkFunds'> {
   /** Runs before each simulation, and may refuse the request. */
   check?: (() => Promise<void>) | undefined;
   /** Runs after a wait, during which the caller may have lost access. */
@@ -33,12 +33,13 @@ export async function prepareInTurn(
   context: SignerContext,
   request: TransactionRequest,
   caller: Caller,
-  { check, reauthorize }: SimulationSteps,
+  { check, checkFunds, reauthorize }: SimulationSteps,
 ): Promise<Prepared> {
   const attempt = async (mined: number, block?: 'latest'): Promise<Prepared> => {
+    if (block !== undefined) await reauthorize();
     await refuseLeak(context, request);
     await check?.();
-    const prepared = await prepareFor(context, request, block);
+    const prepared = await prepareFor(context, request, { block, checkFunds });
     const larger = await enlarged(context, request, prepared.body, withHeadroom);
     const forEmptyPayee = mayPayOut(prepared.body)
       ? await enlarged(context, request, prepared.body, withPayeeGas)
@@ -46,6 +47,16 @@ export async function prepareInTurn(
     return { ...prepared, forEmptyPayee, withHeadroomAt: (nonce) => (nonce > mined ? larger : undefined) };
   };
   if (request.gas !== undefined) return attempt(Number.POSITIVE_INFINITY);
+  return inTurn(context, request, caller, attempt);
+}
+
+/** @param attempt gets the account's mined nonce, and `latest` if it is repeated after a wait */
+export async function inTurn<T>(
+  context: SignerContext,
+  request: TransactionRequest,
+  caller: Caller,
+  attempt: (mined: number, block?: 'latest') => Promise<T>,
+): Promise<T> {
   const { from: address } = request;
   const since = performance.now();
   const mined = await context.minedNonces.get(address);
@@ -58,7 +69,6 @@ export async function prepareInTurn(
     if (next <= mined || !(await awaitMined(context.chain, { address, mined, next, since }, caller.stopWaiting))) {
       throw error;
     }
-    await reauthorize();
     // The pending state follows a new block with a delay.
     return attempt(next, 'latest');
   }

@@ -8,7 +8,7 @@ test.each<[bigint, boolean, bigint, bigint]>([
   [30_000n, false, 60_000_000n, 130_000n],
   [7_500_000n, true, 8_000_000n, 8_000_000n],
 ])('gas %s (free: %s) in blocks of %s gets the limit %s', (gas, isFree, blockGasLimit, expected) => {
-  expect(withHeadroom(gas, isFree, { gasPrice: 0n, blockGasLimit })).toBe(expected);
+  expect(withHeadroom(gas, isFree, { gasPrice: 0n, minGasPrice: 0n, blockGasLimit })).toBe(expected);
 });
 
 const chainWith = (...nonces: number[]): ChainClient => ({ call: async () => nonces.shift(), batch: async () => [] });

@@ -59,6 +59,7 @@ export function requestApproval(
         if (await isKeyInUse(queries, identity, idempotencyKey)) throw idempotencyConflict();
       }
       await locked.checkReference(intent);
+      await locked.funds.check(context.chain, { native: intent.cost });
       const granted = await context.policies!.choose(locked, caller, account, intent);
       if ((await countPending(queries, identity)) >= MAX_PENDING_PER_USER) throw tooManyApprovals(MAX_PENDING_PER_USER);
       const { expiresAfterMinutes, ...required } = granted.approval ?? rule;

@@ -64,7 +64,7 @@ export const awaitingApproval = z
 export type ApprovalResponse = TransferResponse | z.output<typeof awaitingApproval>;
 
 export async function approvalView(context: SignerContext, approval: CurrentApproval): Promise<ApprovalView> {
-  return withReview(context, viewOf(approval, await obstacleOf(context, approval, true)));
+  return withReview(context, viewOf(approval, await obstacleOf(context, approval, true)), approval.unit);
 }
 
 /** Simulates only the requests that have all their approvals, and none after a node has failed, so that a list stays fast. */
@@ -79,7 +79,7 @@ export async function approvalViews(
     if (obstacle !== undefined && obstacle.httpStatus >= 500) hasNode = false;
     views.push(viewOf(approval, obstacle));
   }
-  return Promise.all(views.map((view) => withReview(context, view)));
+  return Promise.all(views.map((view, at) => withReview(context, view, approvals[at]!.unit)));
 }
 
 function viewOf(approval: CurrentApproval, obstacle: RpcError | undefined): ApprovalView {

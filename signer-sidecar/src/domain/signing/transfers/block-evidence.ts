@@ -1,5 +1,6 @@
 import { toQuantity, ZeroAddress } from 'ethers';
-import { balanceOfData, tokenCall } from '../../../adapters/geth/erc20.ts';
+import { balanceCall, tokenCall } from '../../../adapters/geth/erc20.ts';
+import type { BlockTransaction } from '../../../adapters/geth/transaction-by-nonce.ts';
 import {
   type Log,
   TRANSFER_TOPIC,
@@ -14,13 +15,6 @@ const LOOKBACKS = [4, 64, 900];
 
 /** Errors that a retry does not cure: the node has pruned the state, or the token cannot answer. */
 const NO_BALANCE = /missing trie node|historical state|revert|invalid opcode|invalid jump|out of gas/i;
-
-interface BlockTransaction {
-  hash: string;
-  from: string;
-  to: string | null;
-  input: string;
-}
 
 /**
  * @returns undefined if the balances around the block cannot be known
@@ -79,7 +73,7 @@ function movementOf({ from, input }: BlockTransaction): Movement {
 
 async function balanceAt(chain: ChainClient, token: string, owner: string, block: number): Promise<bigint | undefined> {
   try {
-    const result = String(await chain.call('eth_call', [{ to: token, data: balanceOfData(owner) }, toQuantity(block)]));
+    const result = String(await chain.call('eth_call', [balanceCall(token, owner), toQuantity(block)]));
     return /^0x[0-9a-f]{64}/i.test(result) ? BigInt(result.slice(0, 66)) : undefined;
   } catch (error) {
     if (error instanceof UpstreamRpcError && NO_BALANCE.test(error.upstream.message)) return undefined;

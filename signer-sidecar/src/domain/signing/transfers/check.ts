@@ -23,13 +23,17 @@ export async function checkTransfer(context: SignerContext, transfer: Transfer):
   );
 }
 
-/** Checks a transfer that is not signed now, and returns its intent with the cost. Stores no private payload. */
-export async function simulateTransfer(context: SignerContext, transfer: Transfer): Promise<TransactionIntent> {
+/** Checks a transfer that is not signed now, and returns its intent with the cost, for the caller to check. Stores no private payload. */
+export async function simulateTransfer(
+  context: SignerContext,
+  transfer: Transfer,
+  block?: 'latest',
+): Promise<TransactionIntent & { cost: bigint }> {
   const { facts, chain, chainConfig } = context;
   const request = requestOf(transfer);
   await refuseLeak(context, request);
   await checkTransfer(context, transfer);
-  const body = await prepare(request, await facts.get(), chain, chainConfig.chainId);
+  const body = await prepare(request, await facts.get(), chain, chainConfig.chainId, { block, checkFunds: true });
   return { ...transferIntent(transfer), cost: costOf(body) };
 }
 

@@ -4,12 +4,13 @@ import { databaseError, RpcError } from '../../../base/errors.ts';
 import type { Granted } from '../nonces/authorizer.ts';
 import { authenticate } from '../transactions/authorize.ts';
 import type { SignerContext } from '../transactions/context.ts';
+import { dependsOnState, inTurn } from '../transactions/simulate.ts';
 import { simulateTransfer } from './check.ts';
 import { payingKey } from './paying-key.ts';
-import { paymentFields } from './payment-fields.ts';
+import { matchesField, paymentFields } from './payment-fields.ts';
 import { reviewFields } from './readable.ts';
 import { remainingLimit, remainingLimits, unlockedAccount } from './remaining-limits.ts';
-import { type TransferBody, transferIntent, transferOf } from './request.ts';
+import { requestOf, type TransferBody, transferIntent, transferOf } from './request.ts';
 import { transferFields, transferResponse } from './response.ts';
 
 /** Other errors say nothing about the transfer, and are passed on. */
@@ -19,6 +20,10 @@ const VERDICTS = new Set([
   'reference_conflict',
   'insufficient_funds',
   'would_revert',
+  'not_a_token',
+  'rejected',
+  'private_refused',
+  'retired_account',
 ]);
 
 export const dryRunResponse = z
@@ -30,6 +35,7 @@ export const dryRunResponse = z
       description: 'The rule that refuses or needs approval, or else the allowing rule as the audit log names it.',
     }),
     reason: z.string().optional().meta({ description: 'The reason of the error that the transfer would get.' }),
+    matches: matchesField,
     message: z.string(),
     policyVersion: z.string().optional(),
     approval: z.strictObject({ count: z.int(), roles: z.array(z.string()) }).optional(),
@@ -41,7 +47,10 @@ export const dryRunResponse = z
   .meta({ id: 'DryRun' });
 export type DryRun = z.output<typeof dryRunResponse>;
 
-type Decision = Pick<DryRun, 'verdict' | 'policy' | 'rule' | 'reason' | 'message' | 'policyVersion' | 'approval'>;
+type Decision = Pick<
+  DryRun,
+  'verdict' | 'policy' | 'rule' | 'reason' | 'matches' | 'message' | 'policyVersion' | 'approval'
+>;
 
 /** Runs a transfer's checks without the account's lock. Signs, reserves and audits nothing. */
 export async function dryRun(context: SignerContext, body: TransferBody, caller: Caller): Promise<DryRun> {
@@ -56,8 +65,11 @@ export async function dryRun(context: SignerContext, body: TransferBody, caller:
   const decide = async (): Promise<Decision> => {
     granted = await policies?.screen(caller, account, intent);
     await freezes.check(account);
-    const priced = await simulateTransfer(context, transfer);
+    const priced = await inTurn(context, requestOf(transfer), caller, (_, block) =>
+      simulateTransfer(context, transfer, block),
+    );
     await unlocked.checkReference(priced);
+    await unlocked.funds.check(context.chain, { native: priced.cost });
     granted = await policies?.choose(unlocked, caller, account, priced);
     return allowed(granted);
   };
@@ -92,12 +104,17 @@ function allowed(granted: Granted | undefined): Decision {
 }
 
 function refused(error: unknown, granted: Granted | undefined): Decision {
-  if (!(error instanceof RpcError) || !VERDICTS.has(error.data.reason)) throw error;
+  if (
+    !(error instanceof RpcError) ||
+    !(VERDICTS.has(error.data.reason) || dependsOnState(error) || error.data.evmVersion)
+  )
+    throw error;
   const {
     policy = granted?.policy,
     rule,
     policyVersion = granted?.policyVersion,
     reason,
+    matches,
   } = error.data as Partial<Decision>;
-  return { verdict: 'refused', policy, rule, reason, message: error.message, policyVersion };
+  return { verdict: 'refused', policy, rule, reason, matches, message: error.message, policyVersion };
 }

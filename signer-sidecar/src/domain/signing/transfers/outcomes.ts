@@ -6,7 +6,7 @@ import { type FinalOutcome, storedOutcomes, storeOutcome } from '../../../adapte
 import { type SignedBytes, signedBytes, type TransactionView } from '../../../adapters/store/transaction-views.ts';
 import type { SignerContext } from '../transactions/context.ts';
 import { readBlockEvidence } from './block-evidence.ts';
-import { type Claim, provenByBalances, provenByReceipt } from './proof.ts';
+import { type Claim, debitedBy, provenByBalances, provenByReceipt } from './proof.ts';
 import { before, fullReceipts, type Receipt } from './receipt.ts';
 
 /** `unconfirmed`: the chain does not show whether a success paid. `unknown`: no node can supply the evidence now. */
@@ -14,6 +14,7 @@ export const TRANSFER_OUTCOMES = ['moved', 'not_moved', 'reverted', 'unknown', '
 
 export interface TransferOutcome extends Omit<FinalOutcome, 'outcome'> {
   readonly outcome: (typeof TRANSFER_OUTCOMES)[number];
+  readonly debited?: string | undefined;
 }
 
 export interface SentPayment extends Claim {
@@ -29,7 +30,7 @@ const UNKNOWN: TransferOutcome = { outcome: 'unknown' };
 const UNCONFIRMED: TransferOutcome = { outcome: 'unconfirmed' };
 
 /**
- * @returns outcomes by transaction id, for the mined token payments among `views`
+ * @returns outcomes by transaction id, for the mined token payments and the payments in doubt among `views`
  * @throws if the database is unavailable
  */
 export function transferOutcomes(
@@ -39,7 +40,7 @@ export function transferOutcomes(
   const isNative = ({ token, amount }: TransactionView): boolean => token === undefined && amount !== undefined;
   return outcomesOf(
     context,
-    views.filter((view) => view.state === 'mined' && !isNative(view)),
+    views.filter((view) => view.inDoubt || (view.state === 'mined' && !isNative(view))),
   );
 }
 
@@ -65,7 +66,9 @@ async function outcomesOf(
   for (const view of views) {
     const payment = outcomes.has(view.id) ? undefined : paymentOf(view, bytes.get(view.id));
     if (payment === undefined) continue;
-    const recorded = view.receipt && provenByReceipt(payment, { ok: view.receipt.status === 'success', logs: [] });
+    const recorded = view.inDoubt
+      ? UNCONFIRMED
+      : view.receipt && provenByReceipt(payment, { ok: view.receipt.status === 'success', logs: [] });
     if (recorded !== undefined) outcomes.set(view.id, recorded);
     else if (partyOf(context, payment.tessera) !== undefined) open.push(payment);
     else outcomes.set(view.id, view.state === 'mined' ? UNCONFIRMED : UNKNOWN);
@@ -100,7 +103,8 @@ export async function outcomeOfReceipt(
   const { id, hash, tessera, isPrivate } = payment;
   let proven = provenByReceipt(payment, receipt);
   const undisclosed = { ...payment, to: undefined, amount: undefined };
-  if (proven !== undefined && (!isPrivate || provenByReceipt(undisclosed, receipt))) return proven;
+  if (proven !== undefined && (!isPrivate || provenByReceipt(undisclosed, receipt)))
+    return { ...proven, debited: debitedBy(payment, receipt) };
   try {
     if (proven === undefined) {
       const party = partyOf(context, tessera);
@@ -119,7 +123,7 @@ export async function outcomeOfReceipt(
 
 /** The record must not reveal a private amount. */
 function recordable<Outcome extends TransferOutcome>({ isPrivate }: Claim, outcome: Outcome): Outcome {
-  return isPrivate ? { ...outcome, received: undefined } : outcome;
+  return isPrivate ? { ...outcome, received: undefined, debited: undefined } : outcome;
 }
 
 function paymentOf(view: TransactionView, bytes: SignedBytes | undefined): SentPayment | undefined {

@@ -88,7 +88,7 @@ async function closestKey(
 /** @returns the base units that the key lacks, 0 if it cannot pay for another reason, or undefined if it can pay */
 async function shortfallOf(context: SignerContext, transfer: Transfer): Promise<bigint | undefined> {
   try {
-    const { cost = 0n } = await simulateTransfer(context, transfer);
+    const { cost } = await simulateTransfer(context, transfer);
     await new Funds(context.store, transfer.account.address).check(context.chain, { native: cost });
     return undefined;
   } catch (error) {

@@ -10,3 +10,16 @@ export const paymentFields = {
   privacyFlag: z.int().optional(),
   mandatoryFor: z.array(z.string()).optional(),
 };
+
+export const matchesField = z
+  .strictObject({
+    recipient: z.boolean().optional(),
+    token: z.boolean(),
+    amount: z.boolean().optional(),
+    operation: z.boolean(),
+  })
+  .optional()
+  .meta({
+    description:
+      "Set for reference_conflict: whether each term of the reference's payment equals that of the request. A private payment may lack recipient and amount.",
+  });

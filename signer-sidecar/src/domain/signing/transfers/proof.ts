@@ -47,7 +47,20 @@ export function provenByReceipt({ token, from, to, amount }: Claim, { ok, logs }
   const events =
     own.length > 0 ? own : all.filter((one) => one.from === from && one.to === to && one.amount === amount).slice(0, 1);
   if (!events.some((one) => one.from === from && (one.amount > 0n || amount === 0n))) return undefined;
-  return moved(to === undefined ? undefined : sum(events.filter((one) => one.to === to)));
+  if (to === undefined) return moved(undefined);
+  const received = sum(events.filter((one) => one.to === to));
+  // The token sent the funds elsewhere, such as to an escrow.
+  return received === 0n && amount !== 0n ? undefined : moved(received);
+}
+
+/** Returns what the token's events took from the account, if that is not the amount, as with a fee on top. */
+export function debitedBy({ token, from, to, amount }: Claim, { logs }: Result): string | undefined {
+  if (from === ZeroAddress || from === to) return undefined;
+  const debited = -changeBy(
+    transferEvents(logs, from).filter(({ emitter }) => emitter === token),
+    from,
+  );
+  return debited > 0n && debited !== amount ? String(debited) : undefined;
 }
 
 /**

@@ -18,18 +18,28 @@ export const unitFields = {
 
 export const amountFields = { amountText: textOf('amount').optional(), ...unitFields };
 export const reviewFields = { ...amountFields, warnings: warningsField };
-export const receivedText = textOf('received').optional();
+export const movedFields = {
+  receivedText: textOf('received').optional(),
+  debited: z.string().optional().meta({
+    description: "Base units that the token's events took from the account. Set only if that is not `amount`.",
+  }),
+  debitedText: textOf('debited').optional(),
+};
 
 /** In base units. Without `token`, of the native coin. */
 interface Amounts {
   readonly token?: string | undefined;
   readonly amount?: string | undefined;
   readonly received?: string | undefined;
+  readonly debited?: string | undefined;
+  /** The unit that was recorded with a payment. Default: the token's current unit. */
+  readonly unit?: Unit | undefined;
 }
 
 interface Readable extends Unit {
   readonly amountText?: string;
   readonly receivedText?: string | undefined;
+  readonly debitedText?: string | undefined;
 }
 
 /** Returns `unitFields`. The native coin has no symbol. */
@@ -38,28 +48,36 @@ export function unitView(token: string | undefined, unit: Unit | undefined): Uni
 }
 
 /** Appends `amountFields` and `receivedText`, if the item has an amount. Never rejects. */
-export async function withAmountText<Item extends Amounts>(units: TokenUnits, item: Item): Promise<Item & Readable> {
-  return item.amount === undefined ? item : { ...item, ...readable(item, await units.read(item.token)) };
+export async function withAmountText<Item extends Amounts>(
+  units: TokenUnits,
+  { unit, ...item }: Item,
+): Promise<Omit<Item, 'unit'> & Readable> {
+  return item.amount === undefined ? item : { ...item, ...readable(item, unit ?? (await units.read(item.token))) };
 }
 
 /** Returns `reviewFields` and `receivedText`. Never rejects. */
 export async function review(
   { units, accounts }: SignerContext,
-  transfer: ReviewedTransfer,
+  transfer: ReviewedTransfer & Amounts,
 ): Promise<Readable & { warnings: Warning[] }> {
-  const unit = await units.read(transfer.token);
+  const unit = transfer.unit ?? (await units.read(transfer.token));
   const retired = accounts.known().flatMap((account) => (account.retired ? [account.address] : []));
   return { ...readable(transfer, unit), warnings: warningsOf(transfer, unit, retired) };
 }
 
-export async function withReview<View extends ReviewedTransfer>(context: SignerContext, view: View): Promise<View> {
-  return { ...view, ...(await review(context, view)) };
+export async function withReview<View extends ReviewedTransfer>(
+  context: SignerContext,
+  view: View,
+  unit?: Unit,
+): Promise<View> {
+  return { ...view, ...(await review(context, { ...view, unit })) };
 }
 
-function readable({ token, amount, received }: Amounts, unit: Unit | undefined): Readable {
+function readable({ token, amount, received, debited }: Amounts, unit: Unit | undefined): Readable {
   return {
     amountText: formatAmount(BigInt(amount!), unit),
     receivedText: received && formatAmount(BigInt(received), unit),
+    debitedText: debited && formatAmount(BigInt(debited), unit),
     ...unitView(token, unit),
   };
 }

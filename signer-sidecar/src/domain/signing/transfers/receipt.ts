@@ -9,6 +9,7 @@ import { type TransactionView, transactionById } from '../../../adapters/store/t
 import { decodeRevert, type Revert, revertOf } from './revert.ts';
 
 export interface Receipt {
+  hash: string;
   blockNumber: number;
   ok: boolean;
   gasUsed: bigint;
@@ -23,6 +24,7 @@ export type WaitOutcome =
   | { kind: 'ended'; transaction: TransactionView }
   | { kind: 'pending' };
 
+const LOOKUP_MS = 3_000;
 const POLL_MS = 250;
 /** The database is checked only once per this many polls, because abandoned transactions are rare. */
 const POLLS_PER_DATABASE_CHECK = 8;
@@ -40,6 +42,8 @@ export async function waitForOutcome(
     if (receipt !== undefined) return { kind: 'mined', receipt };
     if (poll % POLLS_PER_DATABASE_CHECK === POLLS_PER_DATABASE_CHECK - 1) {
       const found = await before(deadline, transactionById(store, id)).catch(() => undefined);
+      // The transaction may have been repriced.
+      hash = found?.transaction.hash ?? hash;
       const state = found?.transaction.state;
       if (found !== undefined && (state === 'failed' || state === 'replaced')) {
         return { kind: 'ended', transaction: found.transaction };
@@ -55,6 +59,11 @@ export async function waitForOutcome(
 export function before<T>(deadline: number, work: Promise<T>): Promise<T> {
   const ms = Math.max(deadline - performance.now(), POLL_MS);
   return withTimeout(work, ms, () => new Error('the receipt request timed out'));
+}
+
+/** Limits a lookup for a finished transfer, in case a node hangs. Never rejects. */
+export function briefly<T>(work: Promise<T>): Promise<T | undefined> {
+  return before(performance.now() + LOOKUP_MS, work).catch(() => undefined);
 }
 
 export async function receiptOf(chain: ChainClient, hash: string): Promise<Receipt | undefined> {
@@ -73,6 +82,7 @@ export async function fullReceipts(
 
 function parseReceipt(result: unknown): Receipt | undefined {
   const found = result as {
+    transactionHash: string;
     blockNumber: string;
     status: string;
     gasUsed: string;
@@ -81,6 +91,7 @@ function parseReceipt(result: unknown): Receipt | undefined {
   } | null;
   if (found === null || found.blockNumber === null) return undefined;
   return {
+    hash: found.transactionHash,
     blockNumber: Number(found.blockNumber),
     ok: BigInt(found.status) === 1n,
     gasUsed: BigInt(found.gasUsed),

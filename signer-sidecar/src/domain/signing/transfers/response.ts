@@ -1,21 +1,29 @@
+import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { ZeroAddress } from 'ethers';
 import { z } from 'zod';
 import { storedOutcomes } from '../../../adapters/store/payment-outcomes.ts';
-import { transactionById } from '../../../adapters/store/transaction-views.ts';
-import { givenUp, notMoved, reverted, transactionRejected, unconfirmed } from '../../../base/errors.ts';
+import { type TransactionView, transactionById } from '../../../adapters/store/transaction-views.ts';
+import { markMined } from '../../../adapters/store/transactions.ts';
+import {
+  givenUp,
+  notMoved,
+  reverted,
+  transactionCancelled,
+  transactionRejected,
+  unconfirmed,
+} from '../../../base/errors.ts';
 import type { StoredTransaction } from '../nonces/nonces.ts';
 import type { SignerContext } from '../transactions/context.ts';
+import { feeFields, feesOf } from './fees.ts';
 import { currentOutcome, outcomeOfReceipt, partyOf, type SentPayment, type TransferOutcome } from './outcomes.ts';
 import { paymentFields } from './payment-fields.ts';
-import { receivedText, reviewFields } from './readable.ts';
-import { before, type Receipt, receiptOf, waitForOutcome, whyReverted } from './receipt.ts';
+import { movedFields, reviewFields } from './readable.ts';
+import { briefly, type Receipt, receiptOf, waitForOutcome, whyReverted } from './receipt.ts';
 import { requestOf, type Transfer } from './request.ts';
 import { type Revert, revertText } from './revert.ts';
 
 /** Each request that waits for a receipt holds an in-flight slot. Requests beyond this limit return immediately. */
 const MAX_WAITING = 64;
-/** Time limit of each lookup for a finished transfer, in case a node hangs. */
-const LOOKUP_MS = 3_000;
 
 export const transferResponse = z
   .strictObject({
@@ -36,10 +44,12 @@ export const transferResponse = z
     gasUsed: z.string().optional(),
     ...paymentFields,
     ...reviewFields,
-    receivedText,
+    ...movedFields,
+    ...feeFields,
   })
   .meta({ id: 'TransferAnswer' });
-export type TransferResponse = z.output<typeof transferResponse>;
+/** `unit` is the recorded one, from which `review` writes the amounts. */
+export type TransferResponse = z.output<typeof transferResponse> & { unit?: Unit | undefined };
 
 let waiting = 0;
 
@@ -48,6 +58,7 @@ type Sent = Pick<StoredTransaction, 'id' | 'hash' | 'privateSend'> & { readonly 
 interface Finished extends TransferOutcome {
   /** Absent for a private transfer that no party has reported. */
   readonly receipt: Receipt | undefined;
+  readonly inDoubt?: true | undefined;
 }
 
 export interface ResponseOptions {
@@ -68,33 +79,29 @@ export async function awaitTransfer(
   sent: Sent,
   { wait, stopWaiting, approvalId }: ResponseOptions,
 ): Promise<TransferResponse> {
-  const response: TransferResponse = {
-    id: sent.id,
-    hash: sent.hash,
-    state: 'sent',
-    ...transferFields(transfer),
-    approvalId,
-  };
+  const { id } = sent;
+  const view = sent.fresh ? undefined : (await briefly(transactionById(context.store, id)))?.transaction;
+  const response: TransferResponse = { id, hash: sent.hash, state: 'sent', ...transferFields(transfer), approvalId };
   const payment = sentPayment(transfer, sent);
   const party = partyOf(context, payment.tessera);
-  let finished = sent.fresh ? undefined : await finishedEarlier(context, payment).catch(() => undefined);
-  if (finished === undefined) {
-    const receipt = party && (await awaitReceipt({ ...context, chain: party }, sent, wait, stopWaiting));
-    finished = receipt && { receipt, ...(await outcomeOfReceipt(context, payment, receipt)) };
+  const finished =
+    (sent.fresh ? undefined : await finishedEarlier(context, payment, view).catch(() => undefined)) ??
+    (await awaitOutcome(context, payment, wait, stopWaiting));
+  if (finished === undefined || finished.outcome === 'unknown') {
+    await briefly(context.sender.recordSent(id));
+    return { ...response, unit: view?.unit };
   }
-  if (finished === undefined || finished.outcome === 'unknown') return response;
-  const { outcome, received, settlement, receipt } = finished;
+  const { outcome, received, debited, settlement, receipt, inDoubt } = finished;
   const transaction = {
     ...response,
     state: 'mined' as const,
-    blockNumber: receipt?.blockNumber,
-    gasUsed: receipt?.gasUsed.toString(),
+    ...(receipt && (await recordMined(context, payment, receipt))),
   };
-  if (outcome === 'moved') return { ...transaction, received };
+  if (outcome === 'moved') return { ...transaction, received, debited, unit: view?.unit };
   if (outcome === 'not_moved') throw notMoved({ transaction, settlement });
-  if (outcome === 'unconfirmed') throw unconfirmed(transaction);
+  if (outcome === 'unconfirmed') throw unconfirmed(inDoubt ? { ...transaction, state: 'replaced' } : transaction);
   const payload = transfer.privacy && requestOf(transfer).data;
-  const revert: Revert = (party && receipt && (await briefly(whyReverted(party, sent.hash, receipt, payload)))) ?? {
+  const revert: Revert = (party && receipt && (await briefly(whyReverted(party, receipt.hash, receipt, payload)))) ?? {
     kind: 'silent',
   };
   throw reverted(revertText(revert), { revert, transaction });
@@ -140,12 +147,12 @@ function sentPayment(
   };
 }
 
-function briefly<T>(work: Promise<T>): Promise<T | undefined> {
-  return before(performance.now() + LOOKUP_MS, work).catch(() => undefined);
-}
-
 /** Returns the outcome of a repeated transfer without waiting for a block. Without a receipt, the record may know it. */
-async function finishedEarlier(context: SignerContext, payment: SentPayment): Promise<Finished | undefined> {
+async function finishedEarlier(
+  context: SignerContext,
+  payment: SentPayment,
+  view: TransactionView | undefined,
+): Promise<Finished | undefined> {
   const { id, hash, tessera } = payment;
   const party = partyOf(context, tessera);
   const receipt = party && (await briefly(receiptOf(party, hash)));
@@ -153,31 +160,56 @@ async function finishedEarlier(context: SignerContext, payment: SentPayment): Pr
     const stored = (await storedOutcomes(context.store, [id])).get(id);
     return { receipt, ...(stored ?? (await outcomeOfReceipt(context, payment, receipt))) };
   }
-  const view = (await transactionById(context.store, id))?.transaction;
-  if (view?.state !== 'mined') return undefined;
+  if (view?.state !== 'mined' && !view?.inDoubt) return undefined;
   const recorded = await briefly(currentOutcome(context, view));
   if (recorded === undefined || recorded.outcome === 'unknown') return undefined;
   const { receipt: row } = view;
   return {
     ...recorded,
-    receipt: row && { ...row, ok: row.status === 'success', gasUsed: BigInt(row.gasUsed), logs: [] },
+    inDoubt: view.inDoubt,
+    receipt: row && { ...row, hash: view.hash, ok: row.status === 'success', gasUsed: BigInt(row.gasUsed), logs: [] },
   };
 }
 
-async function awaitReceipt(
+/** Stores the receipt before the client learns of it, so that the transaction's state does not go back. */
+async function recordMined(
   context: SignerContext,
-  { id, hash }: Sent,
+  { id }: SentPayment,
+  { hash, blockNumber, ok, gasUsed }: Receipt,
+): Promise<Partial<TransferResponse>> {
+  const mined = { blockNumber, gasUsed: Number(gasUsed) };
+  const [fees] = await Promise.all([
+    briefly(feesOf(context, [{ id, hash, receipt: { ...mined, status: ok ? 'success' : 'reverted' } }])),
+    briefly(markMined(context.store, [{ id, hash, ...mined, receiptStatus: ok ? 1 : 0 }])),
+  ]);
+  return { hash, blockNumber, gasUsed: String(gasUsed), ...fees?.get(id) };
+}
+
+async function awaitOutcome(
+  context: SignerContext,
+  payment: SentPayment,
   seconds: number,
   stopWaiting: AbortSignal | undefined,
-): Promise<Receipt | undefined> {
-  if (seconds === 0 || waiting >= MAX_WAITING) return undefined;
+): Promise<Finished | undefined> {
+  const chain = partyOf(context, payment.tessera);
+  if (chain === undefined || seconds === 0 || waiting >= MAX_WAITING) return undefined;
   waiting += 1;
   try {
-    const outcome = await waitForOutcome(context, { id, hash }, performance.now() + seconds * 1000, stopWaiting);
+    const outcome = await waitForOutcome(
+      { ...context, chain },
+      payment,
+      performance.now() + seconds * 1000,
+      stopWaiting,
+    );
     if (outcome.kind === 'pending') return undefined;
-    if (outcome.kind === 'mined') return outcome.receipt;
-    const { state, reason = '' } = outcome.transaction;
+    if (outcome.kind === 'mined') {
+      const { receipt } = outcome;
+      return { receipt, ...(await outcomeOfReceipt(context, { ...payment, hash: receipt.hash }, receipt)) };
+    }
+    const { id, hash, state, reason = '', inDoubt, cancellation } = outcome.transaction;
+    if (inDoubt) return { outcome: 'unconfirmed', receipt: undefined, inDoubt };
     if (state === 'failed') throw givenUp(id, hash, reason);
+    if (cancellation !== undefined) throw transactionCancelled(id);
     throw transactionRejected(
       `the transaction ${hash} was ${state}: ${reason}`,
       'No funds were transferred. Send the transfer again.',

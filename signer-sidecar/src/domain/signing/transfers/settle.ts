@@ -1,4 +1,5 @@
 import { type FinalOutcome, storedOutcomes, storeOutcome } from '../../../adapters/store/payment-outcomes.ts';
+import { paymentWithReference } from '../../../adapters/store/references.ts';
 import { transactionById } from '../../../adapters/store/transaction-views.ts';
 import type { Caller } from '../../../base/caller.ts';
 import { noSuchTransaction, notUnconfirmed } from '../../../base/errors.ts';
@@ -13,6 +14,7 @@ const METHOD = 'POST /v1/transactions/{id}/settle';
 /**
  * Records an administrator's decision on an unconfirmed payment. Safe to repeat. Needs a session or password, because
  * "not paid" lets the reference be paid again.
+ * @returns in `duplicate`, the id of another payment that has taken the reference meanwhile
  * @throws RpcError `not_unconfirmed` if the chain shows the outcome, or may still show it
  */
 export async function settlePayment(
@@ -20,7 +22,7 @@ export async function settlePayment(
   idOrHash: string,
   caller: Caller,
   { paid, reason }: { paid: boolean; reason: string },
-): Promise<FinalOutcome & { id: string }> {
+): Promise<FinalOutcome & { id: string; duplicate: string | undefined }> {
   const view = (await transactionById(context.store, idOrHash))?.transaction;
   const account = context.accounts.known().find(({ address }) => address === view?.from);
   if (view === undefined || account === undefined) throw noSuchTransaction();
@@ -42,6 +44,10 @@ export async function settlePayment(
     }
     const stored = (await storedOutcomes(queries, [id])).get(id)!;
     if (stored.outcome !== outcome || stored.settlement === undefined) throw notUnconfirmed(stored.outcome);
-    return { id, ...stored };
+    const duplicate =
+      paid && reference !== undefined
+        ? await paymentWithReference(queries, account.address, reference, undefined, id)
+        : undefined;
+    return { id, ...stored, duplicate };
   });
 }

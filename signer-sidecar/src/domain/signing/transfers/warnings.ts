@@ -28,6 +28,8 @@ export interface ReviewedTransfer {
   readonly recipient: string;
   readonly amount: string;
   readonly operation?: 'mint' | undefined;
+  /** As the request gave it. Absent for a stored request. */
+  readonly amountUnits?: 'base' | 'token' | undefined;
 }
 
 /**
@@ -35,13 +37,12 @@ export interface ReviewedTransfer {
  * @param retired the addresses of the signer's retired keys
  */
 export function warningsOf(transfer: ReviewedTransfer, unit: Unit | undefined, retired: readonly string[]): Warning[] {
-  return [amountWarning(BigInt(transfer.amount), unit), recipientWarning(transfer, retired)].filter(
-    (each) => each !== undefined,
-  );
+  return [amountWarning(transfer, unit), recipientWarning(transfer, retired)].filter((each) => each !== undefined);
 }
 
 /** Dust is less than a hundredth of a token. */
-function amountWarning(amount: bigint, unit: Unit | undefined): Warning | undefined {
+function amountWarning(transfer: ReviewedTransfer, unit: Unit | undefined): Warning | undefined {
+  const amount = BigInt(transfer.amount);
   if (unit === undefined) {
     return {
       reason: 'unit_unavailable',
@@ -52,7 +53,7 @@ function amountWarning(amount: bigint, unit: Unit | undefined): Warning | undefi
   if (amount * 100n >= 10n ** BigInt(unit.decimals ?? 0)) return undefined;
   return {
     reason: 'dust',
-    message: `The amount is only ${formatAmount(amount, unit)}. Amounts are in base units unless amountUnits is "token" (kubectl quorum: --units token).`,
+    message: `The amount is only ${formatAmount(amount, unit)}.${transfer.amountUnits === 'base' ? ' Amounts are in base units unless amountUnits is "token" (kubectl quorum: --units token).' : ''}`,
   };
 }
 
