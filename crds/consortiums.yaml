@@ -279,7 +279,7 @@ spec:
                       maxLength: 19
                       pattern: ^[1-9][0-9]{3,18}$
                     minGasPrice:
-                      description: Minimum gas price in wei (--miner.gasprice), as a decimal string. Applies only where the genesis enables gas prices. Defaults to 0.
+                      description: Minimum gas price in wei (--miner.gasprice), as a decimal string. Applies only where the genesis enables gas prices. Signers offer at least this price. Defaults to 0.
                       type: string
                       minLength: 1
                       maxLength: 30

@@ -162,7 +162,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Account {{ $labels.account }} of {{ $labels.organization }} has had a transaction pending for {{ $value | humanizeDuration }}
+          summary: Account {{ $labels.account }} of {{ $labels.organization }} has had a transaction pending for {{ $value | humanizeDuration }}{{ with printf `max(quorum_signer_pending_nonce{consortium=%q,account=%q})` $labels.consortium $labels.account | query }}. Where gas has a price, reprice its nonce with kubectl quorum replace {{ $labels.account }}:{{ . | first | value | printf `%.0f` }}{{ end }}
           description: A transaction has a nonce but has not been mined for more than three minutes. It blocks all later transactions of the account.
           runbook_url: docs/runbooks/alerts/QuorumNonceGap.md
       - alert: QuorumSignerRefusalsSurge

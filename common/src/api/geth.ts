@@ -37,7 +37,7 @@ export const geth = z
       .regex(/^(0|[1-9][0-9]*)$/)
       .optional()
       .describe(
-        'Minimum gas price in wei (--miner.gasprice), as a decimal string. Applies only where the genesis enables gas prices. Defaults to 0.',
+        'Minimum gas price in wei (--miner.gasprice), as a decimal string. Applies only where the genesis enables gas prices. Signers offer at least this price. Defaults to 0.',
       ),
     rpcGasCap: integer(0, Number.MAX_SAFE_INTEGER)
       .optional()

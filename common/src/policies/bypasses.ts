@@ -10,7 +10,7 @@ const PAYMENT_SELECTORS = ['transfer(address,uint256)', 'mint(address,uint256)']
 export interface Bypass {
   /** The policy that sets the limits. */
   readonly policy: string;
-  readonly kind: 'typedData' | 'contractCreation' | 'offlineSigning' | 'unlimitedCalls' | 'anyParties';
+  readonly kind: 'typedData' | 'contractCreation' | 'offlineSigning' | 'unlimitedCalls' | 'anyParties' | 'unlimitedGas';
   /** The policy that allows the bypass. Often the same one. */
   readonly through: string;
 }
@@ -27,12 +27,24 @@ export function findBypasses(policies: readonly Policy[]): Bypass[] {
     );
 }
 
+/** Finds policies that restrict calls, but let their users spend all of the coin on gas. */
+export function findUnlimitedGas(policies: readonly Policy[]): Bypass[] {
+  return policies
+    .filter(
+      ({ selectors, tokens, methods }) => (selectors ?? tokens) && methods.some((one) => one.endsWith('Transaction')),
+    )
+    .filter((one) => (one.maxValuePerTransaction ?? one.maxValuePerDay ?? one.maxValuePerUserAndDay) === undefined)
+    .map(({ name }) => ({ policy: name, kind: 'unlimitedGas', through: name }));
+}
+
 const REMEDIES: Record<Bypass['kind'], string> = {
   typedData:
     'allows typed data that can authorize a transfer, such as a permit; set primaryTypes or verifyingContracts',
   contractCreation: 'allows contract creation, whose code can call any function; remove contractCreation',
   offlineSigning:
     'allows eth_signTransaction, whose result can be sent later, despite hours, daily limits and a freeze; remove it from methods',
+  unlimitedGas:
+    'allows any gas price, so a user can spend all of the coin on gas; set maxValuePerTransaction and maxValuePerDay',
   unlimitedCalls: 'lets the same users call the token without token rules; set its receivers',
   anyParties:
     'allows private payments with any parties, so the payee may never see a payment; set tokens[].privateFor, and keep public tokens in a policy without privateTransactions',
@@ -44,7 +56,7 @@ export function describeBypass({ policy, kind, through }: Bypass): string {
 
 function kindsOf(limited: Policy, other: Policy): Bypass['kind'][] {
   const contracts = limited.tokens?.map(({ address }) => address) ?? limited.receivers;
-  const found: Record<Bypass['kind'], boolean> = {
+  const found: Partial<Record<Bypass['kind'], boolean>> = {
     typedData: allowsPermits(other, contracts),
     contractCreation: other.contractCreation,
     offlineSigning: other.methods.includes('eth_signTransaction') && overlap(callable(other), contracts),

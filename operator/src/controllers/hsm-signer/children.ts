@@ -14,6 +14,7 @@ import {
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { MIN_GAS_PRICE_FILE } from '@quorum-operator/common/policies/document.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { isSoftHsm, modulePlan } from '../../domain/gateway/module.ts';
 import { signingPods } from '../../domain/gateway/signer.ts';
@@ -27,6 +28,7 @@ import {
 import { patchMetadata } from '../../domain/retention/objects.ts';
 import { applyChild } from '../../domain/workload/children/apply.ts';
 import { serviceNames } from '../../domain/workload/networking/service-names.ts';
+import { annotatePod } from '../../domain/workload/pod-status/annotate-pod.ts';
 import { podName, podRevision } from '../../domain/workload/pod-status/pod.ts';
 import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
 import { withPodSettings, withRunningOptOuts } from '../../domain/workload/pod-template/pod-settings.ts';
@@ -59,7 +61,17 @@ export async function applyBaseObjects(deps: ChildDeps, observation: SignerObser
     .of(CONFIGMAPS)
     .get({ namespace: parent.namespace, name: objectNames.policies(parent.name) });
   const files = policiesProblem(observation.signer) === undefined ? policyFiles(observation.signer.spec) : live?.data;
-  if (files) await applyChild(deps, CONFIGMAPS, policiesConfigMap(parent, files, decideDatabase(observation).expected));
+  if (!files) return;
+  const { minGasPrice, gatewayPods } = observation;
+  await applyChild(
+    deps,
+    CONFIGMAPS,
+    policiesConfigMap(parent, files, decideDatabase(observation).expected, minGasPrice),
+  );
+  if (minGasPrice === undefined || minGasPrice === live?.data?.[MIN_GAS_PRICE_FILE]) return;
+  // Validators restart with a new minimum within seconds. The kubelet refreshes a mount at once only if its pod changes.
+  const annotations = { 'quorum-operator.io/min-gas-price': minGasPrice };
+  await Promise.allSettled((gatewayPods?.pods ?? []).map((pod) => annotatePod(deps.client, pod, annotations)));
 }
 
 /** @throws KubeApiError with a conflict if the token Secret has changed since it was read */

@@ -4,12 +4,14 @@ import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { dnsFailureIn } from '@quorum-operator/common/contracts/dns.ts';
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
+import { gasHasPrice } from '@quorum-operator/common/ethereum/gas-price.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { Job, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { nodesOfSigner } from '../../domain/gateway/database-node.ts';
+import { readGenesis } from '../../domain/gateway/inputs.ts';
 import { isSoftHsm } from '../../domain/gateway/module.ts';
 import { pinSecretName } from '../../domain/gateway/token-names.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
@@ -56,9 +58,13 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     !metadata.deletionTimestamp;
   const password = signer.spec.database.postgres?.passwordSecretRef;
   const { restore } = signer.spec.database;
+  const config = readGenesis(cached(CONFIGMAPS, objectNames.genesis(signer.spec.consortiumRef.name)))?.effective
+    ?.config;
+  const isPriced = config && gasHasPrice(config, consortium?.status?.highestBlock?.number ?? 0);
   return {
     signer,
     consortium,
+    minGasPrice: isPriced ? (consortium?.spec.geth?.minGasPrice ?? '0') : undefined,
     operator: {
       namespace: deps.config.namespace,
       sidecarImage: deps.config.sidecarImage,

@@ -29,6 +29,8 @@ export const GENERATION_ANNOTATION = 'quorum-operator.io/signer-generation';
 export interface SignerObservation {
   readonly signer: HsmSigner;
   readonly consortium?: Consortium | undefined;
+  /** The Consortium's minimum, in wei. Absent where the genesis makes gas free. */
+  readonly minGasPrice?: string | undefined;
   readonly operator: {
     readonly namespace: string;
     readonly sidecarImage: string;

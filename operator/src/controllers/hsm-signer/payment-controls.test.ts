@@ -96,3 +96,18 @@ test('reports a freeze until a gateway that has read the database reports none',
   expect(withFreeze(account, reported, [gateway({}), gateway()]).frozenSince).toBe(since);
   expect(withFreeze(account, reported, [gateway({ frozen: [] })]).frozenSince).toBeUndefined();
 });
+
+test('warns of a token policy without a limit in wei only where gas has a price', () => {
+  const reasonsOf = (rules: object, gasHasPrice: boolean) =>
+    paymentWarnings(signer({ policies: [policy.parse(rules)] }), [], [], gasHasPrice).map(({ reason }) => reason);
+  expect(reasonsOf(byToken, true)).toEqual(['PolicyBypassPossible']);
+  expect(reasonsOf({ ...byToken, maxValuePerDay: '1' }, true)).toEqual([]);
+  expect(reasonsOf(byToken, false)).toEqual([]);
+});
+
+test('names the stuck nonce and the command that replaces it', () => {
+  const gateways = [6, 7].map((nonce) => ({ signing: { stuck: [{ address: OTHER, nonce }] } }) as GatewayPolicies);
+  expect(paymentWarnings(signer(), [], gateways, true)).toMatchObject([
+    { reason: 'TransactionStuck', message: expect.stringContaining(`kubectl quorum replace ${OTHER}:7 `) },
+  ]);
+});

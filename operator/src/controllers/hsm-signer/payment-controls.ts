@@ -1,6 +1,6 @@
-/** Conditions that exist only while an account is frozen, or a policy can be bypassed. Neither affects `Ready`. */
+/** Conditions that exist only while an account is frozen or stuck, or a policy can be bypassed. None affects `Ready`. */
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
-import { describeBypass, findBypasses } from '@quorum-operator/common/policies/bypasses.ts';
+import { describeBypass, findBypasses, findUnlimitedGas } from '@quorum-operator/common/policies/bypasses.ts';
 import { reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { NewCondition } from '../../runtime/conditions.ts';
 import { type GatewayPolicies, hasOlderGateway } from './policies.ts';
@@ -8,7 +8,7 @@ import { type GatewayPolicies, hasOlderGateway } from './policies.ts';
 type Account = NonNullable<HsmSignerStatus['accounts']>[number];
 type Warning = Omit<NewCondition, 'observedGeneration'>;
 
-export const WARNING_TYPES = ['SigningAllowed', 'PoliciesEffective'] as const;
+export const WARNING_TYPES = ['SigningAllowed', 'TransactionsMined', 'PoliciesEffective'] as const;
 
 const MAX_LISTED = 6;
 
@@ -25,11 +25,16 @@ export function withFreeze(account: Account, signer: HsmSigner, gateways: readon
 }
 
 export function paymentWarnings(
-  { spec }: HsmSigner,
+  signer: HsmSigner,
   accounts: readonly Account[] = [],
   gateways: readonly GatewayPolicies[] = [],
+  gasHasPrice = false,
 ): Warning[] {
-  return [...freezeWarning(accounts, gateways), ...bypassWarning(spec)];
+  return [
+    ...freezeWarning(accounts, gateways),
+    ...stuckWarning(signer, gateways, gasHasPrice),
+    ...bypassWarning(signer.spec, gasHasPrice),
+  ];
 }
 
 function freezeWarning(accounts: readonly Account[], gateways: readonly GatewayPolicies[]): Warning[] {
@@ -43,8 +48,22 @@ function freezeWarning(accounts: readonly Account[], gateways: readonly GatewayP
   return [{ type: 'SigningAllowed', status: 'False', reason: reasons.AccountFrozen, message }];
 }
 
-function bypassWarning({ policies }: HsmSigner['spec']): Warning[] {
-  const bypasses = findBypasses(policies);
+function stuckWarning({ metadata }: HsmSigner, gateways: readonly GatewayPolicies[], gasHasPrice: boolean): Warning[] {
+  const reports = gateways.flatMap(({ signing }) => signing?.stuck ?? []);
+  if (reports.length === 0) return [];
+  const each = [...Map.groupBy(reports, ({ address }) => address)].slice(0, MAX_LISTED).map(([address, stuck]) => {
+    // A gateway whose node lags reports a nonce that is mined.
+    const nonce = Math.max(...stuck.map((report) => report.nonce));
+    const advice = gasHasPrice
+      ? `If the chain is running, run: kubectl quorum replace ${address}:${nonce} --following --signer ${metadata.name} -n ${metadata.namespace}`
+      : 'Check that the chain is running';
+    return `Nonce ${nonce} of account ${address} is not mined, and blocks its later transactions. ${advice}`;
+  });
+  return [{ type: 'TransactionsMined', status: 'False', reason: reasons.TransactionStuck, message: each.join('; ') }];
+}
+
+function bypassWarning({ policies }: HsmSigner['spec'], gasHasPrice: boolean): Warning[] {
+  const bypasses = [...findBypasses(policies), ...(gasHasPrice ? findUnlimitedGas(policies) : [])];
   if (bypasses.length === 0) return [];
   const more = bypasses.length > MAX_LISTED ? [`There are ${bypasses.length - MAX_LISTED} more.`] : [];
   const message = [...bypasses.slice(0, MAX_LISTED).map(describeBypass), ...more].join(' ');

@@ -188,3 +188,24 @@ test('warns of private payments until the token rule fixes the parties', async (
     expect(parsePolicies(await delivered()).policies[0]!.tokens).toEqual(tokens);
   });
 });
+
+test("delivers the Consortium's minimum gas price beside the policies", async () => {
+  const genesis = JSON.stringify({ config: { chainId: 83_210, enableGasPriceBlock: 0 } });
+  await client.create(CONFIGMAPS, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: `${consortium}-genesis`, namespace, labels: { [labels.managedBy]: MANAGED_BY } },
+    data: { 'genesis.json': genesis, configHash: 'hash' },
+  });
+  await pod('priced');
+  await eventually(async () => expect(JSON.stringify((await signer()).status?.policies)).toContain('priced'));
+  const minGasPrice = '2000000000';
+  await client.patch(CONSORTIUMS, { name: consortium }, { spec: { geth: { minGasPrice } } });
+  await eventually(async () => {
+    expect((await client.get(CONFIGMAPS, { namespace, name: 'alpha-signer-policies' }))?.data?.['min-gas-price']).toBe(
+      minGasPrice,
+    );
+    const { metadata } = (await client.get(PODS, { namespace, name: 'priced-0' }))!;
+    expect(metadata.annotations).toEqual({ 'quorum-operator.io/min-gas-price': minGasPrice });
+  });
+});

@@ -17,7 +17,7 @@ export interface GatewayPolicies {
   readonly policies?: SignerStatus['policies'] | undefined;
   readonly signing?:
     | (Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys' | 'controls'> &
-        Partial<Pick<SignerStatus, 'policies' | 'database' | 'databaseReady' | 'identity' | 'uncompared'>>)
+        Partial<Pick<SignerStatus, 'policies' | 'database' | 'databaseReady' | 'identity' | 'uncompared' | 'stuck'>>)
     | undefined;
   readonly dns?: DnsReport;
   /** Reason why the gateway is unreachable. */

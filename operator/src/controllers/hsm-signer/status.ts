@@ -116,7 +116,7 @@ export function status(
   if (keyBackup.length === 0 && observation.token.kind === 'made')
     conditions = removeCondition(conditions, KEYS_EXPORTABLE);
   const token = tokenStatus(observation, findings);
-  const warnings = paymentWarnings(signer, token.accounts, observation.gateways);
+  const warnings = paymentWarnings(signer, token.accounts, observation.gateways, observation.minGasPrice !== undefined);
   for (const type of WARNING_TYPES) {
     if (!warnings.some((warning) => warning.type === type)) conditions = removeCondition(conditions, type);
   }

@@ -83,6 +83,8 @@ export const reasons = {
   PolicyBypassPossible: 'PolicyBypassPossible',
   /** An administrator has stopped all signing for users with an account. */
   AccountFrozen: 'AccountFrozen',
+  /** An account's transaction has not been mined for three minutes. */
+  TransactionStuck: 'TransactionStuck',
 
   /** Events only. */
   TokenMade: 'TokenMade',

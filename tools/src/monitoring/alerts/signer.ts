@@ -70,17 +70,17 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'max by (consortium, organization, account) (quorum_signer_oldest_open_seconds) > 180 and max by (consortium, organization, account) (quorum_signer_nonce_gap) > 0',
     for: '30s',
     summary:
-      'Account {{ $labels.account }} of {{ $labels.organization }} has had a transaction pending for {{ $value | humanizeDuration }}',
+      'Account {{ $labels.account }} of {{ $labels.organization }} has had a transaction pending for {{ $value | humanizeDuration }}{{ with printf `max(quorum_signer_pending_nonce{consortium=%q,account=%q})` $labels.consortium $labels.account | query }}. Where gas has a price, reprice its nonce with kubectl quorum replace {{ $labels.account }}:{{ . | first | value | printf `%.0f` }}{{ end }}',
     description:
       'A transaction has a nonce but has not been mined for more than three minutes. It blocks all later transactions of the account.',
     diagnostics: [
+      'quorum_signer_pending_nonce',
       'quorum_signer_open_transactions',
       'quorum_signer_resent_total',
       'quorum_signer_gaps_filled_total',
       'txpool_pending',
     ],
-    remediation:
-      'Check first whether the chain has stalled. On a running chain, the signer resends the transaction and fills nonce gaps automatically. If the transaction stays pending, find the node’s response in the gateway’s log.',
+    remediation: 'See [TransactionStuck](../TransactionStuck.md), which uses `kubectl quorum replace`.',
   },
   {
     name: 'QuorumSignerRefusalsSurge',

@@ -5,6 +5,7 @@ import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import {
   ACCOUNTS_FILE,
   accountsDocument,
+  MIN_GAS_PRICE_FILE,
   POLICIES_FILE,
   policiesDocument,
   policySettings,
@@ -20,11 +21,18 @@ export function policyFiles(spec: HsmSigner['spec']): Record<string, string> {
 /** Mounted as a directory, so that gateways see changes without a restart. */
 export function policiesConfigMap(
   parent: SignerParent,
-  files: Record<string, string>,
+  { [MIN_GAS_PRICE_FILE]: _, ...files }: Record<string, string>,
   database: ExpectedDatabase,
+  minGasPrice?: string,
 ): ConfigMap {
   return manifest(
     { kind: 'ConfigMap', name: objectNames.policies(parent.name), ...signerChild(parent, 'signer-token') },
-    { data: { ...files, [DATABASE_FILE]: JSON.stringify(database) } },
+    {
+      data: {
+        ...files,
+        [DATABASE_FILE]: JSON.stringify(database),
+        ...(minGasPrice && { [MIN_GAS_PRICE_FILE]: minGasPrice }),
+      },
+    },
   );
 }
