@@ -60,6 +60,11 @@ export const commands: readonly { name: string; summary: string; load(): Promise
       'Record an unconfirmed payment as paid or not paid',
       async () => (await import('./payments/settle.ts')).settle,
     ],
+    [
+      'replace',
+      'Reprice or cancel a transaction that is not mined',
+      async () => (await import('./payments/replace.ts')).replace,
+    ],
     ['freeze', 'Stop all signing for an account', async () => (await import('./payments/freeze.ts')).freeze],
     ['unfreeze', 'Resume signing for a frozen account', async () => (await import('./payments/freeze.ts')).unfreeze],
     ['backup', 'Start a backup or list backups', async () => (await import('./backup/command.ts')).backup],

@@ -20,7 +20,7 @@ const last = log.checkpoint();
 log.entry('n1');
 const lines = log.end();
 
-function file(name: string, text: string): string {
+function file(name: string, text: string | Buffer): string {
   writeFileSync(join(folder, name), text);
   return join(folder, name);
 }
@@ -44,13 +44,16 @@ test('verifies an export against a checkpoint from a gateway log', async () => {
   expect((await verifyAuditFile({ file: rest, publicKeys, since: short })).ok).toBe(true);
 });
 
-test('detects a changed byte, a carriage return and an empty line', async () => {
-  for (const changed of [
-    lines.join('\n').replace('alice', 'alicf'),
-    lines.join('\r\n'),
-    lines.join('\n\n'),
-    `${lines.join('\n')}\n\n`,
-  ]) {
+test('gives the same report for an export that an editor or PowerShell saved', async () => {
+  const windows = `\ufeff${lines.join('\r\n')}\r\n\r\n`;
+  for (const saved of [windows, Buffer.from(windows, 'utf16le'), `${lines.join('\n')}\n\n`]) {
+    const report = await verifyAuditFile({ file: file('saved.ndjson', saved), publicKeys });
+    expect(report).toEqual(await verifyAuditFile({ file: whole, publicKeys }));
+  }
+});
+
+test('detects a changed byte and an emptied line', async () => {
+  for (const changed of [lines.join('\n').replace('alice', 'alicf'), lines.join('\n\n')]) {
     const report = await verifyAuditFile({ file: file('changed.ndjson', changed), publicKeys });
     expect(report.ok).toBe(false);
     expect(renderAudit(report)).toContain('Problems (');

@@ -1,5 +1,4 @@
 import { createReadStream } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { type Anchor, findAnchors } from '@quorum-operator/common/formats/audit/anchor-data.ts';
 import type { SignedCheckpoint } from '@quorum-operator/common/formats/audit/chain.ts';
@@ -9,6 +8,7 @@ import {
   isSignedCheckpoint,
   verifyAudit,
 } from '@quorum-operator/common/formats/audit/verify.ts';
+import { splitLines, textFilesIn } from '@quorum-operator/common/formats/logs/read-lines.ts';
 import { printable } from '../base/printable.ts';
 import { count } from '../base/table.ts';
 
@@ -49,7 +49,8 @@ async function readAnchors({ anchors: file, anchorAccounts = [] }: VerifyArgumen
   if (anchorAccounts.length === 0)
     throw new Error('--anchors needs --anchor-account, the address of the account that sends the anchor transactions');
   const accounts = new Set(anchorAccounts.map((address) => address.toLowerCase()));
-  const text = await readFile(file, 'utf8');
+  let text = '';
+  for await (const line of readLines(file)) text += `${line}\n`;
   let responses: unknown[];
   try {
     responses = [JSON.parse(text)];
@@ -66,17 +67,21 @@ async function readAnchors({ anchors: file, anchorAccounts = [] }: VerifyArgumen
   return found;
 }
 
-/** Splits at line feeds only, so that an added carriage return is detected as a change. */
+/** Ignores what an editor or a shell adds when it saves a file: its encoding, carriage returns and final empty lines. */
 export async function* readLines(file: string): AsyncGenerator<string> {
   // Open the file lazily: before iteration starts, the stream has no error listener.
-  const input = file === '-' ? process.stdin.setEncoding('utf8') : createReadStream(file, 'utf8');
-  let rest = '';
-  for await (const chunk of input) {
-    const lines = (rest + chunk).split('\n');
-    rest = lines.pop() as string;
-    yield* lines;
+  for await (const { body } of textFilesIn(file, file === '-' ? process.stdin : createReadStream(file))) {
+    let empty = 0;
+    for await (const bytes of splitLines(body)) {
+      const line = bytes.toString().trim();
+      if (line === '') {
+        empty += 1;
+        continue;
+      }
+      for (; empty > 0; empty -= 1) yield '';
+      yield line;
+    }
   }
-  if (rest !== '') yield rest;
 }
 
 /** Returns the last checkpoint in an export or a log. Extra fields of a log line are dropped. */

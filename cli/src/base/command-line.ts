@@ -44,6 +44,8 @@ export interface Definition<O extends Options = Options> {
   /** First arguments that share the command's options, for help and completion. */
   readonly actions?: Readonly<Record<string, string>>;
   readonly options?: O;
+  /** Options that refuse a second, different value. For the others the last value counts, as in kubectl. */
+  readonly once?: readonly string[];
   readonly subcommands?: readonly Definition[];
   /** Receives the unparsed arguments as `args`. Returns the exit code. */
   run?(values: ValuesOf<O>, positionals: string[], args: readonly string[]): Promise<number>;
@@ -100,7 +102,8 @@ export function toCommander(
     throw new CommanderError(INCOMPLETE, error.code, error.message);
   });
   if (definition.arguments) built.arguments(definition.arguments);
-  for (const [flags, declared] of Object.entries(options)) built.addOption(toOption(flags, declared, args));
+  for (const [flags, declared] of Object.entries(options))
+    built.addOption(toOption(flags, declared, args, definition.once));
   for (const subcommand of subcommands) {
     // A subcommand must be the first argument: `logs -n demo verify` prints the logs of a node named verify.
     const position = args.indexOf(subcommand.name.split(' ').at(-1)!);
@@ -125,13 +128,19 @@ function examplesOf({ name, examples = {} }: Definition): string {
   return blocks.length === 0 ? '' : `\nExamples:\n${blocks.join('\n')}`;
 }
 
-function toOption(flags: string, declared: OptionDefinition, args: readonly string[]): Option {
+function toOption(
+  flags: string,
+  declared: OptionDefinition,
+  args: readonly string[],
+  once: readonly string[] = [],
+): Option {
   const [help, fallback] =
     typeof declared === 'string' ? [declared] : 'choices' in declared ? [declared.help, declared.choices[0]] : declared;
   const repeatable = Array.isArray(fallback);
   const option = new Option(flags, repeatable ? `${help.replace(/\.$/, '')}. Can be repeated` : help);
   if (!option.required) return option;
   if (typeof declared === 'object' && 'choices' in declared) option.choices(declared.choices);
+  let given: string | undefined;
   return option
     .default(fallback, typeof fallback === 'string' ? fallback : undefined)
     .argParser((raw: string, previous: unknown) => {
@@ -143,6 +152,9 @@ function toOption(flags: string, declared: OptionDefinition, args: readonly stri
       );
       if (separate && /^-./.test(value))
         throw new Error(`${option.long} needs a value. For a value that starts with a dash, use ${option.long}=VALUE`);
+      given ??= value;
+      if (given !== value && once.includes(option.name()))
+        throw new Error(`${option.long} is given twice with different values. It takes one`);
       return Array.isArray(previous) ? [...previous, value] : value;
     });
 }

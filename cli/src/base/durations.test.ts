@@ -38,3 +38,10 @@ test('a time may be RFC 3339 or a date, but not a bare number', () => {
   });
   expect(() => timeRange({ until: '2026' }, now)).toThrow('--until 2026:');
 });
+
+test.each(['2026-02-30', '2026-04-31T00:00:00Z', '2026-02-29', '0000-01-01', '99999999w'])(
+  'refuses the time %s',
+  (until) => {
+    expect(() => timeRange({ until }, now)).toThrow(`--until ${until}:`);
+  },
+);

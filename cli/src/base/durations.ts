@@ -40,8 +40,10 @@ export function timeRange({ since, until }: TimeRange, now: Date): TimeRange {
 function timeOf(option: string, text: string | undefined, now: Date): string | undefined {
   if (text === undefined) return undefined;
   const age = parseDuration(text);
-  if (age !== undefined) return new Date(now.getTime() - Math.round(age * 1000)).toISOString();
-  const time = new Date(text);
-  if (/^\d{4}-\d{2}-\d{2}(T|$)/.test(text) && !Number.isNaN(time.getTime())) return time.toISOString();
+  const time = new Date(age === undefined ? text : now.getTime() - Math.round(age * 1000));
+  // Date reads 30 February as 2 March.
+  const [, day = ''] = /^(\d{4}-\d{2}-\d{2})(T|$)/.exec(text) ?? [];
+  const isValid = age !== undefined || new Date(day).toJSON()?.startsWith(day);
+  if (isValid && time.getUTCFullYear() > 0) return time.toISOString();
   throw new Error(`--${option} ${text}: expected a time such as 2026-01-31T12:00:00Z, or an age ${EXAMPLES}`);
 }

@@ -14,6 +14,15 @@ export interface Amount {
   readonly decimals?: number;
 }
 
+/** What a mined payment took from the account besides its amount. `gasFee` and `value` are in wei. */
+export interface Costs {
+  readonly gasFee?: string;
+  readonly gasFeeText?: string;
+  readonly debited?: string;
+  readonly debitedText?: string;
+  readonly value?: string;
+}
+
 export interface Warning {
   readonly reason: string;
   readonly message: string;
@@ -57,12 +66,13 @@ export interface Approval extends Terms {
 /** The fields of a request that another user of the account may read. */
 export type RestrictedApproval = Pick<Approval, 'id' | 'state' | 'transactionId'> & { readonly restricted: true };
 
-export type Transfer = Terms & {
-  readonly id: string;
-  readonly receiver: string;
-  readonly token?: string;
-  readonly amount: string;
-} & (
+export type Transfer = Terms &
+  Costs & {
+    readonly id: string;
+    readonly receiver: string;
+    readonly token?: string;
+    readonly amount: string;
+  } & (
     | {
         readonly state: 'mined';
         readonly hash: string;
@@ -96,6 +106,7 @@ export interface Balance extends Pick<Amount, 'token' | 'symbol' | 'decimals'> {
 }
 
 export interface Balances {
+  readonly gasPrice?: string;
   readonly accounts: readonly {
     readonly name: string;
     readonly address: string;
@@ -114,7 +125,8 @@ export interface DryRun extends Terms {
   readonly limits: readonly Limit[];
 }
 
-export interface Payment extends Terms {
+export interface Payment extends Terms, Costs {
+  readonly replacedBy?: string;
   readonly id: string;
   readonly hash: string;
   readonly from: string;

@@ -1,6 +1,6 @@
 import { COIN, decimalAmount, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import { printable } from '../base/printable.ts';
-import type { Amount, Warning } from '../gateway/responses.ts';
+import type { Amount, Costs, Warning } from '../gateway/responses.ts';
 import type { Columns } from './rows.ts';
 
 /** Returns the gateway's text, or base units if an older gateway sends none. */
@@ -23,3 +23,7 @@ export const amountColumns: Columns<Amount> = {
 export function renderWarnings(warnings: readonly Warning[] = []): string {
   return warnings.map(({ message }) => `Warning: ${printable(message)}\n`).join('');
 }
+
+/** Returns nothing where gas is free. */
+export const gasFeeOf = ({ gasFee, gasFeeText }: Costs): string | undefined =>
+  gasFee === '0' ? undefined : gasFeeText;

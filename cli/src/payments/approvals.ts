@@ -49,6 +49,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     'withdraw ID': 'Withdraw your own request.',
   },
   options,
+  once: ['state'],
   async run(values, [action = 'list', id]) {
     if (action === 'list' && id === undefined) return list(values);
     if (!['show', 'approve', 'reject', 'withdraw'].includes(action) || !/^[0-9a-f-]{36}$/i.test(id ?? ''))

@@ -22,6 +22,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     ...listOutputOption,
     ...signerGatewayOptions,
   },
+  once: ['account', 'token'],
   async run(values) {
     const { account, token, output } = values;
     const found = await withGateway(values, (gateway) =>

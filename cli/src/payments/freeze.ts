@@ -118,7 +118,9 @@ export function renderMissing({ count, pending, transactions }: Missing): string
 function renderAccount({ name, address, frozen }: Account): string {
   const reason = frozen?.reason === undefined ? '' : ` Reason: ${frozen.reason}`;
   const state =
-    frozen === undefined ? 'is not frozen.' : `was frozen by ${frozen.by.subject} at ${frozen.since}.${reason}`;
+    frozen === undefined
+      ? 'is unfrozen, and can sign again.'
+      : `was frozen by ${frozen.by.subject} at ${frozen.since}.${reason}`;
   return `${printable(`Account ${name} (${address}) ${state}`)}\n${missingHint({ name, frozen })}`;
 }
 

@@ -1,9 +1,10 @@
+import { COIN } from '@quorum-operator/common/ethereum/amounts.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { timeRange } from '../base/durations.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
 import type { Payment } from '../gateway/responses.ts';
-import { amountColumns, amountOf, inTokenUnits } from './amounts.ts';
+import { amountColumns, amountOf, gasFeeOf, inTokenUnits } from './amounts.ts';
 import { partiesOf } from './parties.ts';
 import { type Listing, listOutputOption, renderList } from './rows.ts';
 
@@ -14,7 +15,7 @@ export const payments: Runnable = command({
 
 Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scope rpc://eth_getTransactionByHash or signer:payments:read.`,
   examples: {
-    'Find out who paid an invoice': '--all --reference invoice-4711 -n demo-alpha --token-file token.jwt',
+    'Find out who paid an invoice': '--all --reference acme/invoice-4711 -n demo-alpha --token-file token.jwt',
     'Write the last 30 days for a spreadsheet':
       '--all --since 30d -n demo-alpha --token-file token.jwt -o csv > payments.csv',
   },
@@ -42,6 +43,18 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     ...listOutputOption,
     ...signerGatewayOptions,
   },
+  once: [
+    'user',
+    'approver',
+    'account',
+    'token',
+    'recipient',
+    'reference',
+    'amount',
+    'operation',
+    'policy-version',
+    'state',
+  ],
   async run(values) {
     const { user, approver, account, token, recipient, reference, amount, state, since, until } = values;
     const filters = {
@@ -65,7 +78,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
 
 /** A successful receipt proves only a payment of the native coin, because a token can refuse without reverting. */
 export function statusOf({ state, outcome, receipt, token, operation, private: isPrivate }: Payment): string {
-  if (state !== 'mined') return state;
+  if (state !== 'mined' && outcome === undefined) return state;
   if (outcome === 'moved' && operation === 'mint') return 'minted';
   if (outcome !== undefined) return outcome === 'moved' ? 'paid' : outcome;
   if (receipt?.status === 'reverted') return 'reverted';
@@ -101,6 +114,11 @@ export const paymentListing: Listing<Payment> = {
     settled_by: ({ settlement }) => settlement?.by.subject,
     settled_at: ({ settlement }) => settlement?.at,
     settled_reason: ({ settlement }) => settlement?.reason,
+    gas_fee: ({ gasFee }) => gasFee,
+    gas_fee_decimal: ({ gasFee }) => inTokenUnits(gasFee, COIN.decimals),
+    debited: ({ debited }) => debited,
+    value: ({ value }) => value,
+    replaced_by: ({ replacedBy }) => replacedBy,
   },
   text: {
     amount: amountOf,
@@ -109,9 +127,22 @@ export const paymentListing: Listing<Payment> = {
     operation: ({ operation }) => operation,
     private_for: (payment) => partiesOf(payment) ?? (payment.private ? 'not recorded' : undefined),
     signed_only: ({ signedOnly }) => signedOnly,
-    // The settle command needs the id.
-    id: ({ id, outcome }) => (outcome === 'unconfirmed' ? id : undefined),
+    gas_fee: gasFeeOf,
+    debited: ({ debitedText }) => debitedText,
+    value: ({ value }) => amountOf({ amount: value }),
+    // The settle and replace commands need the id.
+    id: ({ id, state, outcome }) => (outcome === 'unconfirmed' || state === 'sent' ? id : undefined),
   },
-  occasional: ['operation', 'received', 'private_for', 'signed_only', 'settled_by', 'id'],
+  occasional: [
+    'operation',
+    'received',
+    'debited',
+    'value',
+    'gas_fee',
+    'private_for',
+    'signed_only',
+    'settled_by',
+    'id',
+  ],
   brief: ['time', 'status', 'user', 'amount', 'token', 'recipient', 'approvers', 'reference'],
 };

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { payments } from './list.ts';
 import { pay } from './pay.ts';
 import { settle } from './settle.ts';
 
@@ -16,4 +17,8 @@ test.each([
   ['--as=not-paid', /^--reason /],
 ])('does not free a reference with settle %s', async (flags, message) => {
   await expect(settle([`0x${'1'.repeat(64)}`, ...flags.split(' ')])).rejects.toThrow(message);
+});
+
+test('refuses two values for one filter', async () => {
+  await expect(payments(['--state', 'mined', '--state', 'failed'])).rejects.toThrow('--state is given twice');
 });

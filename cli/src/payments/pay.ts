@@ -51,7 +51,7 @@ Exit codes: ${EXIT_HELP}. After 4 or 5, repeat the command with the same idempot
 Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scope rpc://eth_sendTransaction.`,
   examples: {
     'Pay an invoice':
-      '12.50 "$PAYEE" --units token --token "$ERC20" --reference invoice-4711 -n demo-alpha --token-file token.jwt',
+      '12.50 "$PAYEE" --units token --token "$ERC20" --reference acme/invoice-4711 -n demo-alpha --token-file token.jwt',
     'Pay from a workstation without a kubeconfig':
       '500000 "$PAYEE" --token "$ERC20" --url https://signer.bank.example --token-file token.jwt',
     'Check a payment against the limits':
@@ -65,7 +65,11 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     if (!/^[\x21-\x7e]{1,200}$/.test(idempotencyKey))
       throw new Error('--idempotency-key: expected 1 to 200 visible ASCII characters');
     if (values['dry-run']) {
-      const result = await withGateway(values, (gateway) => dryRun(gateway, body));
+      const result = await withGateway(values, (gateway) => dryRun(gateway, body)).catch((error: unknown) => {
+        if (output === 'json' && error instanceof GatewayError && error.status < 500)
+          process.stdout.write(printableJson({ ...error.problem, dryRun: true, verdict: 'refused' }));
+        throw error;
+      });
       process.stdout.write(output === 'json' ? printableJson(result) : renderDryRun(result));
       process.stderr.write(renderWarnings(result.warnings));
       if (values['fail-on-warning']) refuseWarnings(result);

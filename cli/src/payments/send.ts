@@ -7,7 +7,7 @@ import { wholeSeconds } from '../base/durations.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { ForeignResponseError, GatewayError, NoResponseError } from '../gateway/client.ts';
 import type { Terms, Transfer, Warning } from '../gateway/responses.ts';
-import { amountOf } from './amounts.ts';
+import { amountOf, gasFeeOf } from './amounts.ts';
 import { partiesOf } from './parties.ts';
 
 export const EXIT = { mined: 0, refused: 1, awaiting_approval: 3, sent: 4, unknown: 5 } as const;
@@ -41,7 +41,7 @@ const ATTEMPTS = 3;
 const STATES: readonly Transfer['state'][] = ['mined', 'sent', 'awaiting_approval'];
 
 /** Reasons that describe the payment itself, and so also settle an earlier attempt. */
-const FINAL = ['reverted', 'not_moved', 'approval_closed'];
+const FINAL = ['reverted', 'not_moved', 'approval_closed', 'cancelled'];
 
 /** The payment is mined, and repeating the request will not show whether it paid. */
 const isUnconfirmed = (error: unknown): boolean =>
@@ -118,8 +118,10 @@ function describe(transfer: Transfer): string {
   switch (transfer.state) {
     case 'mined': {
       const { received = amount, receivedText, blockNumber, hash } = transfer;
+      const debit = transfer.debitedText ? ` The account was debited ${transfer.debitedText}.` : '';
+      const gas = gasFeeOf(transfer) ? ` Gas cost ${gasFeeOf(transfer)}.` : '';
       const net = amountOf({ token, amount: received, amountText: receivedText });
-      return `${operation === 'mint' ? 'Minted' : 'Paid'} ${payment} in block ${blockNumber}, transaction ${hash}.${received === amount ? '' : ` The recipient received ${net}.`}`;
+      return `${operation === 'mint' ? 'Minted' : 'Paid'} ${payment} in block ${blockNumber}, transaction ${hash}.${received === amount ? '' : ` The recipient received ${net}.`}${debit}${gas}`;
     }
     case 'sent':
       return `Sent ${operation === 'mint' ? 'the mint of ' : ''}${payment}. Transaction ${transfer.hash} is not mined yet.`;

@@ -4,6 +4,7 @@ import { printable, printableJson } from '../base/printable.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
 import type { Payment } from '../gateway/responses.ts';
+import { renderWarnings } from './amounts.ts';
 
 export const settle: Runnable = command({
   name: 'settle',
@@ -23,6 +24,7 @@ Permissions: access to the gateway (docs/gateway-access.md), and the JWT of an a
     ...proofOptions,
     ...signerGatewayOptions,
   },
+  once: ['as'],
   async run(values, [id = '']) {
     if (!/^([0-9a-f-]{36}|0x[0-9a-f]{64})$/i.test(id))
       throw new Error('ID must be an id or hash from kubectl quorum payments -o json');
@@ -31,7 +33,7 @@ Permissions: access to the gateway (docs/gateway-access.md), and the JWT of an a
     const body = { paid: values.as === 'paid', reason: values.reason };
     const settled = await withGateway(values, (gateway) =>
       withProof(values, (proof) =>
-        gateway.call<Required<Pick<Payment, 'id' | 'settlement'>>>(
+        gateway.call<Required<Pick<Payment, 'id' | 'settlement' | 'warnings'>>>(
           'POST',
           `/v1/transactions/${id}/settle`,
           body,
@@ -42,6 +44,7 @@ Permissions: access to the gateway (docs/gateway-access.md), and the JWT of an a
     const { by, at } = settled.settlement;
     const text = `Payment ${settled.id} was settled as ${body.paid ? 'paid' : 'not paid'} by ${by.subject} at ${at}.`;
     process.stdout.write(values.output === 'json' ? printableJson(settled) : `${printable(text)}\n`);
+    process.stderr.write(renderWarnings(settled.warnings));
     return 0;
   },
 });

@@ -3,10 +3,12 @@
 import { printable } from '../../base/printable.ts';
 import { type GatewayClient, GatewayError } from '../../gateway/client.ts';
 import { readPages } from '../../gateway/pages.ts';
-import type { Balances } from '../../gateway/responses.ts';
+import type { Balance, Balances } from '../../gateway/responses.ts';
+
+const TRANSFER_GAS = 21_000n;
 
 export interface Holdings {
-  /** The balances above zero. */
+  /** The balances that can be moved. Coin that does not exceed the fee of its own transfer cannot. */
   readonly funds: readonly Fund[];
   /** Number of pending transactions. */
   readonly open: number;
@@ -23,6 +25,8 @@ export interface Fund {
   /** In base units. */
   readonly balance: string;
   readonly balanceText?: string | undefined;
+  /** For the coin, the wei that its transfer costs. Absent where gas is free. */
+  readonly fee?: string | undefined;
 }
 
 export interface GatewayObservation {
@@ -57,7 +61,7 @@ export async function observeKey(
     const what = token === 'native' ? "the balance of the chain's coin" : `the balance of token ${token}`;
     for (const { balance, error, ...fund } of await readBalance(gateway, address, token).catch(skip(what))) {
       if (balance === undefined) unreadable.push(`${what} (${printable(error?.message ?? 'no result')})`);
-      else if (balance !== '0') funds.push({ ...fund, balance });
+      else if (BigInt(balance) > BigInt(fund.fee ?? 0)) funds.push({ ...fund, balance });
     }
   }
   return {
@@ -71,9 +75,13 @@ async function readBalance(
   gateway: GatewayClient,
   account: string,
   token: string,
-): Promise<Balances['accounts'][number]['balances']> {
-  const { accounts } = await gateway.call<Balances>('GET', `/v1/balances?${new URLSearchParams({ account, token })}`);
-  return accounts.find(({ address }) => address === account.toLowerCase())!.balances;
+): Promise<(Balance & Pick<Fund, 'fee'>)[]> {
+  const { accounts, gasPrice } = await gateway.call<Balances>(
+    'GET',
+    `/v1/balances?${new URLSearchParams({ account, token })}`,
+  );
+  const fee = token === 'native' && gasPrice ? String(TRANSFER_GAS * BigInt(gasPrice)) : undefined;
+  return accounts.find(({ address }) => address === account.toLowerCase())!.balances.map((each) => ({ ...each, fee }));
 }
 
 async function readWaiting(gateway: GatewayClient, address: string): Promise<Holdings['waiting']> {

@@ -92,14 +92,24 @@ function instructions(signer: HsmSigner, rotation: Rotation): string[] {
     return ['To let a user move the funds outside the limits of the policies, add --mover SUBJECT.', rest];
   }
   if (holdings === undefined) return [rest];
-  // The coin comes last, because it pays for the gas.
-  const funds = [...holdings.funds].sort((a, b) => Number(a.token === undefined) - Number(b.token === undefined));
-  const gas = 'If gas has a price, first send the new address some coin, and deduct the gas from the last amount.';
-  return [
+  const tokens = holdings.funds.filter(({ token }) => token !== undefined);
+  const coin = holdings.funds.find(({ token }) => token === undefined);
+  const commands = (...funds: Fund[]): string[] => [
     `Run with the JWT of ${mover ?? 'a user'}:`,
     ...funds.map((fund) => `  ${payCommand(signer, rotation, fund)}`),
-    ...(funds.at(-1)!.token === undefined ? [gas] : []),
-    rest,
+  ];
+  if (coin?.fee === undefined) return [...commands(...tokens, ...(coin ? [coin] : [])), rest];
+  const spare = BigInt(coin.balance) - BigInt(coin.fee);
+  if (tokens.length === 0)
+    return [
+      rest,
+      'Move the coin last, because it pays for the gas. The amount holds until the old key sends anything else.',
+      ...commands({ balance: String(spare) }),
+    ];
+  // Both keys pay for gas while the tokens move.
+  return [
+    ...commands({ balance: String((spare + 1n) / 2n) }, ...tokens),
+    'Then run this command again. It prints the command for the coin that the gas has left.',
   ];
 }
 
