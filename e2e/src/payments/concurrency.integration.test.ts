@@ -4,6 +4,7 @@ import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/pos
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Invoice, Invoices, SILENT } from './invoices.ts';
+import { PricedChain } from './priced-chain.ts';
 import { CHAIN, erc20, Treasury, type User } from './treasury.ts';
 
 const RUNS = process.env.QUORUM_NIGHTLY === '1' ? 60 : 8;
@@ -40,11 +41,22 @@ type Payment = Scenario['payments'][number];
 /** Each payment has its own recipient, which identifies it on the chain. */
 const recipientOf = (index: number) => `0x${(0x1000 + index).toString(16).padStart(40, '0')}`;
 
-describe.skipIf(!postgresBinaries())(`concurrent payments at two gateways on ${CHAIN} (Postgres)`, () => {
-  const treasury = new Treasury();
+describe.skipIf(!postgresBinaries())(`concurrent payments at two gateways on ${CHAIN} (Postgres)`, () =>
+  concurrentPayments(new Treasury()),
+);
+
+describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)(
+  'concurrent payments where gas has a price (GOQUORUM_BIN, Postgres)',
+  () => concurrentPayments(new Treasury(new PricedChain())),
+);
+
+function concurrentPayments(treasury: Treasury) {
   const seen = new Set<string>();
 
-  beforeAll(() => treasury.start(), 240_000);
+  beforeAll(async () => {
+    await treasury.start();
+    if (treasury.priced) for (const key of ['default', 'second'] as const) await treasury.fund(treasury.addressOf(key));
+  }, 240_000);
   afterAll(() => treasury.stop(), 60_000);
 
   async function send(token: string, index: number, { user, path, amount, reference, ...rest }: Payment) {
@@ -188,7 +200,8 @@ describe.skipIf(!postgresBinaries())(`concurrent payments at two gateways on ${C
     const reasons = [...invoices.seen];
     expect(balances, reasons.join()).toEqual(invoices.all.map(({ net }) => net));
     expect(reasons).toEqual(expect.arrayContaining(['awaiting_approval', 'reference_conflict']));
+    if (treasury.priced) expect(reasons).toEqual(expect.arrayContaining(['by hand', 'repriced', 'cancelled']));
     for (const reason of ['internal', 'invalid_params', 'unknown_account', 'retired_account'])
       expect(reasons).not.toContain(reason);
   }, 900_000);
-});
+}

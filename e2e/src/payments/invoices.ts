@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { ODD_TOKENS, oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
-import { Interface, toBeHex } from 'ethers';
+import { Interface, Transaction, toBeHex } from 'ethers';
 import fc from 'fast-check';
 import { erc20, ROTATION, type Treasury, type User } from './treasury.ts';
 
@@ -18,7 +18,7 @@ const minting = new Interface(['function mint(address,uint256)']);
 
 const PREFIXES = ['INV-1 ', 'INV\u20111 ', 'INV-\uff11 ', 'INV-1\u00a0', 'IN\u034fV-1 '];
 const CHANGES = ['rotate', 'rotate', 'rotate', 'rotate', 'disable', 'delete', 'policy', 'freeze', 'pause'] as const;
-type Change = (typeof CHANGES)[number];
+type Change = (typeof CHANGES)[number] | 'price';
 
 /** Each invoice has its own payee, whose balance shows how often it was paid. */
 export interface Invoice {
@@ -50,6 +50,7 @@ export class Invoices {
   readonly #tokens = new Map<Kind, string>();
   readonly #requests: string[] = [];
   #rotationStep = 0;
+  #replacements = 0;
 
   constructor(treasury: Treasury) {
     this.#treasury = treasury;
@@ -59,11 +60,13 @@ export class Invoices {
   async payDuringChanges(seed: number): Promise<void> {
     const sample = <T>(values: fc.Arbitrary<T>, numRuns: number): T[] =>
       fc.sample(values, { seed, numRuns, unbiased: true });
-    const changes = sample(fc.shuffledSubarray([...CHANGES], { minLength: CHANGES.length }), 1)[0]!;
+    const all: Change[] = this.#treasury.priced ? [...CHANGES, 'price', 'price'] : [...CHANGES];
+    const changes = sample(fc.shuffledSubarray(all, { minLength: all.length }), 1)[0]!;
     const attempts = sample(attempt, 1_000);
     await Promise.all(KINDS.map((kind) => this.#deploy(kind)));
     await this.#declare(1);
     for (const change of changes) {
+      if (change === 'price') await this.#raiseMinimum();
       const kinds = [0, 1, 2, 3, 4].map((at) =>
         change === 'pause' ? 'pausable' : KINDS[(this.all.length + at) % KINDS.length]!,
       );
@@ -71,6 +74,10 @@ export class Invoices {
       const earlier = fresh.map(() => this.all[attempts.pop()!.pick % this.all.length]!);
       const payments = [...fresh, ...fresh, ...earlier].map((invoice) => this.#attempt(invoice, attempts.pop()!));
       await Promise.all([sleep(attempts.pop()!.delayMs).then(() => this.#change(change)), ...payments]);
+      if (change === 'price') {
+        const repeats = fresh.map((invoice) => this.#attempt(invoice, attempts.pop()!));
+        await Promise.all([this.#replaceStuck(), ...repeats]);
+      }
     }
   }
 
@@ -88,6 +95,7 @@ export class Invoices {
     let payments: Reply['body'][] = [];
     await until(async () => {
       payments = (await this.#treasury.call('alice', path, undefined, accountant)).body.transactions;
+      payments = payments.filter(({ state, outcome }) => state !== 'replaced' || outcome !== undefined);
       return payments.every(({ outcome = 'unknown' }) => outcome !== 'unknown');
     });
     return payments;
@@ -154,6 +162,7 @@ export class Invoices {
     return this.#treasury.declare([
       { name: `invoices-${count}`, roles: ['payer'], tokens },
       this.#treasury.movePolicy(addresses),
+      { name: 'by-hand', users: [{ subject: 'adele' }], methods: ['eth_signTransaction'] },
     ]);
   }
 
@@ -166,6 +175,41 @@ export class Invoices {
     if (change === 'freeze')
       for (const action of ['freeze', 'unfreeze']) await treasury.call('adele', `/v1/accounts/default/${action}`, {});
     if (change === 'pause') await this.#pause();
+  }
+
+  /** The gateways learn of the new minimum only after the next payments. */
+  async #raiseMinimum(): Promise<void> {
+    for (const invoice of this.all) await this.record(invoice);
+    await this.#treasury.priced!.setMinimum(2n * this.#treasury.priced!.minimum);
+  }
+
+  /** Reprices, cancels or resends by hand each transaction that the validator has dropped. */
+  async #replaceStuck(): Promise<void> {
+    const treasury = this.#treasury;
+    const { minimum } = treasury.priced!;
+    await treasury.declarePrice(minimum);
+    const replaced = new Set<string>();
+    await until(
+      async () => {
+        const open = await treasury.store.query<{ id: string; raw: string; hash: string }>(
+          "SELECT id, raw, hash FROM transactions WHERE status IN ('signed', 'sent') AND sent_at IS NOT NULL",
+        );
+        for (const { id, raw, hash } of open) {
+          if (replaced.has(id) || Transaction.from(raw).gasPrice! >= minimum) continue;
+          replaced.add(id);
+          const way = ['by hand', 'repriced', 'cancelled'][this.#replacements++ % 3]!;
+          const reply =
+            way === 'by hand'
+              ? void (await treasury.replaceByHand(hash))
+              : await treasury.call('adele', `/v1/transactions/${id}/replace`, { cancel: way === 'cancelled' });
+          if (reply && reply.status !== 202) throw new Error(reply.text);
+          this.seen.add(way);
+        }
+        return open.length === 0;
+      },
+      undefined,
+      120_000,
+    );
   }
 
   /** Pays one invoice in each of the token's modes, so that every run has a success that moved nothing. */

@@ -4,7 +4,7 @@ import { type OddToken, oddTokenCreation } from '@quorum-operator/signer-sidecar
 import { tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import { CHAIN_ID } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import { keccak256, toQuantity, Wallet } from 'ethers';
+import { Interface, keccak256, toQuantity, Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type CallOptions, CHAIN, erc20, Treasury, type User } from './treasury.ts';
 
@@ -22,6 +22,7 @@ describe.skipIf(!postgresBinaries())(`the record of payments on ${CHAIN} (Postgr
     'noReturn',
     'fee',
     'noEvent',
+    'holderOnly',
   ] as const;
   const tokens = {} as Record<OddToken, string>;
   let pausable: string;
@@ -31,7 +32,15 @@ describe.skipIf(!postgresBinaries())(`the record of payments on ${CHAIN} (Postgr
     const deploy = async (kind: OddToken) => {
       tokens[kind] = await treasury.sendFromOutside(null, oddTokenCreation(kind, treasury.account, 10_000n));
     };
-    pausable = (await Promise.all([treasury.newTokens(1), deploy('queued'), ...KINDS.map(deploy)]))[0][0]!;
+    pausable = (
+      await Promise.all([
+        treasury.newTokens(1),
+        deploy('queued'),
+        deploy('escrow'),
+        deploy('feeOnTop'),
+        ...KINDS.map(deploy),
+      ])
+    )[0][0]!;
   }, 240_000);
   afterAll(() => treasury.stop(), 60_000);
 
@@ -44,7 +53,7 @@ describe.skipIf(!postgresBinaries())(`the record of payments on ${CHAIN} (Postgr
   const settle = async (id: string, paid: boolean, user: User = 'adele', options?: CallOptions) =>
     (await treasury.call(user, `/v1/transactions/${id}/settle`, { paid, reason: 'statement' }, options)).body;
   const balance = async (token: string, owner = receiver) =>
-    Number(await treasury.chain.call({ to: token, data: erc20.encodeFunctionData('balanceOf', [owner]) }));
+    Number(await treasury.chain.call({ from: owner, to: token, data: erc20.encodeFunctionData('balanceOf', [owner]) }));
   const transferCall = (to: string, amount: number) => ({
     to: tokens.standard,
     data: erc20.encodeFunctionData('transfer', [to, amount]),
@@ -102,6 +111,59 @@ describe.skipIf(!postgresBinaries())(`the record of payments on ${CHAIN} (Postgr
     expect(entries).toMatchObject(
       [false, true].map((paid) => ({ who: { subject: 'adele' }, purpose: { hash, paid } })),
     );
+  });
+
+  test('a payment that the token diverts is unconfirmed, and a late settlement names its duplicate', async () => {
+    const { transactionId: id, outcome } = await pay(tokens.escrow, 'escrow');
+    expect([outcome, (await inState(id)).outcome, await balance(tokens.escrow)]).toEqual([
+      'unconfirmed',
+      'unconfirmed',
+      0,
+    ]);
+    expect((await settle(id, false)).warnings).toEqual([]);
+    const again = await pay(tokens.standard, 'escrow', { wait: 0 });
+    expect((await settle(id, true)).warnings).toMatchObject([{ reason: 'duplicate_payment', transactionId: again.id }]);
+  });
+
+  test('keeps what left the account in the unit of its day, and no state goes back', async () => {
+    const token = tokens.feeOnTop;
+    const send = (wait: number) => pay(token, 'unit', { wait }, { key: 'unit' });
+    const { id } = await send(0);
+    const read = async () => (await treasury.call('alice', `/v1/transactions/${id}`, undefined, { gateway: 1 })).body;
+    expect((await read()).state).toBeOneOf(['sent', 'mined']);
+    const { amountText } = await send(60);
+    const paid = {
+      state: 'mined',
+      amountText,
+      decimals: 6,
+      debited: String(10_000 - (await balance(token, treasury.account))),
+    };
+    expect(await read()).toMatchObject(paid);
+    await treasury.sendFromOutside(
+      token,
+      new Interface(['function setDecimals(uint8)']).encodeFunctionData('setDecimals', [18]),
+    );
+    expect((await pay(token, 'later', { amountUnits: 'token', dryRun: true })).decimals).toBe(18);
+    expect([await send(0), ...(await list({ reference: 'unit' }))]).toMatchObject([paid, paid]);
+  });
+
+  test('a conflict and its dry run say which terms match', async () => {
+    await pay(tokens.standard, 'terms', { wait: 0 });
+    const same = { recipient: true, token: true, amount: true, operation: true };
+    const changes = {
+      recipient: { receiver: tokens.fee },
+      token: { token: tokens.fee },
+      amount: { amount: '99' },
+      operation: { operation: 'mint' },
+    };
+    expect((await pay(tokens.standard, 'terms')).matches).toEqual(same);
+    for (const [term, change] of Object.entries(changes)) {
+      for (const dryRun of [false, true])
+        expect((await pay(tokens.standard, 'terms', { ...change, dryRun })).matches).toEqual({
+          ...same,
+          [term]: false,
+        });
+    }
   });
 
   test('keeps a reference that release 0.3.0 freed or tries to free without proof', async () => {

@@ -9,6 +9,7 @@ import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts'
 import {
   ACCOUNTS_FILE,
   accountsDocument,
+  MIN_GAS_PRICE_FILE,
   type PolicySettings,
   policiesDocument,
   policiesHash,
@@ -34,9 +35,10 @@ import { TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fi
 import { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
-import { Interface, JsonRpcProvider, NonceManager, Wallet } from 'ethers';
+import { Interface, JsonRpcProvider, NonceManager, toQuantity, Wallet } from 'ethers';
 import { pino } from 'pino';
 import type { z } from 'zod';
+import type { PricedChain } from './priced-chain.ts';
 
 const log = pino({ level: 'silent' });
 const binary = process.env.GOQUORUM_BIN;
@@ -110,6 +112,14 @@ export class Treasury {
   readonly #calls = [new Set<Promise<Reply>>(), new Set<Promise<Reply>>()];
   #restarting: number | undefined;
 
+  readonly #outsiderKey = Wallet.createRandom();
+  /** Absent where gas is free. */
+  readonly priced: PricedChain | undefined;
+
+  constructor(priced?: PricedChain) {
+    this.priced = priced;
+  }
+
   get account(): string {
     return this.addressOf('default');
   }
@@ -129,7 +139,7 @@ export class Treasury {
     this.store = new PostgresStore(this.postgres.config, log);
     const options = { staticNetwork: true, polling: true, pollingInterval: 100, cacheTimeout: -1 };
     this.chain = new JsonRpcProvider(this.#url, CHAIN_ID, options);
-    this.#outsider = new NonceManager(Wallet.createRandom(this.chain));
+    this.#outsider = new NonceManager(this.#outsiderKey.connect(this.chain));
     this.#agent = new Agent({ ca: this.pki.organization.certificatePem, keepAlive: true });
     this.#cleanUps.push(
       () => rmSync(this.hsm.directory, { recursive: true, force: true }),
@@ -160,6 +170,10 @@ export class Treasury {
       const chain = await TestChain.start('istanbul');
       this.#cleanUps.push(() => chain.stop());
       return chain.url;
+    }
+    if (this.priced) {
+      this.#cleanUps.push(() => this.priced!.stop());
+      return this.priced.start(binary, this.#outsiderKey.address);
     }
     const network = await LocalNetwork.start(binary, { validators: 1 });
     this.#cleanUps.push(() => network.remove());
@@ -326,9 +340,29 @@ export class Treasury {
   }
 
   /** Sends from an account outside the signer, and returns the address of a created contract. */
-  async sendFromOutside(to: string | null, data: string): Promise<string> {
-    const sent = await this.#outsider.sendTransaction({ to, data, gasLimit: 3_000_000, gasPrice: 0, type: 0 });
+  async sendFromOutside(to: string | null, data: string, value = 0n): Promise<string> {
+    const gasPrice = this.priced?.minimum ?? 0;
+    const sent = await this.#outsider.sendTransaction({ to, data, value, gasLimit: 3_000_000, gasPrice, type: 0 });
     return (await sent.wait())!.contractAddress?.toLowerCase() ?? '';
+  }
+
+  async fund(address: string, wei: bigint = 10n ** 19n): Promise<void> {
+    await this.sendFromOutside(address, '0x', wei);
+  }
+
+  /** Sets `spec.geth.minGasPrice`, and returns once both gateways offer it. */
+  async declarePrice(wei: bigint): Promise<void> {
+    this.#write(String(wei), MIN_GAS_PRICE_FILE);
+    for (const gateway of [0, 1])
+      await until(async () => (await this.rpc('adele', 'eth_gasPrice', [], { gateway })).result === toQuantity(wei));
+  }
+
+  /** Signs a pending transaction's nonce again with eth_signTransaction, sends it past the gateways, and returns its hash. */
+  async replaceByHand(hash: string, changes: object = {}): Promise<string> {
+    const { from, to, input, nonce, gas } = await this.chain.send('eth_getTransactionByHash', [hash]);
+    const fields = { from, to, data: input, nonce, gas, gasPrice: toQuantity(this.priced!.minimum), ...changes };
+    const { result } = await this.rpc('adele', 'eth_signTransaction', [fields]);
+    return this.chain.send('eth_sendRawTransaction', [result]);
   }
 
   newTokens(count: number, supply = 1_000_000n): Promise<string[]> {

@@ -16,6 +16,7 @@ import {
 import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { FetchRequest, JsonRpcProvider } from 'ethers';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+import { assertDocumented } from './openapi-fixture.ts';
 
 export const CHAIN_ID = 83210;
 export const OPERATOR_URI = 'quorum-operator://operator/operator/operator/quorum-operator';
@@ -248,12 +249,14 @@ export function post(port: number, pki: TestPki, body: unknown, send: Send = {})
       try {
         const responseText = (await buffer(response)).toString();
         const isJson = /^application\/(problem\+)?json$/.test(response.headers['content-type'] ?? '');
-        resolve({
+        const reply = {
           status: response.statusCode!,
           headers: response.headers,
           text: responseText,
           body: isJson && responseText !== '' ? JSON.parse(responseText) : undefined,
-        });
+        };
+        assertDocumented(method, path, reply);
+        resolve(reply);
       } catch (error) {
         reject(error);
       }

@@ -32,6 +32,8 @@ export interface LocalNetworkOptions {
   readonly recommit?: string;
   /** Accounts of the genesis. Default: none. */
   readonly alloc?: Parameters<typeof createGenesis>[0]['alloc'];
+  /** Enables gas prices from block 0, as an imported genesis can. */
+  readonly gasHasPrice?: boolean;
   /** Default Archive. */
   readonly gcMode?: 'Archive' | 'Full';
   /** `spec.rpc.tracing.enabled` of every node. */
@@ -128,7 +130,8 @@ export class LocalNetwork {
       createdAt: '2026-01-01T00:00:00Z',
     });
     const capped = maxRequestTimeoutSeconds === 'uncapped' ? withoutCap(genesis.json) : genesis.json;
-    const json = options.raftPort === undefined ? capped : forRaft(capped);
+    const priced = options.gasHasPrice ? capped.replace('"isQuorum"', '"enableGasPriceBlock":0,$&') : capped;
+    const json = options.raftPort === undefined ? priced : forRaft(priced);
     for (const node of nodes) {
       network.#prepare(node, options.given?.genesis(nodes.indexOf(node)) ?? json);
       await network.run(node);

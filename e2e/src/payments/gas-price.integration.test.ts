@@ -1,0 +1,253 @@
+import { writeFileSync } from 'node:fs';
+import { moveStep } from '@quorum-operator/cli/test/payments/move-step.ts';
+import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
+import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
+import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
+import { Transaction, toBeHex, toQuantity, Wallet } from 'ethers';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { GWEI, PricedChain } from './priced-chain.ts';
+import { erc20, ROTATION, Treasury, type User } from './treasury.ts';
+
+describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a price (GOQUORUM_BIN, Postgres)', () => {
+  const network = new PricedChain();
+  const treasury = new Treasury(network);
+  let token: string;
+  /** Each test has its own payee, whose address is also the key and the reference. */
+  let payee = toBeHex(0x3000, 20);
+
+  beforeAll(async () => {
+    await treasury.start();
+    token = (await treasury.newTokens(1))[0]!;
+    await network.setMinimum(2n * GWEI);
+  }, 400_000);
+  afterAll(() => treasury.stop(), 60_000);
+  // The gateways know only of 1 gwei, so a payment stays pending until it is replaced.
+  beforeEach(async () => {
+    payee = toBeHex(BigInt(payee) + 1n, 20);
+    await treasury.declare([]);
+    await treasury.declarePrice(GWEI);
+  });
+
+  const pay = async (more: object = {}, key = payee) =>
+    (await treasury.pay('alice', { token, receiver: payee, amount: '25', reference: payee, ...more }, { key })).body;
+  const replace = async (user: User, id: string, body: object = {}) =>
+    (await treasury.call(user, `/v1/transactions/${id}/replace`, body)).body;
+  const read = async (id: string) =>
+    (await treasury.call('alice', `/v1/transactions/${id}`, undefined, { gateway: 1 })).body;
+  const received = async (owner = payee, to = token) =>
+    Number(await treasury.chain.call({ to, data: erc20.encodeFunctionData('balanceOf', [owner]) }));
+  const coin = () => treasury.chain.getBalance(treasury.account);
+  const transferTo = (to: string, amount: number) => ({ data: erc20.encodeFunctionData('transfer', [to, amount]) });
+
+  async function ended(id: string) {
+    await until(async () => (await read(id)).state !== 'sent', undefined, 90_000);
+    return read(id);
+  }
+
+  async function login(user: User): Promise<string[]> {
+    const { authorization, 'quorum-session': session } = await treasury.headers(user);
+    const { pki } = treasury;
+    writeFileSync(pki.file('jwt'), authorization!.replace('Bearer ', ''));
+    writeFileSync(pki.file('session'), session!);
+    const url = `https://127.0.0.1:${treasury.port(0)}`;
+    return [
+      '--url',
+      url,
+      '--ca-file',
+      pki.file('organization-ca.crt'),
+      '--token-file',
+      pki.file('jwt'),
+      '--session-file',
+      pki.file('session'),
+    ];
+  }
+
+  test('refuses a payment and its dry run without coin for gas, and names the address to fund', async () => {
+    const { account } = treasury;
+    expect(await pay()).toMatchObject({ status: 422, reason: 'insufficient_funds', account });
+    const { code, stdout } = await quorum(
+      'pay',
+      '25',
+      payee,
+      '--token',
+      token,
+      '--dry-run',
+      '-o',
+      'json',
+      ...(await login('alice')),
+    );
+    expect([code, JSON.parse(stdout)]).toMatchObject([
+      1,
+      { verdict: 'refused', reason: 'insufficient_funds', message: expect.stringContaining(account) },
+    ]);
+    await treasury.fund(account);
+  });
+
+  test('signs nothing below the declared minimum, and records the fee that left the account', async () => {
+    const before = await coin();
+    await treasury.declarePrice(2n * GWEI);
+    for (const method of ['eth_sendTransaction', 'eth_signTransaction']) {
+      for (const price of [0n, GWEI]) {
+        const fields = { from: treasury.account, to: payee, nonce: '0x0', gasPrice: toQuantity(price) };
+        const { error } = await treasury.rpc('alice', method, [fields]);
+        expect(error.data).toMatchObject({ reason: 'rejected', minGasPrice: '2000000000' });
+      }
+    }
+    const paid = await pay({ wait: 60 });
+    const gasFee = String(before - (await coin()));
+    expect([paid, await read(paid.id)]).toMatchObject([{ gasFee }, { state: 'mined', nonce: 0, gasFee }]);
+  });
+
+  test('a payment that is sent again by hand at a higher price is paid once, and listed once', async () => {
+    const before = await coin();
+    const { id, hash: first } = await pay();
+    const hash = await treasury.replaceByHand(first);
+    expect(await pay({ wait: 60 })).toMatchObject({ id, hash, state: 'mined', received: '25' });
+    expect(await pay({}, 'another')).toMatchObject({ reason: 'reference_conflict', holder: { outcome: 'moved' } });
+    expect(await read(first)).toMatchObject({
+      id,
+      hash,
+      earlierHashes: [first],
+      gasFee: String(before - (await coin())),
+    });
+    expect(
+      (await treasury.call('adele', `/v1/transactions?all=true&recipient=${payee}`)).body.transactions,
+    ).toMatchObject([{ id }]);
+    expect(await received()).toBe(25);
+  });
+
+  test('a replacement that pays the payee another amount keeps the key and the reference until it is settled', async () => {
+    const { id, hash } = await pay();
+    const replacedBy = await treasury.replaceByHand(hash, transferTo(payee, 24));
+    for (const wait of [60, 0])
+      expect(await pay({ wait })).toMatchObject({ outcome: 'unconfirmed', transactionId: id });
+    expect(await read(id)).toMatchObject({ state: 'replaced', outcome: 'unconfirmed', replacedBy });
+    expect((await pay({}, 'another')).reason).toBe('reference_conflict');
+    await treasury.call('adele', `/v1/transactions/${id}/settle`, { paid: false, reason: 'another invoice' });
+    expect([(await pay()).reason, (await pay({ dryRun: true })).verdict, await received()]).toEqual([
+      'not_moved',
+      'allowed',
+      24,
+    ]);
+  });
+
+  test('a replacement that pays another payee frees the reference', async () => {
+    const { id, hash } = await pay();
+    const replacedBy = await treasury.replaceByHand(hash, transferTo(toBeHex(0x2fff, 20), 25));
+    expect(await ended(id)).toMatchObject({ state: 'replaced', replacedBy });
+    expect([(await pay({ dryRun: true })).verdict, await received()]).toEqual(['allowed', 0]);
+  });
+
+  test("one command reprices a queue under the sender's policy, and counts each token amount once", async () => {
+    const tokens = [{ address: token, maxPerDay: '75' }];
+    await treasury.declare([{ name: 'queue', roles: ['payer'], tokens, maxValuePerTransaction: String(10n ** 15n) }]);
+    const queue = [await pay(), await pay({ reference: 'b' }, 'b'), await pay({ reference: 'c' }, 'c')];
+    const { id, nonce } = await read(queue[0].id);
+    await treasury.store.query("UPDATE transactions SET created_at = now() - interval '4 minutes' WHERE id = $1", [id]);
+    await expect.poll(() => treasury.status(0)).toMatchObject({ stuck: [{ address: treasury.account, nonce }] });
+    expect((await replace('alice', id)).reason).toBe('not_replaceable');
+    await treasury.declarePrice(2n * GWEI);
+    expect((await replace('bob', id)).reason).toBe('not_found');
+    for (const user of ['alice', 'adele'] as const) {
+      for (const cancel of [false, true])
+        expect((await replace(user, id, { cancel, gasPrice: String(5_000n * GWEI) })).rule).toBe(
+          'maxValuePerTransaction',
+        );
+    }
+    await treasury.call('adele', '/v1/accounts/default/freeze', {});
+    expect((await replace('alice', id)).reason).toBe('account_frozen');
+    await treasury.call('adele', '/v1/accounts/default/unfreeze', {});
+    await treasury.store.query(
+      "INSERT INTO gateways (name, server, controls_seen_at) SELECT 'older', server, now() FROM gateways LIMIT 1",
+    );
+    expect((await replace('alice', id)).reason).toBe('older_gateway');
+    await treasury.store.query("DELETE FROM gateways WHERE name = 'older'");
+
+    const { stdout, stderr } = await quorum(
+      'replace',
+      `${treasury.account}:${nonce}`,
+      '--following',
+      '-o',
+      'json',
+      ...(await login('adele')),
+    );
+    expect(JSON.parse(stdout).replacements, stderr).toMatchObject(
+      queue.map((each) => ({ id: each.id, gasPrice: '2000000000' })),
+    );
+    for (const each of queue)
+      expect(await ended(each.id)).toMatchObject({ outcome: 'moved', reference: each.reference });
+    expect([(await pay()).id, await received(), (await replace('alice', id)).reason]).toEqual([
+      id,
+      75,
+      'not_replaceable',
+    ]);
+  });
+
+  test('a cancelled payment frees its reference, but neither its key nor its approval pays it', async () => {
+    const approval = { above: '25', count: 1, roles: ['approver'] };
+    await treasury.declare([{ name: 'cancel', roles: ['payer'], tokens: [{ address: token, approval }] }]);
+    const before = await coin();
+    const request = await pay({ amount: '26', reference: 'large' }, 'large');
+    const approve = async () => (await treasury.call('carol', `/v1/approvals/${request.id}/approve`, { wait: 0 })).body;
+    const payments = [await pay(), await approve()];
+    await treasury.declarePrice(2n * GWEI);
+    for (const { id } of payments) {
+      const { hash } = await replace('alice', id, { cancel: true });
+      expect(await ended(id)).toMatchObject({ state: 'replaced', replacedBy: hash, gasFee: String(42_000n * GWEI) });
+    }
+    expect([(await pay()).reason, (await approve()).reason]).toEqual(['cancelled', 'approval_closed']);
+    expect([(await pay({ dryRun: true })).verdict, await received(), before - (await coin())]).toEqual([
+      'allowed',
+      0,
+      84_000n * GWEI,
+    ]);
+  });
+
+  test.each([false, true])('the first version counts if it is mined instead (cancel: %s)', async (cancel) => {
+    const before = await coin();
+    const { id, hash } = await pay();
+    const raw = Transaction.from((await treasury.chain.getTransaction(hash))!).serialized;
+    expect(await replace('alice', id, { cancel, gasPrice: '1500000000' })).toMatchObject({ id, cancel });
+    expect((await pay({}, 'another')).reason).toBe('reference_conflict');
+    await treasury.chain.waitForTransaction(await network.sendToValidator(raw));
+    expect(await pay({ wait: 60 })).toMatchObject({
+      id,
+      hash,
+      state: 'mined',
+      gasFee: String(before - (await coin())),
+    });
+    expect(await received()).toBe(25);
+    await network.setMinimum(2n * GWEI);
+  });
+
+  test("a payment is mined while another account's transfer to the same new payee waits in the pool", async () => {
+    const other = Wallet.createRandom(treasury.chain);
+    const listing = await treasury.sendFromOutside(null, oddTokenCreation('holderList', treasury.account, 1_000n));
+    await treasury.declarePrice(2n * GWEI);
+    await Promise.all([
+      treasury.fund(other.address),
+      pay({ token: listing, receiver: other.address, reference: 'other', wait: 60 }, 'other'),
+    ]);
+    await other.sendTransaction({ to: listing, ...transferTo(payee, 1), gasLimit: 200_000, gasPrice: GWEI, type: 0 });
+    const balance = { to: listing, data: erc20.encodeFunctionData('balanceOf', [payee]), blockTag: 'pending' };
+    await until(async () => Number(await treasury.chain.call(balance)) === 1);
+    expect(await pay({ token: listing, wait: 60 })).toMatchObject({ state: 'mined' });
+    expect(await received(payee, listing)).toBe(25);
+  });
+
+  test('the commands that a rotation prints empty the old key', async () => {
+    await treasury.declarePrice(2n * GWEI);
+    await treasury.rollOut(ROTATION.declared);
+    const flags = await login('adele');
+    const step = () => moveStep(flags.slice(0, -2), treasury.account, treasury.addressOf('second'), token);
+    for (const count of [2, 1]) {
+      const commands = (await step()).detail!.match(/(?<=kubectl quorum )pay .*(?= --signer)/g)!;
+      expect(commands).toHaveLength(count);
+      for (const command of commands) expect(await quorum(...command.split(' '), ...flags)).toMatchObject({ code: 0 });
+    }
+    expect([await coin(), await received(treasury.account)]).toEqual([0n, 0]);
+    await treasury.fund(treasury.account, 42_000n * GWEI);
+    expect((await step()).done).toBe(true);
+  });
+});
