@@ -75,6 +75,8 @@ spec:
   policies:
     - name: payments
       roles: [payer]
+      maxValuePerTransaction: "10000000000000000" # Wei. Both limit the cost of gas, where it has a price.
+      maxValuePerDay: "1000000000000000000"
       tokens:
         # Replace both addresses. Amounts are in base units.
         - address: "0xe7f1725E7734CE288F8367e1Bb143E90bb3F0512"
