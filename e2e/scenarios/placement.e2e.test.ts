@@ -82,11 +82,11 @@ describe.skipIf(!hasCluster())('a signer with placement Deployment', () => {
     expect(await pods()).toHaveLength(2);
   });
 
-  test.each([
+  test.skipIf(!runsSlowScenarios()).each([
     ['its own pods', NAME, pods],
     ['the pod of a node', 'alpha-signer', async () => ['pod/alpha-member-0']],
   ])(
-    "no request through the signer's Service fails during a restart of %s",
+    "no request through the signer's Service fails during a restart of %s (QUORUM_NIGHTLY=1, or its file is named)",
     async (_, signer, restarted) => {
       const readyEndpoints = async () => {
         const path = 'jsonpath={.items[*].endpoints[*].conditions.ready}';

@@ -33,7 +33,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 const main = fileURLToPath(new URL('../../../signer-sidecar/src/main.ts', import.meta.url));
 const USERS = 64;
 const TRANSACTIONS = 5_000;
-const KILLS = 12;
+const KILLS = process.env.QUORUM_NIGHTLY === '1' ? 12 : 4;
 /** A gateway starts in seconds, but takes longer when both start on a busy host. */
 const TIMEOUT_MS = 90_000;
 const receiver = `0x${'b1'.repeat(20)}`;
