@@ -288,7 +288,10 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
         // The outcome comes from the receipts of the recorded chain, which is not running.
         const payments = answers().payments.map(({ outcome: _, received: __, receivedText: ___, ...stored }) => stored);
         expect((await as('bob', '/v1/transactions?payments=true')).transactions).toMatchObject(payments);
-        const approvals = answers().approvals.map(({ expiresAt: _, nextStep: __, ...stored }) => stored);
+        const approvals = answers().approvals.map(({ expiresAt: _, nextStep: __, warnings, ...stored }) => ({
+          ...stored,
+          ...(Array.isArray(warnings) && { warnings: warnings.map(({ reason }) => ({ reason })) }),
+        }));
         expect((await as('bob', '/v1/approvals')).approvals).toMatchObject(approvals);
       });
 

@@ -130,8 +130,8 @@ export const paymentListing: Listing<Payment> = {
     gas_fee: gasFeeOf,
     debited: ({ debitedText }) => debitedText,
     value: ({ value }) => amountOf({ amount: value }),
-    // The settle and replace commands need the id.
-    id: ({ id, state, outcome }) => (outcome === 'unconfirmed' || state === 'sent' ? id : undefined),
+    // The settle command needs the id.
+    id: ({ id, outcome }) => (outcome === 'unconfirmed' ? id : undefined),
   },
   occasional: [
     'operation',

@@ -121,7 +121,7 @@ function describe(transfer: Transfer): string {
       const debit = transfer.debitedText ? ` The account was debited ${transfer.debitedText}.` : '';
       const gas = gasFeeOf(transfer) ? ` Gas cost ${gasFeeOf(transfer)}.` : '';
       const net = amountOf({ token, amount: received, amountText: receivedText });
-      return `${operation === 'mint' ? 'Minted' : 'Paid'} ${payment} in block ${blockNumber}, transaction ${hash}.${received === amount ? '' : ` The recipient received ${net}.`}${debit}${gas}`;
+      return `${operation === 'mint' ? 'Minted' : 'Paid'} ${payment}${blockNumber ? ` in block ${blockNumber}` : ''}, transaction ${hash}.${received === amount ? '' : ` The recipient received ${net}.`}${debit}${gas}`;
     }
     case 'sent':
       return `Sent ${operation === 'mint' ? 'the mint of ' : ''}${payment}. Transaction ${transfer.hash} is not mined yet.`;

@@ -72,6 +72,7 @@ test.each([
     expect(await receiptsOf(chain, transactions)).toEqual(
       transactions.map(({ id, hash }, index) => ({
         id,
+        hash,
         blockNumber: blockOf(index),
         receiptStatus: index % 2,
         gasUsed: index,

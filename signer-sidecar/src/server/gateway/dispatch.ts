@@ -239,7 +239,8 @@ export class Dispatcher {
     if (isPrivateEstimate(call)) return 'here';
     refusePrivate(call.params);
     const needsOwner = call.method === 'eth_getTransactionReceipt' && this.#state.tesseras().length > 1;
-    if ((needsOwner || call.method === 'eth_gasPrice') && this.#signer !== undefined && !identity.isNode) return 'here';
+    const hasMinimum = call.method === 'eth_gasPrice' && this.#signer?.context.policies?.engine.snapshot()?.minGasPrice;
+    if ((needsOwner || hasMinimum) && this.#signer !== undefined && !identity.isNode) return 'here';
     if (isFilterMethod(call.method) || call.method === PAYLOAD_METHOD) return 'here';
     if (!needsWebSocket(call.method)) return 'passed';
     if (subscriptions !== undefined) return 'here';
