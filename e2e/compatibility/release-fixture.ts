@@ -151,7 +151,13 @@ export interface PaymentFacts extends LaterFacts {
 /** Contents of answers.json: what the release's gateway answered about the recorded rows. */
 export interface Answers {
   readonly payments: Record<string, unknown>[];
-  readonly approvals: { id: string; reference: string; expiresAt: string; nextStep?: string }[];
+  readonly approvals: {
+    id: string;
+    reference: string;
+    expiresAt: string;
+    nextStep?: string;
+    warnings?: { reason: string }[];
+  }[];
   /** Report rows for the day of the recording. */
   readonly ledger: Readonly<Record<string, object[]>>;
 }

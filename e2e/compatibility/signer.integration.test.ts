@@ -290,7 +290,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
         expect((await as('bob', '/v1/transactions?payments=true')).transactions).toMatchObject(payments);
         const approvals = answers().approvals.map(({ expiresAt: _, nextStep: __, warnings, ...stored }) => ({
           ...stored,
-          ...(Array.isArray(warnings) && { warnings: warnings.map(({ reason }) => ({ reason })) }),
+          ...(warnings && { warnings: warnings.map(({ reason }) => ({ reason })) }),
         }));
         expect((await as('bob', '/v1/approvals')).approvals).toMatchObject(approvals);
       });
