@@ -330,7 +330,7 @@ export class TesseraNodeReconciler {
     const isLast = endsService(decision, pods);
     const interrupts = isLast || decision.alone;
     const node = isLast && !outages.isPlanned(keyOf(tessera)) ? this.#paired.restartingNode(tessera) : undefined;
-    if (node) return { kind: 'wait', message: `node ${node}, which uses this Tessera, is restarting.` };
+    if (node) return { kind: 'wait', message: `node ${node} is restarting.` };
     const objection = interrupts ? outages.objection(tessera) : undefined;
     if (objection) return waitForNode(objection);
     if (!this.#lock.take(tessera.spec.consortiumRef.name, id, uid!) && !decision.atOnce) return LOCK_HELD;

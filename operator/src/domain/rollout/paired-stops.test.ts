@@ -43,11 +43,11 @@ const startedAt = ago(3600);
 const running = { geth: { state: { running: { startedAt } } } };
 const backOff = { ready: false, geth: { state: { waiting: { reason: 'CrashLoopBackOff' } } } };
 
-function setUp(pods: readonly Pod[], node: QuorumNode = member) {
+function setUp(pods: readonly Pod[], node: QuorumNode = member, ...others: QuorumNode[]) {
   const clock = { now: NOW };
   const deleted: string[] = [];
   const of = (type: ResourceType) => ({
-    byIndex: () => [node],
+    byIndex: () => [node, ...others],
     list: () => (type === PODS ? pods : []),
     get: ({ name }: { name: string }) =>
       type === CONSORTIUMS
@@ -112,7 +112,7 @@ describe('a node restart', () => {
   ] as const;
   const own = memberPod(running);
   const observation = (change: object) => observeServing({ node: member, pod: own, ...change }, { isValidator: false });
-  const message = 'its TesseraNode alpha-tessera is restarting.';
+  const message = 'TesseraNode alpha-tessera is restarting.';
 
   it.each(changes)('waits for Tessera before taking the rollout lock: %s', async (_, change) => {
     const { deps, paired } = setUp([tesseraPod({ ready: false })]);
@@ -139,6 +139,30 @@ describe('a node restart', () => {
     expect(paired.restartingNode(tessera)).toBeUndefined();
     expect((await new Rollouts(deps, lock, paired).step(observation(change), false)).kind).toBe(kind);
     expect(paired.restartingNode(tessera)).toBe('alpha-member');
+  });
+});
+
+describe('a validator that shares its signer with the member', () => {
+  const signerRef = { name: 'alpha-signer' };
+  const validator = quorumNode({ signerRef });
+  const pairedWith = (pods: Pod[]) =>
+    setUp(pods, quorumNode({ ...spec, signerRef }, { name: 'alpha-member' }), validator).paired;
+
+  it("holds back the member's Tessera while it restarts", () => {
+    const paired = pairedWith([memberPod(), podOf(validator, 'node')({ ready: false })]);
+    expect(paired.restartingNode(tessera)).toBe(validator.metadata.name);
+  });
+
+  it('waits from the plan of an outage until the member is Ready again', () => {
+    const pods = [memberPod(), tesseraPod()];
+    const paired = pairedWith(pods);
+    paired.outages.plan(tessera, [tesseraPod()]);
+    expect(paired.restartingTessera(validator)).toBe('alpha-tessera');
+    paired.recordStop(keyOf(tessera), [tesseraPod()]);
+    pods.splice(0, 2, memberPod({ ready: false }), tesseraPod({ uid: 'new' }));
+    expect(paired.restartingTessera(validator)).toBe('alpha-tessera');
+    pods[0] = memberPod();
+    expect(paired.restartingTessera(validator)).toBeUndefined();
   });
 });
 

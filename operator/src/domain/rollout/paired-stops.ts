@@ -32,21 +32,43 @@ export class PairedStops {
     this.outages = new TesseraOutages(deps);
   }
 
-  /** Returns the name of a restarting node that uses the Tessera. */
+  /** Returns the name of a restarting node that uses the Tessera, or that shares a signer with such a node. */
   restartingNode(tessera: TesseraNode): string | undefined {
-    const { informers } = this.#deps;
     const tesseraRef = keyOf(tessera) as TesseraRef;
-    return nodesOf(informers, tessera.spec.consortiumRef.name)
+    return nodesOf(this.#deps.informers, tessera.spec.consortiumRef.name)
       .filter((node) => isMaintained(node) && isSameTessera(tesseraOf(node), tesseraRef))
-      .find((node) => {
-        const pod = informers.of(PODS).get({ ...keyOf(node), name: podName(node.metadata.name) });
-        return this.#isRestarting(keyOf(node), pod ? [pod] : []);
-      })?.metadata.name;
+      .flatMap((node) => [node, ...this.#sharingSigner(node)])
+      .find((node) => this.#isNodeRestarting(node))?.metadata.name;
   }
 
+  /** Returns the name of the node's restarting Tessera, or of one whose restart stops another gateway of the node's signer. */
   restartingTessera(node: QuorumNode): string | undefined {
-    const tesseraRef = tesseraOf(node);
-    return tesseraRef && this.#isRestarting(tesseraRef, podsOf(this.#deps, tesseraRef)) ? tesseraRef.name : undefined;
+    const own = tesseraOf(node);
+    if (own && this.#isRestarting(own, podsOf(this.#deps, own))) return own.name;
+    const held = this.#sharingSigner(node).find((other) => this.#isHeld(other));
+    return held && tesseraOf(held)?.name;
+  }
+
+  /** True from the plan of its Tessera's outage until the node is Ready again. */
+  #isHeld(node: QuorumNode): boolean {
+    const tessera = tesseraOf(node);
+    if (!tessera) return false;
+    const stoppedAt = (of: Key): number => this.#stopped.get(keyString(of))?.at ?? 0;
+    return (
+      this.outages.isPlanned(tessera) || (stoppedAt(tessera) > stoppedAt(keyOf(node)) && this.#isNodeRestarting(node))
+    );
+  }
+
+  #sharingSigner({ metadata, spec }: QuorumNode): QuorumNode[] {
+    if (!spec.signerRef) return [];
+    return nodesOf(this.#deps.informers, spec.consortiumRef.name)
+      .filter((other) => other.metadata.namespace === metadata.namespace && other.metadata.name !== metadata.name)
+      .filter((other) => isMaintained(other) && other.spec.signerRef?.name === spec.signerRef?.name);
+  }
+
+  #isNodeRestarting(node: QuorumNode): boolean {
+    const pod = this.#deps.informers.of(PODS).get({ ...keyOf(node), name: podName(node.metadata.name) });
+    return this.#isRestarting(keyOf(node), pod ? [pod] : []);
   }
 
   recordStop(of: Key, pods: readonly Pod[]): void {

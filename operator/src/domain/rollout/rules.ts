@@ -75,7 +75,7 @@ export interface RolloutInput {
   readonly keptFor?: string | undefined;
   /** Another node that holds the consortium's rollout lock, and why. */
   readonly lockedBy?: string | undefined;
-  /** Name of the node's Tessera, while it restarts. */
+  /** Name of a restarting Tessera that this node or another gateway of its signer needs. */
   readonly restartingTessera?: string | undefined;
   readonly allowHalt: boolean;
 }
@@ -161,7 +161,7 @@ function decideStop(input: RolloutInput): Rollout {
   return isValidator ? validatorRollout(input, stopBecause) : memberRollout(input, stopBecause);
 }
 
-export const tesseraRestartingMessage = (name: string) => `its TesseraNode ${name} is restarting.`;
+export const tesseraRestartingMessage = (name: string) => `TesseraNode ${name} is restarting.`;
 
 /** Returns the role and name of another node that failed to start with this node's desired images. */
 export function failedBefore({ others, images }: Pick<RolloutInput, 'others' | 'images'>): string | undefined {
