@@ -14,7 +14,7 @@ export interface Amount {
   readonly decimals?: number;
 }
 
-/** What a mined payment took from the account besides its amount. `gasFee` and `value` are in wei. */
+/** Costs of a mined payment in addition to its amount. `gasFee` and `value` are in wei. */
 export interface Costs {
   readonly gasFee?: string;
   readonly gasFeeText?: string;

@@ -143,7 +143,7 @@ export async function markAccepted(queries: Queries, ids: string[]): Promise<voi
   );
 }
 
-/** Records that a client was told `sent` before a node accepted the transaction, so that its state does not go back. */
+/** Stores the state `sent` that a response reported before any node accepted the transaction. Later reads then agree. */
 export async function markReported(queries: Queries, id: string): Promise<void> {
   await queries.query(`UPDATE transactions SET status = 'sent' WHERE id = $1 AND ${UNFINISHED} AND sent_at IS NULL`, [
     id,
