@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { TokenFile, TokenRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
-import { listTransactions } from '@quorum-operator/signer-sidecar/adapters/store/transaction-views.ts';
-import { postgresClient } from '@quorum-operator/signer-sidecar/domain/backup/postgres.ts';
-import { queryReport } from '@quorum-operator/signer-sidecar/domain/ledger/queries.ts';
+import { postgresClient } from '@quorum-operator/signer-sidecar/features/backup/postgres.ts';
+import { queryReport } from '@quorum-operator/signer-sidecar/features/ledger/queries.ts';
+import { listTransactions } from '@quorum-operator/signer-sidecar/features/payments/history-rows.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';

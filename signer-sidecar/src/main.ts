@@ -35,7 +35,7 @@ async function run(argv: string[]): Promise<void> {
   const [subcommand, ...rest] = argv;
   if (subcommand === 'hsm-worker') return (await import('./adapters/hsm/worker.ts')).runHsmWorker();
   if (subcommand === 'hsm-kdf') return (await import('./adapters/sealing/kdf-thread.ts')).runKdfThread();
-  if (subcommand === 'hsm-probe') return (await import('./domain/check/probe.ts')).runProbe();
+  if (subcommand === 'hsm-probe') return (await import('./features/hsm-check/probe.ts')).runProbe();
   if (subcommand === 'hsm-wait') {
     return (await import('./programs/hsm-check.ts')).runHsmWait(rest[0] ?? '', rest[1] ?? '{}');
   }

@@ -21,15 +21,15 @@ import { backupSpec, passingObservations } from '@quorum-operator/operator/test/
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { readTlsFiles } from '@quorum-operator/signer-sidecar/base/tls-files.ts';
+import { AuditCheck } from '@quorum-operator/signer-sidecar/features/audit/audit-check.ts';
 import {
   accountCheckpointKey,
   Checkpointer,
   type CheckpointKey,
   defaultCheckpoints,
-} from '@quorum-operator/signer-sidecar/domain/audit/checkpoints.ts';
-import { auditEntry, ownOrigin } from '@quorum-operator/signer-sidecar/domain/audit/entry.ts';
-import { AuditLog } from '@quorum-operator/signer-sidecar/domain/audit/log.ts';
-import { AuditCheck } from '@quorum-operator/signer-sidecar/domain/ledger/audit-check.ts';
+} from '@quorum-operator/signer-sidecar/features/audit/checkpoints.ts';
+import { auditEntry, ownOrigin } from '@quorum-operator/signer-sidecar/features/audit/entry.ts';
+import { AuditLog } from '@quorum-operator/signer-sidecar/features/audit/log.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { CANARY } from '@quorum-operator/signer-sidecar/server/evidence/canary.ts';
 import { probeGateway } from '@quorum-operator/signer-sidecar/server/evidence/gateway.ts';

@@ -7,8 +7,8 @@ import type { GatewayObservation } from '@quorum-operator/operator/controllers/c
 import { parseMetrics } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
 import { backupSpec } from '@quorum-operator/operator/test/checklist/testing.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
+import { observeReplication } from '@quorum-operator/signer-sidecar/features/database/replication.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
-import { observeReplication } from '@quorum-operator/signer-sidecar/server/ops/replication.ts';
 import {
   makeIssuer,
   OPERATOR_URI,

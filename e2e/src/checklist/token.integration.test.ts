@@ -3,7 +3,7 @@ import { passingObservations } from '@quorum-operator/operator/test/checklist/te
 import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
 import { findSlot, login, openModule } from '@quorum-operator/signer-sidecar/adapters/hsm/module.ts';
 import type { HsmClient } from '@quorum-operator/signer-sidecar/adapters/hsm/types.ts';
-import { ensureKeys } from '@quorum-operator/signer-sidecar/domain/token/ensure-keys.ts';
+import { ensureKeys } from '@quorum-operator/signer-sidecar/features/hsm-tokens/ensure-keys.ts';
 import { withObserved } from '@quorum-operator/signer-sidecar/server/ops/signer-status.ts';
 import {
   makeLooseKey,

@@ -6,7 +6,7 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { outcomeOf } from '@quorum-operator/signer-sidecar/adapters/geth/outcome.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { transactionById } from '@quorum-operator/signer-sidecar/adapters/store/transaction-views.ts';
+import { transactionById } from '@quorum-operator/signer-sidecar/features/payments/history-rows.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import {

@@ -10,7 +10,7 @@ import { readSeals } from '@quorum-operator/operator/domain/rollout/seals.ts';
 import { repairSnapshot } from '@quorum-operator/signer-sidecar/adapters/geth/snapshot-repair.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { Members } from '@quorum-operator/signer-sidecar/domain/ledger/members.ts';
+import { Members } from '@quorum-operator/signer-sidecar/features/ledger/members.ts';
 import { observe, silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
 import { LocalNetwork, type LocalNode } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { describe, expect, onTestFinished, test } from 'vitest';

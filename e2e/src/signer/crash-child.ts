@@ -5,15 +5,15 @@
  */
 import { appendFileSync } from 'node:fs';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { Nodes } from '@quorum-operator/signer-sidecar/adapters/geth/forward/nodes.ts';
+import { PrivateRoute } from '@quorum-operator/signer-sidecar/adapters/geth/forward/private-route.ts';
 import type { ChainClient } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import type { Queries, Store, Transaction } from '@quorum-operator/signer-sidecar/adapters/store/store.ts';
 import { TesseraClient } from '@quorum-operator/signer-sidecar/adapters/tessera/client.ts';
 import type { Identity } from '@quorum-operator/signer-sidecar/base/identity.ts';
 import { Scopes } from '@quorum-operator/signer-sidecar/base/scopes.ts';
-import { Nodes } from '@quorum-operator/signer-sidecar/domain/forward/nodes.ts';
-import { PrivateRoute } from '@quorum-operator/signer-sidecar/domain/forward/private-route.ts';
-import { Signer } from '@quorum-operator/signer-sidecar/domain/signing/transactions/signer.ts';
+import { Signer } from '@quorum-operator/signer-sidecar/server/signer/signer.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { pino } from 'pino';
 

@@ -10,7 +10,7 @@ import type { BackupObservation } from '@quorum-operator/operator/controllers/ba
 import { planOf } from '@quorum-operator/operator/controllers/backup/plan.ts';
 import { backupPaths } from '@quorum-operator/operator/domain/backup/destination.ts';
 import { parentOf } from '@quorum-operator/operator/domain/backup/parent.ts';
-import { evaluateDatabase, unpackDatabases } from '@quorum-operator/signer-sidecar/domain/backup/embedded.ts';
+import { evaluateDatabase, unpackDatabases } from '@quorum-operator/signer-sidecar/features/backup/embedded.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openStore } from '../../fixtures/tessera/store.ts';

@@ -1,6 +1,6 @@
 import { type ChainClient, Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { PrivateOutcomes } from '@quorum-operator/signer-sidecar/domain/ledger/private-outcomes.ts';
+import { PrivateOutcomes } from '@quorum-operator/signer-sidecar/features/ledger/private-outcomes.ts';
 import { observe, silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
 import { CHAIN_ID, LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { getCreateAddress, Wallet } from 'ethers';

@@ -17,7 +17,7 @@ import { THIRD_PARTY_SOCKET, tesseraPaths } from '@quorum-operator/operator/cont
 import type { TesseraPodPlan } from '@quorum-operator/operator/controllers/tessera-node/build/pod-plan.ts';
 import type { TesseraPlan } from '@quorum-operator/operator/controllers/tessera-node/build/tessera-config.ts';
 import { hostNames, peerUrl, type TesseraParent } from '@quorum-operator/operator/domain/tessera/parent.ts';
-import { encryptProperty } from '@quorum-operator/signer-sidecar/domain/unsealing/jasypt.ts';
+import { encryptProperty } from '@quorum-operator/signer-sidecar/features/unsealing/jasypt.ts';
 import {
   localTessera,
   peerTessera,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { HsmError } from '../adapters/hsm/errors.ts';
 import { CredentialError } from '../adapters/sealing/types.ts';
-import * as credentials from '../domain/credentials/refusals.ts';
-import { toRefusal } from '../domain/credentials/refusals.ts';
+import * as credentials from '../features/users/refusals.ts';
+import { toRefusal } from '../features/users/refusals.ts';
 import { problem } from '../server/gateway/rest.ts';
 import * as errors from './errors.ts';
 import { RpcError } from './errors.ts';

@@ -14,9 +14,9 @@ import { BackupError, type LoadOutcome, type Outcome } from '@quorum-operator/co
 import { openDestination } from '@quorum-operator/common/formats/backup/open-destination.ts';
 import { dnsProblem } from '../adapters/dns.ts';
 import { createLogger } from '../base/log.ts';
-import { loadTessera } from '../domain/backup/load-tessera.ts';
-import { sendDump } from '../domain/backup/send-dump.ts';
-import { steps } from '../domain/backup/steps.ts';
+import { loadTessera } from '../features/backup/load-tessera.ts';
+import { sendDump } from '../features/backup/send-dump.ts';
+import { steps } from '../features/backup/steps.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 

@@ -9,11 +9,11 @@ import type { TestEntry } from '../adapters/hsm/test-digests.ts';
 import type { AccountHsm, HsmClient, HsmOptions, ServiceHsm } from '../adapters/hsm/types.ts';
 import type { Store } from '../adapters/store/store.ts';
 import type { Metrics } from '../base/metrics.ts';
-import { healthCheckKeyIds } from '../domain/accounts/imported.ts';
-import { type CheckpointKey, serviceCheckpointKey } from '../domain/audit/checkpoints.ts';
-import type { AuditLog } from '../domain/audit/log.ts';
-import { beginSelfTest } from '../domain/audit/self-test.ts';
-import { pinMemoryKey, SharedPinMemory } from '../domain/credentials/shared-pin-memory.ts';
+import { healthCheckKeyIds } from '../features/accounts/imported.ts';
+import { type CheckpointKey, serviceCheckpointKey } from '../features/audit/checkpoints.ts';
+import type { AuditLog } from '../features/audit/log.ts';
+import { beginSelfTest } from '../features/audit/self-test.ts';
+import { pinMemoryKey, SharedPinMemory } from '../features/users/shared-pin-memory.ts';
 
 /** Time for which a starting gateway does not retry a service PIN that the token has refused. */
 const SERVICE_PIN_SECONDS = 3_600;

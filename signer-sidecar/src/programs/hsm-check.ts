@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { checkConfigSchema } from '@quorum-operator/common/contracts/signer-check.ts';
-import { checkModule } from '../domain/check/check.ts';
-import { CHECK_TIMES, loadModule } from '../domain/check/load-step.ts';
-import { terminationMessage } from '../domain/check/termination-message.ts';
+import { checkModule } from '../features/hsm-check/check.ts';
+import { CHECK_TIMES, loadModule } from '../features/hsm-check/load-step.ts';
+import { terminationMessage } from '../features/hsm-check/termination-message.ts';
 
 /** `hsm-check --config F`: the Job of `kubectl quorum signer check`. The operator reads its termination message. */
 export async function runHsmCheck(configFile: string, terminationLog = '/dev/termination-log'): Promise<void> {

@@ -7,7 +7,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postgresBinaries, TestPostgres } from '../../test/store/postgres-fixture.ts';
 import { openStore } from '../adapters/store/open.ts';
-import { dumpStore } from '../domain/backup/store-dump.ts';
+import { dumpStore } from '../features/backup/store-dump.ts';
 import { runLoadDatabase } from './load-database.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'backup-load-'));

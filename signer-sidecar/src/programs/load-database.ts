@@ -6,9 +6,9 @@ import { migrate } from '../adapters/store/migrate.ts';
 import { openPglite } from '../adapters/store/pglite.ts';
 import type { Exec, Queries } from '../adapters/store/store.ts';
 import { createLogger } from '../base/log.ts';
-import { linesOf } from '../domain/backup/lines.ts';
-import { loadDatabase } from '../domain/backup/load.ts';
-import { loadPostgres } from '../domain/backup/postgres.ts';
+import { linesOf } from '../features/backup/lines.ts';
+import { loadDatabase } from '../features/backup/load.ts';
+import { loadPostgres } from '../features/backup/postgres.ts';
 
 const file = z.string().startsWith('/');
 

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { readTesseraKeysConfig } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import { createLogger } from '../base/log.ts';
-import { provideKeys } from '../domain/unsealing/provide-keys.ts';
+import { provideKeys } from '../features/unsealing/provide-keys.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 

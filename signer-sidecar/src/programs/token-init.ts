@@ -5,10 +5,10 @@ import { EXIT_LOGINS_NOT_SEPARATED, EXIT_PIN_REFUSED } from '@quorum-operator/co
 import { type DnsOptions, dnsProblem } from '../adapters/dns.ts';
 import { HsmError } from '../adapters/hsm/errors.ts';
 import { createLogger } from '../base/log.ts';
-import { ImportedKeyError } from '../domain/token/imported-key.ts';
-import { initToken } from '../domain/token/init.ts';
-import { ReplacementError } from '../domain/token/replacement.ts';
-import { NotSeparatedError } from '../domain/token/separation.ts';
+import { ImportedKeyError } from '../features/hsm-tokens/imported-key.ts';
+import { initToken } from '../features/hsm-tokens/init.ts';
+import { ReplacementError } from '../features/hsm-tokens/replacement.ts';
+import { NotSeparatedError } from '../features/hsm-tokens/separation.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 

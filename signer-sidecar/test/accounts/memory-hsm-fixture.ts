@@ -1,6 +1,6 @@
 import { computeAddress, SigningKey } from 'ethers';
 import type { HsmClient } from '../../src/adapters/hsm/types.ts';
-import type { Account } from '../../src/domain/accounts/accounts.ts';
+import type { Account } from '../../src/features/accounts/accounts.ts';
 
 /** Disables scheduled audit checkpoints, for tests that count signatures. */
 export const noCheckpoints = { firstEntries: 1e9, everyEntries: 1e9, everySeconds: 1e9, pollMs: 1e6 };

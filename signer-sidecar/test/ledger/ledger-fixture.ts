@@ -2,11 +2,11 @@ import { pino } from 'pino';
 import { Registry } from 'prom-client';
 import { type ChainClient, Upstream } from '../../src/adapters/geth/upstream.ts';
 import type { Store } from '../../src/adapters/store/store.ts';
-import { Members } from '../../src/domain/ledger/members.ts';
-import { LedgerMetrics } from '../../src/domain/ledger/metrics.ts';
-import { Observer } from '../../src/domain/ledger/observer.ts';
-import type { ObserverOptions } from '../../src/domain/ledger/observer-parts.ts';
-import { LedgerStore } from '../../src/domain/ledger/store.ts';
+import { Members } from '../../src/features/ledger/members.ts';
+import { LedgerMetrics } from '../../src/features/ledger/metrics.ts';
+import { Observer } from '../../src/features/ledger/observer.ts';
+import type { ObserverOptions } from '../../src/features/ledger/observer-parts.ts';
+import { LedgerStore } from '../../src/features/ledger/store.ts';
 import { TestChain } from '../gateway/gateway-fixture.ts';
 
 export const silent = pino({ level: 'silent' });

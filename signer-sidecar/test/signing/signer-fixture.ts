@@ -2,8 +2,8 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import type { Identity } from '../../src/base/identity.ts';
 import { Scopes } from '../../src/base/scopes.ts';
-import type { Account } from '../../src/domain/accounts/accounts.ts';
-import { Signer, type SignerParts } from '../../src/domain/signing/transactions/signer.ts';
+import type { Account } from '../../src/features/accounts/accounts.ts';
+import { Signer, type SignerParts } from '../../src/server/signer/signer.ts';
 
 type Parts = Partial<SignerParts> & Pick<SignerParts, 'store' | 'chain' | 'hsm'>;
 

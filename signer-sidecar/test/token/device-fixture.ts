@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type ITemplate, KeyType, MechanismEnum, ObjectClass, type Session, type SessionObject } from 'graphene-pk11';
 import { listTokens } from '../../src/adapters/hsm/module.ts';
 import { softHsmConfigFile, writeSoftHsmConfig } from '../../src/adapters/hsm/softhsm.ts';
-import { withLogin, withModule } from '../../src/domain/token/logins.ts';
+import { withLogin, withModule } from '../../src/features/hsm-tokens/logins.ts';
 import { SOFTHSM_MODULE } from './softhsm-fixture.ts';
 
 export const DEVICE_PINS = { accounts: 'accounts-4711', service: 'service-4711' } as const;

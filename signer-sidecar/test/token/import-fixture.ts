@@ -8,8 +8,8 @@ import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts'
 import { getBytes, SigningKey } from 'ethers';
 import pino from 'pino';
 import { softHsmConfigFile, writeSoftHsmConfig } from '../../src/adapters/hsm/softhsm.ts';
-import { initToken } from '../../src/domain/token/init.ts';
-import type { TokenSecret } from '../../src/domain/token/secret.ts';
+import { initToken } from '../../src/features/hsm-tokens/init.ts';
+import type { TokenSecret } from '../../src/features/hsm-tokens/secret.ts';
 import { SOFTHSM_MODULE } from './softhsm-fixture.ts';
 
 export const PIN = '48151623';

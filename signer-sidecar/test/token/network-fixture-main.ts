@@ -2,7 +2,7 @@
 import { text } from 'node:stream/consumers';
 import type { RequestedKey } from '@quorum-operator/common/contracts/token-file.ts';
 import { findSlot, login, openModule } from '../../src/adapters/hsm/module.ts';
-import { ensureKeys } from '../../src/domain/token/ensure-keys.ts';
+import { ensureKeys } from '../../src/features/hsm-tokens/ensure-keys.ts';
 
 interface Request {
   modulePath: string;

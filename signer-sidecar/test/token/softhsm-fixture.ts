@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
 import { KeyGenMechanism, KeyType, NamedCurve, ObjectClass, type Session } from 'graphene-pk11';
 import type { HsmOptions } from '../../src/adapters/hsm/types.ts';
-import { createTokens } from '../../src/domain/token/create.ts';
+import { createTokens } from '../../src/features/hsm-tokens/create.ts';
 
 /** The module of the Debian package softhsm2; the same path in the images. */
 export const SOFTHSM_MODULE = '/usr/lib/softhsm/libsofthsm2.so';

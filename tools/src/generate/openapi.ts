@@ -2,12 +2,12 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { credentialRoutes } from '@quorum-operator/signer-sidecar/domain/credentials/routes.ts';
-import { ledgerRoutes } from '@quorum-operator/signer-sidecar/domain/ledger/routes.ts';
-import { openApiDocument } from '@quorum-operator/signer-sidecar/server/gateway/openapi.ts';
-import { reportRoutes } from '@quorum-operator/signer-sidecar/server/gateway/rest-reports.ts';
-import { ticketRoutes } from '@quorum-operator/signer-sidecar/server/gateway/rest-tickets.ts';
-import { signerRoutes } from '@quorum-operator/signer-sidecar/server/gateway/routes.ts';
+import { ledgerRoutes } from '@quorum-operator/signer-sidecar/features/ledger/routes.ts';
+import { reportRoutes } from '@quorum-operator/signer-sidecar/features/reports/routes.ts';
+import { ticketRoutes } from '@quorum-operator/signer-sidecar/features/tickets/routes.ts';
+import { credentialRoutes } from '@quorum-operator/signer-sidecar/features/users/routes.ts';
+import { openApiDocument } from '@quorum-operator/signer-sidecar/server/signer/openapi.ts';
+import { signerRoutes } from '@quorum-operator/signer-sidecar/server/signer/routes.ts';
 
 export const OPENAPI_FILE = join(
   dirname(fileURLToPath(import.meta.url)),

@@ -7,7 +7,7 @@ export const PACKAGES = ['common', 'signer-sidecar', 'operator', 'cli', 'tools',
 /** A layer imports only layers before it. */
 const LAYERS = {
   operator: ['base', 'runtime', 'domain', 'controllers', 'main.ts'],
-  'signer-sidecar': ['base', 'adapters', 'domain', 'server', 'programs', 'main.ts'],
+  'signer-sidecar': ['base', 'adapters', 'features', 'server', 'programs', 'main.ts'],
 };
 
 /** Tests and their fixtures. They may use any layer of their package. */

@@ -10,7 +10,7 @@ import { resourceMetrics } from '@quorum-operator/operator/domain/monitoring/res
 import { volumeMetrics } from '@quorum-operator/operator/domain/monitoring/volume-metrics.ts';
 import { certificateMetrics } from '@quorum-operator/operator/domain/pki/metrics.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
-import { openCredentials } from '@quorum-operator/signer-sidecar/domain/credentials/open.ts';
+import { openCredentials } from '@quorum-operator/signer-sidecar/features/users/open.ts';
 import { startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import {
   stateMetrics,

@@ -16,8 +16,8 @@ export const QUICK: readonly string[] = [
   'e2e/src/gitops/marks.api.test.ts',
   'cli/src/signer/check.api.test.ts',
   // The signer on SoftHSM and Postgres, up to a mined token transfer.
-  'signer-sidecar/src/domain/signing/transactions/end-to-end.integration.test.ts',
-  'signer-sidecar/src/domain/signing/transfers/transfers.integration.test.ts',
+  'signer-sidecar/src/features/sending/end-to-end.integration.test.ts',
+  'signer-sidecar/src/features/transfers/transfers.integration.test.ts',
   'e2e/src/signer/token-transfer.integration.test.ts',
   // The gateway's access control, the chart with its admission policies, and the compatibility promises.
   'signer-sidecar/src/server/gateway/gateway.integration.test.ts',

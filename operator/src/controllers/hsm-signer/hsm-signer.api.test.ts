@@ -32,7 +32,7 @@ import { readAuditLog, writes } from '@quorum-operator/common/test/api-server/au
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
-import { initToken } from '@quorum-operator/signer-sidecar/domain/token/init.ts';
+import { initToken } from '@quorum-operator/signer-sidecar/features/hsm-tokens/init.ts';
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import pino from 'pino';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';

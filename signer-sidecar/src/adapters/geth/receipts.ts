@@ -1,4 +1,4 @@
-import type { MinedTransaction } from '../store/transactions.ts';
+import type { MinedTransaction } from '../../features/transactions/rows.ts';
 import { MIN_RECEIPTS_PER_BLOCK } from './block-receipts.ts';
 import { type ChainClient, isBatchTooLarge, type UpstreamResponse } from './upstream.ts';
 

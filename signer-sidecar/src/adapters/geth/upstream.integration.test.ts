@@ -5,7 +5,7 @@ import { pipeline, Readable } from 'node:stream';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { KnownNode, Nodes } from '../../domain/forward/nodes.ts';
+import { KnownNode, Nodes } from './forward/nodes.ts';
 import { MAX_RESPONSE_BYTES } from './response-budget.ts';
 import { Upstream } from './upstream.ts';
 

@@ -17,7 +17,7 @@ import { anyTestEntry } from '../../../test/hsm/test-entry-fixture.ts';
 import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
 import { ImportBench, PIN } from '../../../test/token/import-fixture.ts';
 import { makeTestToken, SOFTHSM_MODULE, type TestToken } from '../../../test/token/softhsm-fixture.ts';
-import { ensureKeys } from '../../domain/token/ensure-keys.ts';
+import { ensureKeys } from '../../features/hsm-tokens/ensure-keys.ts';
 import { type AccountHsm, type HsmOptions, type HsmRecords, startHsm } from './client.ts';
 import { findSlot, login, openModule } from './module.ts';
 

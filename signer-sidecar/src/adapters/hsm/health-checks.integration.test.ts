@@ -2,8 +2,8 @@ import pino from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
 import { makeNetworkKeys } from '../../../test/token/network-fixture.ts';
-import { AuditLog } from '../../domain/audit/log.ts';
-import { beginSelfTest, selfTestDigest } from '../../domain/audit/self-test.ts';
+import { AuditLog } from '../../features/audit/log.ts';
+import { beginSelfTest, selfTestDigest } from '../../features/audit/self-test.ts';
 import { EmbeddedStore } from '../store/embedded.ts';
 import { type HsmClient, startHsm } from './client.ts';
 

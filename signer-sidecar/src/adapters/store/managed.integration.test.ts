@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { hasPgBouncer, startPgBouncer, type TestPgBouncer } from '../../../test/store/pgbouncer-fixture.ts';
 import { type PasswordLogin, TestPostgres } from '../../../test/store/postgres-fixture.ts';
-import { dumpStore } from '../../domain/backup/store-dump.ts';
+import { dumpStore } from '../../features/backup/store-dump.ts';
 import { runLoadDatabase } from '../../programs/load-database.ts';
 import { probeDatabase } from '../../server/evidence/database.ts';
 import { type PostgresOptions, PostgresStore } from './postgres.ts';

@@ -1,5 +1,5 @@
 import pg from 'pg';
-import { SERVER } from './failover.ts';
+import { SERVER } from '../../features/nonces/failover-rows.ts';
 import { isLoginRefusal, SilenceError } from './postgres-errors.ts';
 import type { PostgresLogin } from './postgres-login.ts';
 

@@ -20,10 +20,10 @@ import {
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { probeAddresses } from '../../base/probe-addresses.ts';
 import { readTlsFiles } from '../../base/tls-files.ts';
-import { serviceCheckpointKey } from '../../domain/audit/checkpoints.ts';
-import { auditEntry } from '../../domain/audit/entry.ts';
-import { AuditLog } from '../../domain/audit/log.ts';
-import { selfTestDigest } from '../../domain/audit/self-test.ts';
+import { serviceCheckpointKey } from '../../features/audit/checkpoints.ts';
+import { auditEntry } from '../../features/audit/entry.ts';
+import { AuditLog } from '../../features/audit/log.ts';
+import { selfTestDigest } from '../../features/audit/self-test.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 import { CANARY } from './canary.ts';
 import { probeBurst, probeGateway } from './gateway.ts';

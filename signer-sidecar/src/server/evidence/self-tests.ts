@@ -10,10 +10,10 @@ import { context, KEY_BYTES, openCredential, sealCredential, wipe } from '../../
 import { CredentialError } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { RpcError } from '../../base/errors.ts';
-import type { CheckpointKey } from '../../domain/audit/checkpoints.ts';
-import type { AuditLog } from '../../domain/audit/log.ts';
-import { beginSelfTest } from '../../domain/audit/self-test.ts';
-import { Funds } from '../../domain/signing/nonces/funds.ts';
+import type { CheckpointKey } from '../../features/audit/checkpoints.ts';
+import type { AuditLog } from '../../features/audit/log.ts';
+import { beginSelfTest } from '../../features/audit/self-test.ts';
+import { Funds } from '../../features/nonces/funds.ts';
 import { CANARY } from './canary.ts';
 
 const derived = promisify(pbkdf2);

@@ -11,9 +11,9 @@ import type { Identity } from '../../base/identity.ts';
 import { RateLimiter } from '../../base/limits.ts';
 import { PASSED_METHODS, PRIVATE_METHODS } from '../../base/methods.ts';
 import { Scopes } from '../../base/scopes.ts';
+import type { Tickets } from '../../features/tickets/tickets.ts';
 import { Bans } from './bans.ts';
 import { query } from './target.ts';
-import type { Tickets } from './tickets.ts';
 import { bearer, type TokenVerifier } from './tokens.ts';
 
 const observing = [

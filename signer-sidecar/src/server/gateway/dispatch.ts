@@ -3,10 +3,15 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Logger } from 'pino';
 import { normalizedParams } from '../../adapters/geth/call-params.ts';
+import { ExplainedCalls } from '../../adapters/geth/explained-calls.ts';
+import type { NodeLink, Nodes } from '../../adapters/geth/forward/nodes.ts';
+import type { PrivateRoute } from '../../adapters/geth/forward/private-route.ts';
+import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
 import { errorFor } from '../../adapters/geth/log-scan.ts';
 import { textWithAdvice, withAdvice } from '../../adapters/geth/node-advice.ts';
 import { publicCallOf, refusePrivate, refusePrivateRaw } from '../../adapters/geth/private-guard.ts';
 import type { ResponseBudget } from '../../adapters/geth/response-budget.ts';
+import type { Tracing } from '../../adapters/geth/tracing/tracing.ts';
 import { type CallForwarder, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import type { Caller } from '../../base/caller.ts';
 import {
@@ -31,20 +36,15 @@ import {
 import type { CallResult, Metrics } from '../../base/metrics.ts';
 import { scopeFor } from '../../base/scopes.ts';
 import { Turns } from '../../base/turns.ts';
-import type { DisabledUsers } from '../../domain/credentials/disabled-users.ts';
-import type { Filters } from '../../domain/filters/filters.ts';
-import { SocketFilters } from '../../domain/filters/socket-filters.ts';
-import type { NodeLink, Nodes } from '../../domain/forward/nodes.ts';
-import type { PrivateRoute } from '../../domain/forward/private-route.ts';
-import type { PrivateState } from '../../domain/forward/private-state.ts';
-import { PendingEstimates } from '../../domain/signing/transactions/pending-estimates.ts';
-import { isPrivateEstimate, PrivateEstimates } from '../../domain/signing/transactions/private-gas.ts';
-import { receiptFor } from '../../domain/signing/transactions/private-outcomes.ts';
-import type { Signer } from '../../domain/signing/transactions/signer.ts';
-import type { Tracing } from '../../domain/tracing/tracing.ts';
+import type { Filters } from '../../features/filters/filters.ts';
+import { SocketFilters } from '../../features/filters/socket-filters.ts';
+import { PendingEstimates } from '../../features/gas/pending-estimates.ts';
+import { isPrivateEstimate, PrivateEstimates } from '../../features/gas/private-gas.ts';
+import { receiptFor } from '../../features/transactions/private-outcomes.ts';
+import type { DisabledUsers } from '../../features/users/disabled-users.ts';
+import type { Signer } from '../signer/signer.ts';
 import { type Admitted, stepsOf } from './batch-steps.ts';
 import { type Dialect, inDialect, isErrorText } from './dialect.ts';
-import { ExplainedCalls } from './explained-calls.ts';
 
 export interface RpcCaller extends Omit<Caller, 'rules'> {
   /** Response format. Defaults to the gateway's own. */

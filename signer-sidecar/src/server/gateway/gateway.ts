@@ -6,6 +6,7 @@ import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-co
 import { MAX_BODY_COST } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
 import { WebSocketServer } from 'ws';
+import type { Nodes } from '../../adapters/geth/forward/nodes.ts';
 import { ResponseBudget, responseMemory } from '../../adapters/geth/response-budget.ts';
 import { accessProof } from '../../base/caller.ts';
 import {
@@ -27,8 +28,8 @@ import type { Metrics } from '../../base/metrics.ts';
 import { checkQuery } from '../../base/rest-input.ts';
 import { ReaderGoneError, writeStream } from '../../base/streamed-response.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
-import type { DisabledUsers } from '../../domain/credentials/disabled-users.ts';
-import type { Nodes } from '../../domain/forward/nodes.ts';
+import type { Tickets } from '../../features/tickets/tickets.ts';
+import type { DisabledUsers } from '../../features/users/disabled-users.ts';
 import type { Authenticator } from './authenticate.ts';
 import { hasSend } from './batch-steps.ts';
 import type { Client } from './client-source.ts';
@@ -43,7 +44,6 @@ import { refusalText, refuseCalls, refuseUpgrade, write } from './response.ts';
 import { checkScope, parseRestBody, problem, type RestRouter } from './rest.ts';
 import { SUBSCRIPTION_LIMITS } from './subscriptions.ts';
 import { checkTarget, dialectOf, idempotencyKey, isRest, path, query } from './target.ts';
-import type { Tickets } from './tickets.ts';
 import { UnreadResponses } from './unread.ts';
 import { WebSocketSession } from './websocket.ts';
 

@@ -1,11 +1,11 @@
 /** A client's subscriptions: from the shared feed for the pod's node, and over the client's own WebSockets for other nodes. */
 import { WebSocket } from 'ws';
+import type { NodeLink } from '../../adapters/geth/forward/nodes.ts';
 import { invalidParams, tooManySubscriptions, upstreamUnavailable } from '../../base/errors.ts';
 import { failure, type RpcCall, type RpcResponse, success } from '../../base/jsonrpc.ts';
 import type { InFlight } from '../../base/limits.ts';
 import type { Charge } from '../../base/memory-pool.ts';
-import { FILTER_LIMITS } from '../../domain/filters/filter.ts';
-import type { NodeLink } from '../../domain/forward/nodes.ts';
+import { FILTER_LIMITS } from '../../features/filters/filter.ts';
 import { type EventFeed, type Interest, interestsOf, type Listener, newSubscriptionId } from './event-feed.ts';
 import { chargePartialMessages } from './partial-messages.ts';
 

@@ -2,10 +2,10 @@
 import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
+import type { NodeLink } from '../../adapters/geth/forward/nodes.ts';
 import type { Identity } from '../../base/identity.ts';
 import type { InFlight } from '../../base/limits.ts';
 import type { MemoryPool } from '../../base/memory-pool.ts';
-import type { NodeLink } from '../../domain/forward/nodes.ts';
 import type { Body, RpcCaller } from './dispatch.ts';
 import type { EventFeed } from './event-feed.ts';
 import { shortageHandler } from './message-shortage.ts';

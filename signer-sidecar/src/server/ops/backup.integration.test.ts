@@ -6,7 +6,7 @@ import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509
 import { pino } from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { StoreUnavailableError } from '../../adapters/store/store.ts';
-import { backupFiles } from '../../domain/backup/sources.ts';
+import { backupFiles } from '../../features/backup/sources.ts';
 import { type DumpSource, OpsServer } from './server.ts';
 
 /** Backs up a signer's database through a real ops server. `dump` stands in for the database. */

@@ -23,10 +23,10 @@ import { type CertificateIdentity, identifyCertificate } from '../../base/certif
 import { databaseUnavailable, RpcError } from '../../base/errors.ts';
 import { ReaderGoneError, STALL_MS, writeStream } from '../../base/streamed-response.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';
-import { type ExportOptions, UnknownCheckpointError } from '../../domain/audit/export.ts';
-import { linesOf } from '../../domain/backup/lines.ts';
-import { LoadRefusal } from '../../domain/backup/store-dump.ts';
-import { type KeyOpening, OPEN_PATH } from '../../domain/unsealing/opening.ts';
+import { type ExportOptions, UnknownCheckpointError } from '../../features/audit/export.ts';
+import { linesOf } from '../../features/backup/lines.ts';
+import { LoadRefusal } from '../../features/backup/store-dump.ts';
+import { type KeyOpening, OPEN_PATH } from '../../features/unsealing/opening.ts';
 import type { EvidenceCollector } from '../evidence/collector.ts';
 import { reach, reachRequest } from '../evidence/reach.ts';
 import { tlsOptions } from '../gateway/gateway.ts';

@@ -1,7 +1,7 @@
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { SeparationObservation, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
-import type { ReplicationWatch } from './replication.ts';
+import type { ReplicationWatch } from '../../features/database/replication.ts';
 
 /** Returns the keys that the token last listed. Empty before the first login. */
 export function reportedKeys(hsm: Pick<HsmClient, 'keys' | 'observedKeys'>): NonNullable<SignerStatus['keys']> {

@@ -1,4 +1,4 @@
-import { signTransaction } from '@quorum-operator/signer-sidecar/domain/accounts/sign.ts';
+import { signTransaction } from '@quorum-operator/signer-sidecar/features/accounts/sign.ts';
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import { getCreateAddress, toBeHex, toQuantity } from 'ethers';

@@ -2,8 +2,8 @@
 import { LEDGER_QUERIES } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import type { Store } from '@quorum-operator/signer-sidecar/adapters/store/store.ts';
-import { queryReport } from '@quorum-operator/signer-sidecar/domain/ledger/queries.ts';
-import { LedgerStore } from '@quorum-operator/signer-sidecar/domain/ledger/store.ts';
+import { queryReport } from '@quorum-operator/signer-sidecar/features/ledger/queries.ts';
+import { LedgerStore } from '@quorum-operator/signer-sidecar/features/ledger/store.ts';
 import { silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
 import { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import type { Figure } from '../figures.ts';

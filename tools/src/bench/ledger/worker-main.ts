@@ -9,13 +9,13 @@ import { createWriteStream } from 'node:fs';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
+import { BlockReader } from '@quorum-operator/signer-sidecar/adapters/geth/block-reader.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
-import { Members } from '@quorum-operator/signer-sidecar/domain/ledger/members.ts';
-import { LedgerMetrics } from '@quorum-operator/signer-sidecar/domain/ledger/metrics.ts';
-import { Observer } from '@quorum-operator/signer-sidecar/domain/ledger/observer.ts';
-import { BlockReader } from '@quorum-operator/signer-sidecar/domain/ledger/reader.ts';
-import { LedgerStore } from '@quorum-operator/signer-sidecar/domain/ledger/store.ts';
+import { Members } from '@quorum-operator/signer-sidecar/features/ledger/members.ts';
+import { LedgerMetrics } from '@quorum-operator/signer-sidecar/features/ledger/metrics.ts';
+import { Observer } from '@quorum-operator/signer-sidecar/features/ledger/observer.ts';
+import { LedgerStore } from '@quorum-operator/signer-sidecar/features/ledger/store.ts';
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
 import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
-import { signTransaction } from '@quorum-operator/signer-sidecar/domain/accounts/sign.ts';
+import { signTransaction } from '@quorum-operator/signer-sidecar/features/accounts/sign.ts';
 import { NetworkHsm } from '@quorum-operator/signer-sidecar/test/network-hsm/network-hsm.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { makeNetworkKeys } from '@quorum-operator/signer-sidecar/test/token/network-fixture.ts';

@@ -9,7 +9,7 @@ import { poll } from '@quorum-operator/common/test/until.ts';
 import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
 import { softHsmConfigFile } from '@quorum-operator/signer-sidecar/adapters/hsm/softhsm.ts';
 import type { HsmClient } from '@quorum-operator/signer-sidecar/adapters/hsm/types.ts';
-import { signTransaction } from '@quorum-operator/signer-sidecar/domain/accounts/sign.ts';
+import { signTransaction } from '@quorum-operator/signer-sidecar/features/accounts/sign.ts';
 import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { pino } from 'pino';
 import { inParallel } from '../parallel.ts';

@@ -1,0 +1,34 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { expect, test } from 'vitest';
+import { upstreamUnavailable } from '../../../base/errors.ts';
+import { Upstream } from '../upstream.ts';
+import { KnownNode } from './nodes.ts';
+
+const node = () => new KnownNode('own', true, new Upstream('http://127.0.0.1:1'), 'ws://127.0.0.1:1');
+
+test('does not retain responses after returning them', async () => {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  const known = node();
+  const responses: WeakRef<object>[] = [];
+  const one = async () => {
+    responses.push(new WeakRef(await known.request(async () => ({ result: '0x1' }))));
+  };
+  for (let time = 0; time < 20; time += 1) await one();
+  await new Promise((resolve) => setTimeout(resolve, 10));
+  collect();
+  expect(responses.filter((response) => response.deref() !== undefined)).toHaveLength(0);
+  await known.upstream.close();
+});
+
+test('rejects all pending requests when the node goes down, but not later requests', async () => {
+  const known = node();
+  const forever = () => new Promise<never>(() => undefined);
+  const waiting = [known.request(forever), known.request(forever)];
+  const down = known.request(() => Promise.reject(upstreamUnavailable(new Error('gone'))));
+  for (const request of [...waiting, down]) await expect(request).rejects.toThrow('node');
+  expect(known.up).toBe(false);
+  expect(await known.request(async () => 1)).toBe(1);
+  await known.upstream.close();
+});

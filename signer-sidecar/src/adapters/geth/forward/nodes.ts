@@ -1,0 +1,320 @@
+/**
+ * The pod's geth, and the organization's other nodes through their gateways. A request goes to the first node in order
+ * that responds, so it survives a node that is down, hangs or lags.
+ */
+
+import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
+import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
+import type { Logger } from 'pino';
+import { WebSocket } from 'ws';
+import { RpcError, upstreamUnavailable } from '../../../base/errors.ts';
+import { InFlightMap } from '../../../base/in-flight-map.ts';
+import { type RpcCall, type RpcResponse, success } from '../../../base/jsonrpc.ts';
+import type { TlsFiles } from '../../../base/tls-files.ts';
+import { MAX_RESPONSE_BYTES } from '../response-budget.ts';
+import { type CallForwarder, type ChainClient, Upstream, type UpstreamResponse, unsure } from '../upstream.ts';
+import { bestHead, type Head, inOrder, isBehind, type NodeView } from './order.ts';
+
+const POLL_MS = 2_000;
+const POLL_TIMEOUT_MS = 3_000;
+/** Missed polls until a node counts as down. A single timeout may be this process's own lack of CPU. */
+const MISSES = 2;
+
+export interface NodesOptions {
+  /** URLs of geth in this pod. Absent if the pod has no node. */
+  own?: { http: string; ws: string } | undefined;
+  ownUpstream?: Upstream | undefined;
+  /** Name of the local node's TesseraNode. */
+  tessera?: string | undefined;
+  /** Returns the node's client certificate for other gateways, and the organization's CA. */
+  tls: () => TlsFiles;
+  log: Logger;
+  pollMs?: number;
+}
+
+export interface NodeLink {
+  /** Whether the link leads to the pod's geth, and not to another gateway. */
+  readonly own: boolean;
+  /** @throws Error if there is no node */
+  connect(): WebSocket;
+}
+
+export class KnownNode implements NodeView {
+  readonly name: string;
+  readonly own: boolean;
+  readonly upstream: Upstream;
+  readonly webSocketUrl: string;
+  /** Name of the node's TesseraNode. */
+  readonly tessera: string | undefined;
+  /** Runs before each request. If it rejects, the request is not sent and the node counts as down. */
+  admit: (() => Promise<void>) | undefined;
+  up = true;
+  head: Head | undefined;
+  /** Error that last marked the node as down. */
+  lastFailure: string | undefined;
+  #misses = 0;
+  /**
+   * One reject callback per pending request, called when the node goes down so that the request can fail over.
+   * One shared promise would retain every response until then.
+   */
+  readonly #waiting = new InFlightMap<number, (error: RpcError) => void>();
+  #lastId = 0;
+
+  constructor(name: string, own: boolean, upstream: Upstream, webSocketUrl: string, tessera?: string) {
+    this.name = name;
+    this.own = own;
+    this.upstream = upstream;
+    this.webSocketUrl = webSocketUrl;
+    this.tessera = tessera;
+  }
+
+  /** Runs a request, and rejects early if the node goes down meanwhile. */
+  async request<Answer>(request: (upstream: Upstream) => Promise<Answer>): Promise<Answer> {
+    const { promise, resolve, reject } = Promise.withResolvers<Answer>();
+    const id = ++this.#lastId;
+    this.#waiting.set(id, reject);
+    try {
+      this.#admitted(request).then(resolve, reject);
+      return await promise;
+    } catch (error) {
+      if (isUnavailable(error)) this.#miss(MISSES, error);
+      throw error;
+    } finally {
+      this.#waiting.delete(id);
+    }
+  }
+
+  #admitted<Answer>(request: (upstream: Upstream) => Promise<Answer>): Promise<Answer> {
+    return this.admit === undefined ? request(this.upstream) : this.admit().then(() => request(this.upstream));
+  }
+
+  async pollHead(): Promise<void> {
+    try {
+      const head = this.#admitted((upstream) => upstream.call('eth_getBlockByNumber', ['latest', false]));
+      const block = await withTimeout(head, POLL_TIMEOUT_MS);
+      const { number, timestamp } = block as { number: string; timestamp: string };
+      this.head = { number: Number(number), time: Number(timestamp) };
+      this.#misses = 0;
+      this.up = true;
+    } catch (error) {
+      this.#miss(isUnavailable(error) ? MISSES : 1, error);
+    }
+  }
+
+  #miss(weight: number, cause: unknown): void {
+    this.#misses += weight;
+    if (this.#misses < MISSES || !this.up) return;
+    this.up = false;
+    this.lastFailure = innermost(cause);
+    const error = upstreamUnavailable(cause);
+    for (const [, giveUp] of this.#waiting) giveUp(error);
+  }
+}
+
+export class Nodes implements ChainClient, CallForwarder {
+  /** The pod's own node. Other gateways are served only from it, which prevents forwarding loops. */
+  readonly own: KnownNode | undefined;
+  readonly #options: NodesOptions;
+  #others: KnownNode[] = [];
+  #timer: NodeJS.Timeout | undefined;
+  #first: string | undefined;
+  #closed = false;
+
+  constructor(options: NodesOptions) {
+    this.#options = options;
+    const { own } = options;
+    if (own === undefined) return;
+    const upstream = options.ownUpstream ?? new Upstream(own.http, { webSocketUrl: own.ws });
+    this.own = new KnownNode('own', true, upstream, own.ws, options.tessera);
+  }
+
+  start(): void {
+    const poll = async () => {
+      await Promise.all(this.all().map((node) => node.pollHead()));
+      this.#logPreferredNode();
+      if (!this.#closed) this.#timer = setTimeout(() => void poll(), this.#options.pollMs ?? POLL_MS).unref();
+    };
+    void poll();
+  }
+
+  /** Replaces the list of the organization's other gateways. Unchanged entries keep their connections. */
+  setOthers(gateways: readonly OtherGateway[]): void {
+    const same = (node: KnownNode, { name, url, tessera }: OtherGateway) =>
+      node.name === name && node.webSocketUrl === webSocketUrl(url) && node.tessera === tessera;
+    const kept = this.#others.filter((node) => gateways.some((gateway) => same(node, gateway)));
+    const gone = this.#others.filter((node) => !kept.includes(node));
+    const fresh = gateways
+      .filter((gateway) => !kept.some((node) => same(node, gateway)))
+      .map((gateway) => this.#open(gateway));
+    this.#others = [...kept, ...fresh].sort((a, b) => (a.name < b.name ? -1 : 1));
+    for (const node of gone) void node.upstream.close();
+  }
+
+  #open({ name, url, tessera }: OtherGateway): KnownNode {
+    const tls = () => {
+      const { organizationCa, cert, key } = this.#options.tls();
+      return { ca: organizationCa, cert, key };
+    };
+    return new KnownNode(name, false, new Upstream(url, { tls, connections: 16 }), webSocketUrl(url), tessera);
+  }
+
+  all(): KnownNode[] {
+    return this.own === undefined ? this.#others : [this.own, ...this.#others];
+  }
+
+  #inOrder(): KnownNode[] {
+    return inOrder(this.all(), this.#options.tessera);
+  }
+
+  first(): KnownNode | undefined {
+    return this.#inOrder()[0];
+  }
+
+  ownLags(): boolean {
+    const best = bestHead(this.all());
+    if (this.own === undefined || best === undefined) return false;
+    return !this.own.up || (this.own.head !== undefined && isBehind(this.own.head, best));
+  }
+
+  /** @throws RpcError with the node's error, or `node_unavailable` if none responds */
+  async #requestInOrder<Answer>(
+    request: (upstream: Upstream, isFirst: boolean) => Promise<Answer>,
+    nodes = this.#inOrder(),
+  ): Promise<Answer> {
+    let last: unknown;
+    for (const [index, node] of nodes.entries()) {
+      try {
+        return await node.request((upstream) => request(upstream, index === 0));
+      } catch (error) {
+        if (!isUnavailable(error)) throw error;
+        last = error;
+      }
+    }
+    throw last ?? upstreamUnavailable(new Error('no node is available'));
+  }
+
+  call(method: string, params: unknown[]): Promise<unknown> {
+    return this.#requestInOrder((upstream) => upstream.call(method, params));
+  }
+
+  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
+    return this.#requestInOrder(async (upstream, isFirst) => {
+      const responses = await upstream.batch(calls);
+      return isFirst ? responses : responses.map(unsure);
+    });
+  }
+
+  pass(call: RpcCall): Promise<string> {
+    return this.#requestInOrder(async (upstream, isFirst) => {
+      const text = await upstream.pass(call);
+      if (isFirst || call.method !== SEND) return text;
+      return JSON.stringify(await resolveResend(upstream, call, JSON.parse(text) as RpcResponse));
+    });
+  }
+
+  passBatch(calls: RpcCall[]): Promise<RpcResponse[]> {
+    return this.#requestInOrder(async (upstream, isFirst) => {
+      const responses = await upstream.passBatch(calls);
+      return isFirst
+        ? responses
+        : Promise.all(responses.map((response, at) => resolveResend(upstream, calls[at]!, response)));
+    });
+  }
+
+  /** Runs several calls against a single node. If that node fails, all of them are repeated on the next one. */
+  atOneNode<Answer>(request: (node: CallForwarder) => Promise<Answer>): Promise<Answer> {
+    return this.#requestInOrder(request);
+  }
+
+  pinned(): ChainClient {
+    const first = this.#inOrder().slice(0, 1);
+    return {
+      call: (method, params) => this.#requestInOrder((upstream) => upstream.call(method, params), first),
+      batch: (calls) => this.#requestInOrder((upstream) => upstream.batch(calls), first),
+      blockReceipts: (hash) =>
+        this.#requestInOrder((upstream) => upstream.blockReceipts(hash), first).catch(() => undefined),
+    };
+  }
+
+  /** Returns a client for the local node only, to serve the organization's other gateways. */
+  ownOnly(): CallForwarder {
+    const own = this.own === undefined ? [] : [this.own];
+    return {
+      pass: (call) => this.#requestInOrder((upstream) => upstream.pass(call), own),
+      passBatch: (calls) => this.#requestInOrder((upstream) => upstream.passBatch(calls), own),
+    };
+  }
+
+  /** Returns the node for subscriptions that need no private state. */
+  firstLink(ownOnly: boolean): NodeLink {
+    return this.linkTo(ownOnly ? this.own : this.first());
+  }
+
+  linkTo(node: KnownNode | undefined): NodeLink {
+    return { own: node?.own === true, connect: () => this.#connect(node) };
+  }
+
+  #connect(node: KnownNode | undefined): WebSocket {
+    if (node === undefined) throw new Error('no node is available');
+    const { organizationCa: ca, cert, key } = this.#options.tls();
+    const options = { perMessageDeflate: false, handshakeTimeout: 5_000, maxPayload: MAX_RESPONSE_BYTES };
+    return new WebSocket(node.webSocketUrl, node.own ? options : { ...options, ca, cert, key });
+  }
+
+  #logPreferredNode(): void {
+    const [first] = this.#inOrder();
+    if (first?.name === this.#first) return;
+    const { log } = this.#options;
+    const fields = {
+      from: this.#first,
+      to: first?.name,
+      nodes: this.all().map(({ name, up, head, lastFailure }) => ({ name, up, head, lastFailure })),
+    };
+    if (this.#first !== undefined) log.warn(fields, 'the preferred node changed');
+    this.#first = first?.name;
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    clearTimeout(this.#timer);
+    await Promise.all(this.all().map(({ upstream }) => upstream.close()));
+  }
+}
+
+const SEND = 'eth_sendRawTransaction';
+
+/**
+ * Handles the refusal of a resent transaction. The first node may have accepted it before failing, so that this node
+ * reports "nonce too low". A user who then signs again pays twice, so return the hash if it is known.
+ */
+async function resolveResend(
+  upstream: Upstream,
+  { id, method, params }: RpcCall,
+  response: RpcResponse,
+): Promise<RpcResponse> {
+  if (method !== SEND || !('error' in response)) return response;
+  const hash = await hashIfKnown(upstream, (params as unknown[])[0]);
+  return hash === undefined ? response : success(id, hash);
+}
+
+/** @returns the hash of a signed transaction if the node has it in a block or its pool, otherwise undefined */
+export async function hashIfKnown(upstream: ChainClient, raw: unknown): Promise<string | undefined> {
+  if (typeof raw !== 'string') return undefined;
+  const hash = `0x${Buffer.from(keccak256(Buffer.from(raw.slice(2), 'hex'))).toString('hex')}`;
+  return (await upstream.call('eth_getTransactionByHash', [hash])) === null ? undefined : hash;
+}
+
+/** Whether the node failed to respond. An error response from the node does not count. */
+export function isUnavailable(error: unknown): boolean {
+  return error instanceof RpcError && error.data.reason === 'node_unavailable';
+}
+
+function innermost(error: unknown): string {
+  const { cause, message } = error as Error;
+  return cause === undefined ? message : innermost(cause);
+}
+
+function webSocketUrl(url: string): string {
+  return url.replace(/^http/, 'ws');
+}

@@ -1,0 +1,56 @@
+import { z } from 'zod';
+import { ADMIN_SCOPE } from '../features/users/route-shared.ts';
+import type { Caller } from './caller.ts';
+import { databaseError, invalidParams, type RpcError } from './errors.ts';
+
+const DEFAULT_PAGE = 50;
+const MAX_PAGE = 200;
+
+/** The route guard removes the scope from a caller who is not an active administrator. */
+export const isAdministrator = ({ identity }: Caller): boolean => identity.scopes.has(ADMIN_SCOPE);
+
+export const reasonBody = z
+  .strictObject({
+    reason: z
+      .string()
+      .min(1)
+      .max(500)
+      .refine((text) => !/[\p{Cc}\p{Cs}]/u.test(text), 'must not contain control characters')
+      .optional()
+      .meta({ description: 'A note for the audit log.' }),
+  })
+  .prefault({});
+
+export function pageQuery(items: string) {
+  return {
+    limit: z.coerce
+      .number()
+      .int()
+      .min(1)
+      .max(MAX_PAGE)
+      .default(DEFAULT_PAGE)
+      .meta({ description: `The maximum number of ${items} to return.` }),
+    before: z
+      .uuid()
+      .optional()
+      .meta({
+        description: `Return only ${items} older than the one with this id. Use \`next\` from the previous page.`,
+      }),
+  };
+}
+
+export const unknownCursor = (): RpcError =>
+  invalidParams('before: is not an id of this list', { field: 'before', action: 'Use `next` from the previous page.' });
+
+/** @param items read with a limit that is one higher, to show whether more follow */
+export function nextPage(items: readonly { id: string }[], limit: number): string | undefined {
+  return items.length > limit ? items[limit - 1]!.id : undefined;
+}
+
+export async function withDatabaseErrors<T>(work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    throw databaseError(error);
+  }
+}

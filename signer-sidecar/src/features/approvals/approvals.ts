@@ -1,0 +1,192 @@
+/** Approves, rejects and withdraws transfers that wait for approval. See docs/adr/0045-token-rules-and-approvals.md. */
+
+import type { ApprovalAction, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Caller } from '../../base/caller.ts';
+import {
+  approvalClosed,
+  approvalRequired,
+  notApprover,
+  notRequester,
+  ownRequest,
+  RpcError,
+  requesterDisabled,
+} from '../../base/errors.ts';
+import { auditedChange } from '../audit/audited-change.ts';
+import type { LockedAccount } from '../nonces/locked.ts';
+import type { StoredTransaction } from '../nonces/nonces.ts';
+import { checkTransfer } from '../payments/check.ts';
+import { withPayingKey } from '../payments/paying-key.ts';
+import { awaitTransfer } from '../payments/response.ts';
+import type { Authorizer } from '../policies/authorizer.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { sendRequest } from '../sending/send.ts';
+import { authenticate } from '../signing/authorization.ts';
+import { requestOf, type Transfer, transferIntent } from '../transfers/request.ts';
+import { nextStepOf } from './progress.ts';
+import { approvalEntry, approvalRuleOf, participantOf } from './request.ts';
+import { type Approval, approvalById, closeApproval, lockApproval, putVote, setRequirement } from './rows.ts';
+import {
+  type CurrentApproval,
+  countedVotes,
+  findApproval,
+  hasAnyRole,
+  isFullyApproved,
+  isSameUser,
+  requestedTransfer,
+} from './state.ts';
+import { type ApprovalResponse, approvalResponse } from './views.ts';
+
+/**
+ * Records the caller's approval, and signs with the caller's session once there are enough. If signing is refused, the
+ * approval stays recorded, and repeating the call tries again.
+ */
+export async function approve(
+  context: SignerContext,
+  id: string,
+  caller: Caller,
+  wait: number,
+): Promise<ApprovalResponse> {
+  const options = { wait, stopWaiting: caller.stopWaiting };
+  const approval = await vote(context, await findApproval(context, id), caller);
+  if (approval.state !== 'pending' || !isFullyApproved(approval)) {
+    return approvalResponse(context, approval, options);
+  }
+  try {
+    const { transfer, stored } = await sign(context, approval, caller);
+    return await awaitTransfer(context, transfer, stored, { ...options, approvalId: id });
+  } catch (error) {
+    if (!(error instanceof RpcError)) throw error;
+    const rule = approvalRuleOf(error);
+    if (rule !== undefined) await auditedChange(context, (queries) => setRequirement(queries, id, rule));
+    const latest = await findApproval(context, id);
+    if (rule === undefined && latest.state === 'pending') throw withNextStep(error, latest);
+    // Another approver's request may have signed it meanwhile, and so have spent the funds or the limit.
+    if (rule === undefined && (latest.state !== 'signed' || 'transaction' in error.data)) throw error;
+    return approvalResponse(context, latest, options);
+  }
+}
+
+/** A refusal's own advice is for the sender of a new transfer. */
+function withNextStep(error: RpcError, approval: CurrentApproval): RpcError {
+  const { code, message, data, httpStatus } = error;
+  if (httpStatus !== 403 && httpStatus !== 422) return error;
+  const action = `Your approval is recorded. ${nextStepOf(approval, error)}`;
+  return new RpcError(code, message, { ...data, action }, { httpStatus });
+}
+
+async function vote(context: SignerContext, found: CurrentApproval, caller: Caller): Promise<Approval> {
+  const { id, required } = found;
+  const transfer = requestedTransfer(context, found);
+  const voter = participantOf(caller);
+  await refuseIf(context, 'approve', found, caller, approverProblem(found, caller));
+  context.assertUsable();
+  const rules = await authenticate(context, caller, transfer.account, transferIntent(transfer));
+  const rechecks = await Promise.all(context.authorizers.map((authorizer) => authorizer.recheckOf?.(caller)));
+  return auditedChange(context, async (queries, record) => {
+    // A vote with a session that was just revoked would outlast the revocation.
+    for (const recheck of rechecks) await recheck?.(queries);
+    const locked = await lockApproval(queries, id);
+    if (locked.state !== 'pending') return locked;
+    await setRequirement(queries, id, required);
+    if (!countedVotes({ ...locked, required }).some((earlier) => isSameUser(earlier, voter))) {
+      await putVote(queries, context.organization, id, voter);
+      await record(
+        approvalEntry(context, 'approve', found, transfer.account, caller, verdictOf(context, 'allowed', rules)),
+      );
+    }
+    return (await approvalById(queries, id))!;
+  });
+}
+
+/** The requester's policies and limits apply, and the approver's session signs. */
+function sign(
+  context: SignerContext,
+  approval: Approval,
+  approver: Caller,
+): Promise<{ transfer: Transfer; stored: StoredTransaction }> {
+  const { id, requester, required } = approval;
+  const approvers = countedVotes(approval);
+  const authorizers = context.authorizers.map(
+    (authorizer): Authorizer => ({ authorize: (_, ...request) => authorizer.authorize(approver, ...request) }),
+  );
+  const { kind, scopes, expiresAt } = approver.identity;
+  const caller: Caller = {
+    identity: { kind, scopes, expiresAt, ...requester },
+    rules: [...approver.rules, `approval ${id}`],
+    // Makes concurrent and repeated attempts one transaction. A client's key cannot contain a space.
+    idempotencyKey: `approval ${id}`,
+    stopWaiting: approver.stopWaiting,
+  };
+  const whileLocked = async ({ queries }: LockedAccount): Promise<void> => {
+    const locked = await lockApproval(queries, id);
+    if (locked.state !== 'pending') throw approvalClosed(id, locked.state);
+    if (!locked.requesterEnabled) throw requesterDisabled();
+    const counted = countedVotes(locked);
+    if (approvers.every((one) => counted.some((other) => isSameUser(one, other)))) return;
+    throw approvalRequired({ ...required, expiresAfterMinutes: 0 });
+  };
+  return withPayingKey(context, requestedTransfer(context, approval), caller, async (transfer) => {
+    const stored = await sendRequest({ ...context, authorizers }, requestOf(transfer), transfer.account, caller, {
+      intent: { ...transferIntent(transfer), approval: { id, approvers } },
+      checkFunds: true,
+      before: () => checkTransfer(context, transfer),
+      whileLocked,
+    });
+    return { transfer, stored };
+  });
+}
+
+/** Rejects or withdraws a pending request. Repeating the call changes nothing. */
+export async function close(
+  context: SignerContext,
+  action: 'reject' | 'withdraw',
+  id: string,
+  caller: Caller,
+  { isAdministrator, reason }: { isAdministrator: boolean; reason: string | undefined },
+): Promise<CurrentApproval> {
+  const found = await findApproval(context, id);
+  const { account } = requestedTransfer(context, found);
+  const isRequester = isSameUser(found.requester, caller.identity);
+  const withdrawProblem = isRequester ? undefined : notRequester();
+  const rejectProblem = isAdministrator ? undefined : approverProblem(found, caller);
+  await refuseIf(context, action, found, caller, action === 'withdraw' ? withdrawProblem : rejectProblem);
+  const state = action === 'withdraw' ? 'withdrawn' : 'rejected';
+  const closed = await auditedChange(context, async (queries, record) => {
+    const locked = await lockApproval(queries, id);
+    if (locked.state === state) return locked;
+    if (locked.state !== 'pending') throw approvalClosed(id, locked.state);
+    await setRequirement(queries, id, found.required);
+    await closeApproval(queries, id, state, caller.identity, reason);
+    await record(
+      approvalEntry(context, action, found, account, caller, verdictOf(context, 'allowed', caller.rules), reason),
+    );
+    return (await approvalById(queries, id))!;
+  });
+  return { ...closed, approverRoles: found.approverRoles };
+}
+
+function approverProblem(approval: CurrentApproval, caller: Caller): RpcError | undefined {
+  const { state, requester, approverRoles } = approval;
+  if (isSameUser(requester, caller.identity)) return ownRequest();
+  // Repeating an approval must return its payment, also after a policy change.
+  if (state === 'signed' && countedVotes(approval).some((vote) => isSameUser(vote, caller.identity))) return undefined;
+  return hasAnyRole(participantOf(caller), approverRoles) ? undefined : notApprover(approverRoles);
+}
+
+async function refuseIf(
+  context: SignerContext,
+  action: ApprovalAction,
+  approval: Approval,
+  caller: Caller,
+  problem: RpcError | undefined,
+): Promise<void> {
+  if (problem === undefined) return;
+  const verdict = verdictOf(context, 'refused', [...caller.rules, problem.data.reason]);
+  const { account } = requestedTransfer(context, approval);
+  await context.refusals.write(approvalEntry(context, action, approval, account, caller, verdict));
+  throw problem;
+}
+
+function verdictOf({ policies }: SignerContext, result: Verdict['result'], rules: readonly string[]): Verdict {
+  return { policyVersion: policies?.engine.snapshot()?.hash, result, rules: [...rules] };
+}

@@ -1,0 +1,90 @@
+/** Explains what a pending request waits for. Nothing is stored, because limits, funds and freezes change at any time. */
+import { z } from 'zod';
+import { databaseError, type RpcError, requesterDisabled } from '../../base/errors.ts';
+import { unlockedAccount } from '../balances/remaining-limits.ts';
+import { simulateTransfer } from '../payments/check.ts';
+import { payingKey } from '../payments/paying-key.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { type CurrentApproval, countedVotes, isFullyApproved, requestedTransfer } from './state.ts';
+
+export const progressSchema = z.strictObject({
+  blocked: z
+    .strictObject({
+      reason: z.string(),
+      message: z.string(),
+      policy: z.string().optional(),
+      rule: z.string().optional(),
+    })
+    .optional()
+    .meta({
+      description:
+        'The error that signing a pending request would get now. A list checks funds only for requests that have all their approvals.',
+    }),
+  nextStep: z.string().optional().meta({ description: 'What must happen for a pending request to be signed.' }),
+});
+type Progress = z.output<typeof progressSchema>;
+
+/**
+ * Returns the error that signing would get now, if the request had its approvals.
+ * @param simulate also runs the checks that need a node
+ */
+export async function obstacleOf(
+  context: SignerContext,
+  approval: CurrentApproval,
+  simulate: boolean,
+): Promise<RpcError | undefined> {
+  if (approval.state !== 'pending') return undefined;
+  if (!approval.requesterEnabled) return requesterDisabled();
+  if (approval.refusal !== undefined) return approval.refusal;
+  try {
+    await context.freezes.check(requestedTransfer(context, approval).account);
+    if (simulate) await simulateSigning(context, approval);
+    return undefined;
+  } catch (error) {
+    return databaseError(error);
+  }
+}
+
+async function simulateSigning(context: SignerContext, approval: CurrentApproval): Promise<void> {
+  const { chain, policies } = context;
+  const transfer = requestedTransfer(context, approval);
+  // A read must not wait for a block.
+  const account = await payingKey(context, transfer, AbortSignal.abort());
+  const priced = await simulateTransfer(context, { ...transfer, account });
+  const intent = { ...priced, approval: { id: approval.id, approvers: countedVotes(approval) } };
+  const unlocked = unlockedAccount(context, account);
+  await unlocked.checkReference(intent);
+  if (!intent.cost) return;
+  await unlocked.funds.check(chain, { native: intent.cost });
+  await policies?.choose(unlocked, { identity: approval.requester }, account, intent);
+}
+
+export function progressOf(approval: CurrentApproval, obstacle: RpcError | undefined): Progress {
+  if (approval.state !== 'pending') return {};
+  const nextStep = nextStepOf(approval, obstacle);
+  if (obstacle === undefined) return { nextStep };
+  const { reason, policy, rule } = obstacle.data as { reason: string; policy?: string; rule?: string };
+  return { blocked: { reason, message: obstacle.message, policy, rule }, nextStep };
+}
+
+export function nextStepOf(approval: CurrentApproval, obstacle: RpcError | undefined): string {
+  const { required, expiresAt } = approval;
+  if (obstacle?.data.reason === 'requester_disabled') return obstacle.data.action;
+  if (obstacle?.data.reason === 'reference_conflict') return 'Check the other payment, and reject this request.';
+  const missing = required.count - countedVotes(approval).length;
+  const role = `with the role ${required.roles.join(' or ')}`;
+  const approve = isFullyApproved(approval)
+    ? `To sign the request, a user ${role} must approve it again before ${expiresAt}.`
+    : `${missing} more ${missing === 1 ? 'user' : 'users'} ${role} must approve the request before ${expiresAt}.`;
+  return obstacle === undefined ? approve : `${remedyOf(obstacle)} ${approve}`;
+}
+
+/** Replaces the advice to change the transfer, because a request cannot be edited. */
+function remedyOf({ data: { reason, rule, policy, action } }: RpcError): string {
+  if (reason === 'insufficient_funds') return 'Fund the account.';
+  if (reason === 'would_revert') return "Ask the token's issuer why the token refuses the transfer.";
+  if (reason !== 'policy_refused' || policy === undefined) return action;
+  const change = `an administrator of this signer to change policy ${policy}.`;
+  if (rule === 'hours') return `Wait for the policy's hours, or ask ${change}`;
+  return String(rule).endsWith('Day') ? `Wait until the next day, or ask ${change}` : `Ask ${change}`;
+}

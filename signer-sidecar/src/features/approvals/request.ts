@@ -1,0 +1,109 @@
+import { randomUUID } from 'node:crypto';
+import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
+import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import type { ApprovalAction, AuditEntry, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Caller } from '../../base/caller.ts';
+import { type ApprovalRule, idempotencyConflict, RpcError, tooManyApprovals } from '../../base/errors.ts';
+import type { Account } from '../accounts/accounts.ts';
+import { lockedChange } from '../audit/audited-change.ts';
+import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
+import { simulateTransfer } from '../payments/check.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { auditingRefusals, authenticate } from '../signing/authorization.ts';
+import { isKeyInUse } from '../transactions/idempotency.ts';
+import { type Transfer, transferIntent } from '../transfers/request.ts';
+import {
+  type Approval,
+  approvalById,
+  approvalOfKey,
+  countPending,
+  insertApproval,
+  type NewApproval,
+  type Participant,
+} from './rows.ts';
+
+const MAX_PENDING_PER_USER = 1_000;
+
+export function approvalRuleOf(error: unknown): ApprovalRule | undefined {
+  return error instanceof RpcError && error.data.reason === 'approval_required'
+    ? (error.data.approval as ApprovalRule)
+    : undefined;
+}
+
+export function participantOf({ identity: { issuer, subject, roles = [] } }: Caller): Participant {
+  return { issuer, subject, roles };
+}
+
+/**
+ * Stores a transfer that needs approval, if it could be signed now. It takes no nonce, and reserves no funds and no part
+ * of a daily limit.
+ * @throws RpcError with nothing stored
+ */
+export function requestApproval(
+  context: SignerContext,
+  transfer: Transfer,
+  caller: Caller,
+  rule: ApprovalRule,
+): Promise<Approval> {
+  const { account, ...fields } = transfer;
+  const { identity, idempotencyKey } = caller;
+  return auditingRefusals(context, caller, account, transferIntent(transfer), async () => {
+    const rules = await authenticate(context, caller, account, transferIntent(transfer));
+    await context.freezes.check(account);
+    const intent = await simulateTransfer(context, transfer);
+    return lockedChange(context, account, async (locked, record) => {
+      const { queries } = locked;
+      if (idempotencyKey !== undefined) {
+        const concurrent = await approvalOfKey(queries, identity, idempotencyKey);
+        if (concurrent !== undefined) return sameTransfer(context, concurrent, transfer);
+        if (await isKeyInUse(queries, identity, idempotencyKey)) throw idempotencyConflict();
+      }
+      await locked.checkReference(intent);
+      await locked.funds.check(context.chain, { native: intent.cost });
+      const granted = await context.policies!.choose(locked, caller, account, intent);
+      if ((await countPending(queries, identity)) >= MAX_PENDING_PER_USER) throw tooManyApprovals(MAX_PENDING_PER_USER);
+      const { expiresAfterMinutes, ...required } = granted.approval ?? rule;
+      const parties = { address: account.address, token: transfer.token!, requester: participantOf(caller) };
+      const approval = { ...fields, ...parties, id: randomUUID(), required };
+      await insertApproval(queries, context.organization, { ...approval, idempotencyKey, expiresAfterMinutes });
+      const { policyVersion } = granted;
+      const verdict: Verdict = { policyVersion, result: 'allowed', rules: [...rules, granted.rule] };
+      await record(approvalEntry(context, 'request', approval, account, caller, verdict));
+      return (await approvalById(queries, approval.id))!;
+    });
+  });
+}
+
+/** Returns the approval request of a repeated transfer. Throws RpcError if their key is all that they share. */
+export function sameTransfer({ accounts }: SignerContext, approval: Approval, transfer: Transfer): Approval {
+  const text = ({ operation, token, recipient, amount, reference, privacy }: Omit<Transfer, 'account'>): string =>
+    canonicalJson({ operation, token, recipient, amount: String(amount), reference, privacy });
+  const isSameAccount = accounts.lineage(transfer.account).some(({ address }) => address === approval.address);
+  if (!isSameAccount || text(approval) !== text(transfer)) throw idempotencyConflict();
+  return approval;
+}
+
+export function approvalEntry(
+  { units }: SignerContext,
+  action: ApprovalAction,
+  { id, operation, token, recipient, amount, reference, privacy, requester: { issuer, subject } }: NewApproval,
+  account: Account,
+  { identity }: Caller,
+  verdict: Verdict,
+  reason?: string,
+): AuditEntry {
+  const method = action === 'request' ? 'POST /v1/transfers' : `POST /v1/approvals/{id}/${action}`;
+  const amountText = formatAmount(amount, units.known(token));
+  const payment = {
+    amountText,
+    token,
+    recipient,
+    amount: String(amount),
+    reference,
+    approvalId: id,
+    operation,
+    ...privacy,
+  };
+  const purpose = { kind: 'approval' as const, action, payment, requester: { issuer, subject }, reason };
+  return auditEntry({ who: identity, method, verdict }, account, NO_DIGEST, purpose);
+}

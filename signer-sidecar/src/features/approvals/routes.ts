@@ -1,0 +1,139 @@
+import { z } from 'zod';
+import { noSuchApproval } from '../../base/errors.ts';
+import { parseQuery } from '../../base/rest-input.ts';
+import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
+import {
+  isAdministrator,
+  nextPage,
+  pageQuery,
+  reasonBody,
+  unknownCursor,
+  withDatabaseErrors,
+} from '../../base/rest-shared.ts';
+import { mayLearnState, mayNotListAll, readsAllPayments, restrictedSchema, wantsAll } from '../payments/access.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { waitSeconds } from '../transfers/request.ts';
+import { transferResponses, transferResult } from '../transfers/routes.ts';
+import { PAYMENTS_SCOPE } from '../users/route-shared.ts';
+import { approve, close } from './approvals.ts';
+import { participantOf } from './request.ts';
+import { APPROVAL_STATES, approvalById } from './rows.ts';
+import { findApproval, mayView, visibleApprovals } from './state.ts';
+import { approvalSchema, approvalView, approvalViews } from './views.ts';
+
+const READ_SCOPE = 'rpc://eth_getTransactionByHash';
+const WRITE_SCOPE = 'rpc://eth_sendTransaction';
+
+const params = z.object({ id: z.uuid().meta({ description: 'The id of the approval request.' }) });
+const listQuery = z.strictObject({
+  state: z.enum(APPROVAL_STATES).optional().meta({ description: 'Return only requests in this state.' }),
+  ...pageQuery('requests'),
+  all: z
+    .enum(['true', 'false'])
+    .default('false')
+    .meta({ description: `Return all requests. Needs an administrator or the scope ${PAYMENTS_SCOPE}.` }),
+});
+const approveBody = z.strictObject({ wait: waitSeconds }).prefault({});
+
+function idOf(request: RestRequest): string {
+  const parsed = params.safeParse(request.params);
+  if (!parsed.success) throw noSuchApproval();
+  return parsed.data.id.toLowerCase();
+}
+
+export function approvalRoutes(context: SignerContext): RestRoute[] {
+  return [
+    route({
+      method: 'GET',
+      path: '/v1/approvals',
+      scope: READ_SCOPE,
+      readerScope: PAYMENTS_SCOPE,
+      enrolledOnly: true,
+      summary: 'Lists the approval requests that the caller made or may approve, newest first.',
+      query: listQuery,
+      responses: {
+        200: {
+          description: 'One page of requests.',
+          body: z.strictObject({ approvals: z.array(approvalSchema), next: z.uuid().optional() }),
+        },
+      },
+      async handle({ query, caller }) {
+        const { state, limit, before, all } = parseQuery(listQuery, query);
+        const isAll = wantsAll(caller, all);
+        if (isAll && !readsAllPayments(caller)) throw mayNotListAll();
+        const addresses = context.accounts.known().map(({ address }) => address);
+        const page = { addresses, viewer: isAll ? undefined : participantOf(caller), state, before, limit: limit + 1 };
+        if (before !== undefined && !(await withDatabaseErrors(() => approvalById(context.store, before))))
+          throw unknownCursor();
+        const approvals = await withDatabaseErrors(() => visibleApprovals(context, page));
+        return {
+          status: 200,
+          body: {
+            approvals: await approvalViews(context, approvals.slice(0, limit)),
+            next: nextPage(approvals, limit),
+          },
+        };
+      },
+    }),
+    route({
+      method: 'GET',
+      path: '/v1/approvals/{id}',
+      scope: READ_SCOPE,
+      readerScope: PAYMENTS_SCOPE,
+      enrolledOnly: true,
+      summary: 'Returns an approval request to its requester, an approver or an administrator.',
+      params,
+      responses: {
+        200: {
+          description: 'The request, or only its state for another user of the account.',
+          body: z.union([approvalSchema, restrictedSchema]),
+        },
+      },
+      async handle(request) {
+        const approval = await findApproval(context, idOf(request));
+        const { caller } = request;
+        if (readsAllPayments(caller) || mayView(approval, participantOf(caller))) {
+          return { status: 200, body: await approvalView(context, approval) };
+        }
+        if (!mayLearnState(context, caller, approval)) throw noSuchApproval();
+        const { id, state, transaction } = approval;
+        return { status: 200, body: { id, state, transactionId: transaction?.id, restricted: true } };
+      },
+    }),
+    route<z.output<typeof approveBody>>({
+      method: 'POST',
+      path: '/v1/approvals/{id}/approve',
+      scope: WRITE_SCOPE,
+      enrolledOnly: true,
+      summary: "Approves another user's transfer. The last approval signs and sends it.",
+      note: "Also requires the user's session or password. If signing is refused, the approval stays recorded; repeat the request to try again.",
+      credentials: ['session', 'password'],
+      params,
+      body: approveBody,
+      responses: transferResponses,
+      handle: async (request) =>
+        transferResult(context, await approve(context, idOf(request), request.caller, request.body.wait)),
+    }),
+    closeRoute(context, 'reject', 'Rejects a pending request, as an approver or an administrator.'),
+    closeRoute(context, 'withdraw', "Withdraws the caller's pending request."),
+  ];
+}
+
+function closeRoute(context: SignerContext, action: 'reject' | 'withdraw', summary: string): RestRoute {
+  return route<z.output<typeof reasonBody>>({
+    method: 'POST',
+    path: `/v1/approvals/{id}/${action}`,
+    scope: WRITE_SCOPE,
+    enrolledOnly: true,
+    summary,
+    params,
+    body: reasonBody,
+    responses: { 200: { description: 'The closed request.', body: approvalSchema } },
+    async handle(request) {
+      const { caller, body } = request;
+      const options = { isAdministrator: isAdministrator(caller), reason: body.reason };
+      const closed = await close(context, action, idOf(request), caller, options);
+      return { status: 200, body: await approvalView(context, closed) };
+    },
+  });
+}

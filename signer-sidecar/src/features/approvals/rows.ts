@@ -1,0 +1,279 @@
+import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
+import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import type { PrivateArgs, PrivateSend } from '../../base/private-args.ts';
+import { readPrivateSend } from '../transactions/rows.ts';
+
+export const APPROVAL_STATES = ['pending', 'signed', 'rejected', 'withdrawn', 'expired'] as const;
+export type ApprovalState = (typeof APPROVAL_STATES)[number];
+
+/** A user, with the roles that their token had when they acted. */
+export interface Participant extends AuditActor {
+  readonly roles: readonly string[];
+}
+
+export interface Requirement {
+  readonly policy: string;
+  readonly count: number;
+  readonly roles: readonly string[];
+}
+
+export interface NewApproval {
+  readonly id: string;
+  /** The paying account. */
+  readonly address: string;
+  readonly token: string;
+  readonly operation?: 'mint' | undefined;
+  readonly recipient: string;
+  readonly amount: bigint;
+  readonly reference: string | undefined;
+  readonly privacy: PrivateArgs | undefined;
+  readonly requester: Participant;
+  readonly required: Requirement;
+}
+
+export interface Approval extends NewApproval {
+  readonly state: ApprovalState;
+  /** False if the requester has been disabled or deleted. */
+  readonly requesterEnabled: boolean;
+  /** RFC 3339, like the other times. */
+  readonly requestedAt: string;
+  readonly expiresAt: string;
+  /** Oldest first. A vote is not `valid` if its user's state or password changed while the request was pending. */
+  readonly votes: readonly (Participant & { readonly at: string; readonly valid: boolean })[];
+  /** Set for `signed`. */
+  readonly transaction: { id: string; hash: string; privateSend: PrivateSend | undefined } | undefined;
+  /** The token's unit when the request was signed. */
+  readonly unit?: Unit | undefined;
+  readonly closedBy: AuditActor | undefined;
+  readonly reason: string | undefined;
+}
+
+/**
+ * SQL: transaction `t` is in a block or may get there. A node may still have an abandoned transaction until a block
+ * decides its nonce, unless the next transaction takes that nonce.
+ * @param nonce SQL for the next transaction's nonce. Null stands for the account's next nonce.
+ */
+export const mayBeMined = (nonce = 'NULL'): string => `(t.status IN ('signed', 'sent', 'mined') OR (
+  t.status = 'failed' AND t.followed AND t.created_at > now() - interval '7 days'
+  AND t.nonce < coalesce(${nonce}, (SELECT next FROM nonces n WHERE n.address = t.address))
+  AND NOT EXISTS (SELECT 1 FROM transactions m WHERE m.address = t.address AND m.nonce = t.nonce AND m.status = 'mined')))`;
+
+const SIGNED = `FROM payments p JOIN transactions t ON t.id = p.transaction_id WHERE p.approval_id = a.id AND ${mayBeMined()}`;
+
+/** SQL for approval request `a`. */
+export const IS_SIGNED: string = `EXISTS (SELECT 1 ${SIGNED})`;
+export const IS_PENDING: string = `(a.closed IS NULL AND a.expires_at > clock_timestamp() AND NOT ${IS_SIGNED})`;
+
+const isEnabled = (userId: string): string =>
+  `(${userId} IS NULL OR EXISTS (SELECT 1 FROM users u WHERE u.id = ${userId} AND u.state <> 'disabled'))`;
+
+/**
+ * The prefix of a mint's `approvals.token`. An older gateway would ignore a new column and sign the request as a transfer.
+ * It cannot build a transaction for a token that is not an address.
+ */
+const MINT = 'mint:';
+
+const USER_ID = '(SELECT id FROM users WHERE organization = $1 AND issuer = $2 AND subject = $3)';
+
+/** SQL for vote `v`. The payment of a signed request names the votes that counted. */
+const IS_VALID_VOTE = `CASE
+  WHEN signed.id IS NOT NULL THEN signed.approvers @> jsonb_build_array(jsonb_build_object('issuer', v.issuer, 'subject', v.subject))
+  WHEN a.closed IS NULL AND a.expires_at > now() THEN ${isEnabled('v.user_id')}
+  ELSE v.user_id IS DISTINCT FROM '${REVOKED_VOTE}' END`;
+
+const SELECT = `SELECT * FROM (
+  SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.private_args AS private_send,
+    coalesce(signed.address, a.address) AS payer, signed.unit, ${isEnabled('a.user_id')} AS enabled,
+    CASE WHEN signed.id IS NOT NULL THEN 'signed' WHEN a.closed IS NOT NULL THEN a.closed
+      WHEN a.expires_at <= clock_timestamp() THEN 'expired' ELSE 'pending' END AS state,
+    (SELECT coalesce(json_agg(json_build_object('issuer', v.issuer, 'subject', v.subject, 'roles', v.roles,
+       'at', v.created_at, 'valid', ${IS_VALID_VOTE}) ORDER BY v.created_at), '[]')
+     FROM approval_votes v WHERE v.approval_id = a.id) AS votes
+  FROM approvals a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.private_args, p.approvers, p.unit ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
+
+interface Row {
+  id: string;
+  /** After a rotation, another key may have signed than the one that was requested. */
+  payer: string;
+  token: string;
+  recipient: string;
+  amount_text: string;
+  reference: string | null;
+  private_args: string | null;
+  issuer: string;
+  subject: string;
+  roles: string[];
+  policy: string;
+  required_count: number;
+  required_roles: string[];
+  created_at: Date;
+  expires_at: Date;
+  closed_by_issuer: string | null;
+  closed_by_subject: string;
+  reason: string | null;
+  state: ApprovalState;
+  enabled: boolean;
+  votes: Approval['votes'];
+  transaction_id: string | null;
+  hash: string;
+  private_send: string | null;
+  unit: Unit | null;
+}
+
+async function select(queries: Queries, rest: string, parameters: unknown[], name?: string): Promise<Approval[]> {
+  return (await queries.query<Row>(`${SELECT} ${rest}`, parameters, name)).map(approvalOf);
+}
+
+function approvalOf(row: Row): Approval {
+  const {
+    id,
+    payer: address,
+    token,
+    recipient,
+    issuer,
+    subject,
+    roles,
+    state,
+    transaction_id: transactionId,
+    hash,
+  } = row;
+  return {
+    id,
+    address,
+    token: token.replace(MINT, ''),
+    operation: token.startsWith(MINT) ? 'mint' : undefined,
+    recipient,
+    amount: BigInt(row.amount_text),
+    reference: row.reference ?? undefined,
+    privacy: row.private_args === null ? undefined : (JSON.parse(row.private_args) as PrivateArgs),
+    requester: { issuer, subject, roles },
+    required: { policy: row.policy, count: row.required_count, roles: row.required_roles },
+    state,
+    requesterEnabled: row.enabled,
+    requestedAt: row.created_at.toISOString(),
+    expiresAt: row.expires_at.toISOString(),
+    votes: row.votes.map((vote) => ({ ...vote, at: new Date(vote.at).toISOString() })),
+    transaction:
+      transactionId === null ? undefined : { id: transactionId, hash, privateSend: readPrivateSend(row.private_send) },
+    closedBy:
+      row.closed_by_issuer === null ? undefined : { issuer: row.closed_by_issuer, subject: row.closed_by_subject },
+    unit: row.unit ?? undefined,
+    reason: row.reason ?? undefined,
+  };
+}
+
+export async function approvalById(queries: Queries, id: string): Promise<Approval | undefined> {
+  return (await select(queries, 'WHERE id = $1', [id]))[0];
+}
+
+/** Locks the request until the transaction ends. The second statement sees what the previous lock holder committed. */
+export async function lockApproval(queries: Queries, id: string): Promise<Approval> {
+  await queries.query('SELECT 1 FROM approvals WHERE id = $1 FOR UPDATE', [id]);
+  return (await approvalById(queries, id))!;
+}
+
+/** A key lasts as long as that of a transaction that is signed at the last moment. */
+export async function approvalOfKey(queries: Queries, user: AuditActor, key: string): Promise<Approval | undefined> {
+  const rest = "WHERE issuer = $1 AND subject = $2 AND expires_at > now() - interval '7 days' AND idempotency_key = $3";
+  return (await select(queries, rest, [user.issuer, user.subject, key], 'approvals-key'))[0];
+}
+
+export interface ApprovalPage {
+  readonly addresses: readonly string[];
+  /** Selects what this user requested, voted on or has a stored role for. Absent for all requests. */
+  readonly viewer: Participant | undefined;
+  readonly state: ApprovalState | undefined;
+  readonly before: string | undefined;
+  readonly limit: number;
+}
+
+/** Newest first. */
+export function listApprovals(queries: Queries, page: ApprovalPage): Promise<Approval[]> {
+  const { addresses, viewer, state, before, limit } = page;
+  return select(
+    queries,
+    `WHERE address = ANY ($1::text[]) AND ($5::text IS NULL OR state = $5)
+       AND ($5 IS DISTINCT FROM 'pending' OR (closed IS NULL AND expires_at > now()))
+       AND ($2::text IS NULL OR (issuer = $2 AND subject = $3) OR required_roles && $4::text[] OR EXISTS (
+         SELECT 1 FROM approval_votes v WHERE v.approval_id = a.id AND v.issuer = $2 AND v.subject = $3))
+       AND ($6::uuid IS NULL OR (created_at, id) < (SELECT created_at, id FROM approvals WHERE id = $6))
+     ORDER BY created_at DESC, id DESC LIMIT $7`,
+    [
+      addresses,
+      viewer?.issuer ?? null,
+      viewer?.subject ?? null,
+      viewer?.roles ?? [],
+      state ?? null,
+      before ?? null,
+      limit,
+    ],
+  );
+}
+
+export async function countPending(queries: Queries, { issuer, subject }: AuditActor): Promise<number> {
+  const [row] = await queries.query<{ count: string | number }>(
+    `SELECT count(*) AS count FROM approvals a
+     WHERE issuer = $1 AND subject = $2 AND expires_at > now() AND ${IS_PENDING}`,
+    [issuer, subject],
+  );
+  return Number(row!.count);
+}
+
+export async function insertApproval(
+  queries: Queries,
+  organization: string,
+  approval: NewApproval & { readonly idempotencyKey: string | undefined; readonly expiresAfterMinutes: number },
+): Promise<void> {
+  const { id, address, recipient, amount, reference, privacy, requester, required } = approval;
+  const token = approval.operation === 'mint' ? MINT + approval.token : approval.token;
+  await queries.query(
+    `INSERT INTO approvals (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
+       idempotency_key, policy, required_count, required_roles, expires_at)
+     VALUES (${USER_ID}, $2, $3, $4, $5, $6, $7, $8, $9::text::numeric, $10, $11, $12, $13, $14, $15,
+       now() + make_interval(mins => $16))`,
+    [
+      ...[organization, requester.issuer, requester.subject, requester.roles],
+      ...[id, address, token, recipient, String(amount), reference ?? null, privacy ? JSON.stringify(privacy) : null],
+      ...[approval.idempotencyKey ?? null, required.policy, required.count, required.roles],
+      approval.expiresAfterMinutes,
+    ],
+  );
+}
+
+export async function putVote(queries: Queries, organization: string, id: string, voter: Participant): Promise<void> {
+  await queries.query(
+    `INSERT INTO approval_votes (user_id, issuer, subject, roles, approval_id) VALUES (${USER_ID}, $2, $3, $4, $5)
+     ON CONFLICT (approval_id, issuer, subject)
+     DO UPDATE SET user_id = excluded.user_id, roles = excluded.roles, created_at = excluded.created_at`,
+    [organization, voter.issuer, voter.subject, voter.roles, id],
+  );
+}
+
+export async function setRequirement(queries: Queries, id: string, required: Requirement): Promise<void> {
+  await queries.query('UPDATE approvals SET policy = $2, required_count = $3, required_roles = $4 WHERE id = $1', [
+    id,
+    required.policy,
+    required.count,
+    required.roles,
+  ]);
+}
+
+export async function closeApproval(
+  queries: Queries,
+  id: string,
+  state: 'rejected' | 'withdrawn',
+  { issuer, subject }: AuditActor,
+  reason: string | undefined,
+): Promise<void> {
+  await queries.query(
+    'UPDATE approvals SET closed = $2, closed_by_issuer = $3, closed_by_subject = $4, reason = $5 WHERE id = $1',
+    [id, state, issuer, subject, reason ?? null],
+  );
+}
+
+/** For a restored database, which does not know whether a request was signed or closed after the backup. */
+export async function expireApprovals(queries: Queries): Promise<void> {
+  await queries.query(`UPDATE approvals a SET expires_at = now() WHERE ${IS_PENDING}`);
+}

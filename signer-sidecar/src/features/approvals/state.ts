@@ -1,0 +1,140 @@
+/** Applies the current policies to stored approval requests: what each needs, and who may see and decide it. */
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
+import { noSuchApproval, type RpcError, throwDatabaseError } from '../../base/errors.ts';
+import { identityKey } from '../../base/identity.ts';
+import { candidateKeys } from '../payments/paying-key.ts';
+import { policiesOf } from '../policies/check.ts';
+import { DaySpending } from '../policies/spending.ts';
+import { ruledTransfer } from '../policies/token-rules.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { type Transfer, transferIntent } from '../transfers/request.ts';
+import { currentRequirement } from './requirement.ts';
+import {
+  type Approval,
+  type ApprovalPage,
+  approvalById,
+  listApprovals,
+  type Participant,
+  type Requirement,
+} from './rows.ts';
+
+const SCAN_ROWS = 200;
+
+export interface CurrentApproval extends Approval {
+  /** The roles that may see and decide the request now. A closed request's `required` is what it needed at the time. */
+  readonly approverRoles: readonly string[];
+  /** Set if the policies or their limits would refuse to sign a pending request. */
+  readonly refusal?: RpcError | undefined;
+}
+
+export const isSameUser = (one: AuditActor, other: AuditActor): boolean => identityKey(one) === identityKey(other);
+
+export function hasAnyRole(user: Pick<Participant, 'roles'>, roles: readonly string[]): boolean {
+  return user.roles.some((role) => roles.includes(role));
+}
+
+/** Leaves out revoked votes, and those of roles that no longer may approve. */
+export function countedVotes({ state, votes, required }: Approval): Approval['votes'] {
+  return votes.filter((vote) => vote.valid && (state === 'signed' || hasAnyRole(vote, required.roles)));
+}
+
+export const isFullyApproved = (approval: Approval): boolean =>
+  countedVotes(approval).length >= approval.required.count;
+
+export function mayView(approval: CurrentApproval, viewer: Participant): boolean {
+  const isInvolved = [approval.requester, ...countedVotes(approval)].some((user) => isSameUser(user, viewer));
+  return isInvolved || hasAnyRole(viewer, approval.approverRoles);
+}
+
+/**
+ * Returns the transfer that an approval request asks for, in any state of the request.
+ * @throws RpcError if the request belongs to another signer that shares the database
+ */
+export function requestedTransfer(context: SignerContext, approval: Approval): Transfer {
+  const stored = context.accounts.known().find(({ address }) => address === approval.address);
+  if (stored === undefined) throw noSuchApproval();
+  const { operation, token, recipient, amount, reference, privacy } = approval;
+  // A pending request passes to the successor of a retired key.
+  const keys =
+    approval.state === 'pending' ? candidateKeys(context, { account: stored, operation, recipient }) : [stored];
+  const account = keys.includes(stored) ? stored : keys[0]!;
+  return { account, operation, token, recipient, amount, reference, privacy };
+}
+
+/** @throws RpcError not_found */
+export async function findApproval(context: SignerContext, id: string): Promise<CurrentApproval> {
+  const approval = await approvalById(context.store, id).catch(throwDatabaseError);
+  if (approval === undefined || !(await context.accounts.find(context.store, approval.address))) throw noSuchApproval();
+  // For the audit entry of a decision.
+  await context.units.read(approval.token);
+  return underCurrentPolicies(context, approval);
+}
+
+/** Returns a page of the requests that the viewer may see, newest first. */
+export async function visibleApprovals(context: SignerContext, page: ApprovalPage): Promise<CurrentApproval[]> {
+  const { viewer, limit } = page;
+  // The database can select by the stored roles only, which misses the requests that a policy change gave to the viewer.
+  const scan = { ...page, limit: SCAN_ROWS, viewer: viewer && !isApprover(context, viewer) ? viewer : undefined };
+  const totals = new Map<string, DaySpending>();
+  const visible: CurrentApproval[] = [];
+  for (;;) {
+    const rows = await listApprovals(context.store, scan);
+    await Promise.all(rows.filter(({ state }) => state === 'pending').map(({ token }) => context.units.read(token)));
+    for (const row of rows) {
+      const approval = await underCurrentPolicies(context, row, totals);
+      if (viewer === undefined || mayView(approval, viewer)) visible.push(approval);
+      if (visible.length === limit) return visible;
+    }
+    if (rows.length < SCAN_ROWS) return visible;
+    scan.before = rows.at(-1)!.id;
+  }
+}
+
+function isApprover({ policies }: SignerContext, user: Participant): boolean {
+  const tokens = policies?.engine.snapshot()?.policies.flatMap((policy) => [...(policy.tokens?.values() ?? [])]) ?? [];
+  return tokens.flatMap((rules) => [rules, rules.mint]).some((rules) => hasAnyRole(user, rules?.approval?.roles ?? []));
+}
+
+/** @param totals daily totals by account, so that a list reads each total once */
+export async function underCurrentPolicies(
+  context: SignerContext,
+  approval: Approval,
+  totals: Map<string, DaySpending> = new Map(),
+): Promise<CurrentApproval> {
+  const { requester, votes } = approval;
+  const transfer = requestedTransfer(context, approval);
+  const declared = declaredRequirement(context, approval, transfer);
+  if (approval.state !== 'pending') return { ...approval, approverRoles: declared.roles };
+  const { account } = transfer;
+  const spending = totals.get(account.address) ?? new DaySpending(context.store, account.address);
+  totals.set(account.address, spending);
+  const approvers = votes.filter(({ valid }) => valid);
+  const intent = { ...transferIntent(transfer), unit: context.units.known(transfer.token) };
+  const waiting = { requester, account, intent, required: declared, approvers };
+  const { required, blocked } = await currentRequirement(context.policies?.engine, spending, waiting).catch(
+    throwDatabaseError,
+  );
+  return { ...approval, required, approverRoles: required.roles, refusal: blocked };
+}
+
+/**
+ * Returns the current approval rule of the request's policy, or else of another policy of the requester, or else the
+ * stored rule. It applies while no policy asks for approvals, for example outside the policy's hours.
+ */
+function declaredRequirement(
+  { policies }: SignerContext,
+  { requester, required }: Approval,
+  transfer: Transfer,
+): Requirement {
+  const snapshot = policies?.engine.snapshot();
+  if (snapshot === undefined) return required;
+  const intent = transferIntent(transfer);
+  const named = snapshot.policies.filter(({ name }) => name === required.policy);
+  for (const policy of [...named, ...policiesOf(snapshot, { identity: requester }, transfer.account)]) {
+    const { approval, maxPerTransaction = transfer.amount } = ruledTransfer(policy, intent)?.rules ?? {};
+    // The approvers of a lower tier must not inherit a larger payment.
+    if (approval === undefined || (!named.includes(policy) && transfer.amount > maxPerTransaction)) continue;
+    return { policy: policy.name, count: approval.count, roles: approval.roles };
+  }
+  return required;
+}

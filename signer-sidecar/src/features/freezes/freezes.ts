@@ -1,0 +1,65 @@
+/**
+ * Enforces freezes without a query per signature. A gateway relies on "not frozen" for LEASE_MS after it began to read
+ * it, and a freeze returns only after every such reading has expired and the account's current batch has ended.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Queries, Store } from '../../adapters/store/store.ts';
+import { accountFrozen, throwDatabaseError } from '../../base/errors.ts';
+import type { Account } from '../accounts/accounts.ts';
+import { awaitAccountLock, type Freeze, readFreezes } from './rows.ts';
+
+const LEASE_MS = 250;
+
+export class Freezes {
+  readonly #store: Store;
+  #latest: { at: number; frozen: ReadonlyMap<string, Freeze> } = { at: Number.NEGATIVE_INFINITY, frozen: new Map() };
+  /** The running read outside a transaction. Concurrent requests wait for it instead of each sending a query. */
+  #sharedRead: Promise<unknown> | undefined;
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
+
+  /**
+   * @param queries the caller's open database transaction, whose errors are passed on unchanged
+   * @throws RpcError account_frozen, or if the database is unavailable
+   */
+  async check({ name, address }: Account, queries?: Queries): Promise<void> {
+    if (this.#hasLease(address)) return;
+    // A caller in a transaction must not wait for a read that needs another connection of the same pool.
+    if (queries === undefined && this.#sharedRead !== undefined) {
+      await this.#sharedRead;
+      if (this.#hasLease(address)) return;
+    }
+    const frozen = await (queries === undefined ? this.#readShared() : this.#read(queries));
+    const freeze = frozen.get(address);
+    if (freeze !== undefined) throw accountFrozen(name, freeze.since);
+  }
+
+  #hasLease(address: string): boolean {
+    return performance.now() - this.#latest.at < LEASE_MS && !this.#latest.frozen.has(address);
+  }
+
+  async #readShared(): Promise<ReadonlyMap<string, Freeze>> {
+    const read = this.#read(this.#store).catch(throwDatabaseError);
+    this.#sharedRead = read;
+    try {
+      return await read;
+    } finally {
+      if (this.#sharedRead === read) this.#sharedRead = undefined;
+    }
+  }
+
+  async #read(queries: Queries): Promise<ReadonlyMap<string, Freeze>> {
+    const at = performance.now();
+    const frozen = await readFreezes(queries);
+    if (at > this.#latest.at) this.#latest = { at, frozen };
+    return frozen;
+  }
+
+  /** Waits until a committed freeze is in force at every gateway. The second lease is a margin for clock rates. */
+  async settle({ address }: Account): Promise<void> {
+    await sleep(2 * LEASE_MS);
+    await awaitAccountLock(this.#store, address);
+  }
+}

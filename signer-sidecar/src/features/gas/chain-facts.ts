@@ -1,0 +1,68 @@
+/** Caches the chain's current fees and gas limit, so that the node is queried at most once a second. */
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+
+export interface ChainFacts {
+  /** The price to offer, in wei. */
+  gasPrice: bigint;
+  /** The lowest price at which a transaction can be mined. */
+  minGasPrice: bigint;
+  /** The latest block's base fee. Absent on chains without EIP-1559. */
+  baseFee?: bigint;
+  blockGasLimit: bigint;
+}
+
+export interface PriceSettings {
+  /** `spec.geth.minGasPrice` of the Consortium, where gas has a price. */
+  readonly declared?: bigint | undefined;
+  /** A validator seals the transactions that are sent to it at any price. */
+  readonly isValidator?: boolean | undefined;
+}
+
+const TTL_MS = 1_000;
+
+/**
+ * A node accepts any price from its own clients, but other nodes drop a transaction below their minimum.
+ * @param suggested the result of eth_gasPrice, which follows past blocks and so can be below a new minimum
+ */
+export function pricesOf(
+  suggested: bigint,
+  { declared: minimum = 0n, isValidator }: PriceSettings,
+): Pick<ChainFacts, 'gasPrice' | 'minGasPrice'> {
+  return { gasPrice: suggested > minimum ? suggested : minimum, minGasPrice: isValidator ? 0n : minimum };
+}
+
+export class ChainFactsCache {
+  readonly #chain: ChainClient;
+  readonly #settings: () => PriceSettings;
+  #cached: { at: number; facts: Promise<ChainFacts> } | undefined;
+
+  constructor(chain: ChainClient, settings: () => PriceSettings = () => ({})) {
+    this.#chain = chain;
+    this.#settings = settings;
+  }
+
+  get(): Promise<ChainFacts> {
+    const now = performance.now();
+    if (this.#cached === undefined || now - this.#cached.at > TTL_MS) {
+      const facts = this.#fetch();
+      this.#cached = { at: now, facts };
+      facts.catch(() => {
+        this.#cached = undefined;
+      });
+    }
+    return this.#cached.facts;
+  }
+
+  async #fetch(): Promise<ChainFacts> {
+    const [price, block] = await Promise.all([
+      this.#chain.call('eth_gasPrice', []),
+      this.#chain.call('eth_getBlockByNumber', ['latest', false]),
+    ]);
+    const { gasLimit, baseFeePerGas } = block as { gasLimit: string; baseFeePerGas?: string };
+    const facts: ChainFacts = {
+      ...pricesOf(BigInt(price as string), this.#settings()),
+      blockGasLimit: BigInt(gasLimit),
+    };
+    return baseFeePerGas === undefined ? facts : { ...facts, baseFee: BigInt(baseFeePerGas), minGasPrice: 0n };
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Simulations behind a sender's unmined transactions. GoQuorum does not apply new transactions to its pending state while it mines,
+ * and every node runs with --mine. An estimate can therefore be too low, or fail although the transaction would succeed in its turn.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainFacts } from './chain-facts.ts';
+
+/** Extra gas where it has a price, which the sender must be able to pay. Covers five new storage slots. */
+const PRICED_HEADROOM = 100_000n;
+const MAX_FREE_HEADROOM = 10_000_000n;
+/** A wait ends when none of the sender's transactions has been mined for this long. */
+const STALL_TIMEOUT_MS = 20_000;
+const POLL_MS = 200;
+const NONCE_TTL_MS = 1_000;
+
+/**
+ * The gas limit for a transaction whose estimate may not include the effects of earlier ones. Unused gas returns to the block, but
+ * a transaction enters a block only while its whole limit fits, so free headroom is at most a tenth of the block.
+ */
+export function withHeadroom(gas: bigint, isFree: boolean, { blockGasLimit }: ChainFacts): bigint {
+  const headroom = isFree ? min(blockGasLimit / 10n, MAX_FREE_HEADROOM) : PRICED_HEADROOM;
+  return gas >= blockGasLimit ? gas : min(gas + headroom, blockGasLimit);
+}
+
+const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+
+export async function minedNonce(chain: ChainClient, address: string): Promise<number> {
+  return Number(await chain.call('eth_getTransactionCount', [address, 'latest']));
+}
+
+/** Reads each account's mined nonce at most once a second. An outdated value is too low, which only adds headroom. */
+export class MinedNonces {
+  readonly #chain: ChainClient;
+  readonly #cached = new Map<string, { at: number; nonce: Promise<number> }>();
+
+  constructor(chain: ChainClient) {
+    this.#chain = chain;
+  }
+
+  get(address: string): Promise<number> {
+    const cached = this.#cached.get(address);
+    if (cached !== undefined && performance.now() - cached.at <= NONCE_TTL_MS) return cached.nonce;
+    const nonce = minedNonce(this.#chain, address);
+    this.#cached.set(address, { at: performance.now(), nonce });
+    nonce.catch(() => this.#cached.delete(address));
+    return nonce;
+  }
+}
+
+export interface Backlog {
+  address: string;
+  /** The account's mined nonce before the simulation. */
+  mined: number;
+  /** The nonce after the last transaction to wait for. */
+  next: number;
+  /** When `mined` was read, in milliseconds of performance.now(). Requests that queue behind each other thus time out together. */
+  since: number;
+}
+
+/** @returns whether the backlog was mined; false if the chain made no progress on it, or `stop` was aborted */
+export async function awaitMined(chain: ChainClient, backlog: Backlog, stop?: AbortSignal): Promise<boolean> {
+  let { mined, since } = backlog;
+  for (;;) {
+    const now = await minedNonce(chain, backlog.address);
+    if (now >= backlog.next) return true;
+    if (now > mined) [mined, since] = [now, performance.now()];
+    if (performance.now() - since > STALL_TIMEOUT_MS || stop?.aborted) return false;
+    await sleep(POLL_MS);
+  }
+}

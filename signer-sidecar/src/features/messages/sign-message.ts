@@ -1,0 +1,58 @@
+import type { Purpose } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Caller } from '../../base/caller.ts';
+import type { Intent } from '../../base/intent.ts';
+import type { Account } from '../accounts/accounts.ts';
+import { signatureHex, signDigest } from '../accounts/sign.ts';
+import { auditEntry, typedDataPurpose } from '../audit/entry.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { auditingRefusals, authorize } from '../signing/authorization.ts';
+import { signStandalone } from '../signing/signatures.ts';
+import { typedDataDigest } from './eip712.ts';
+import { parseMessage, parseTypedData, personalDigest } from './messages.ts';
+
+/** eth_sign and personal_sign (EIP-191). Returns r, s and v: 65 bytes, hex with 0x. */
+export async function signMessage(
+  context: SignerContext,
+  method: 'eth_sign' | 'personal_sign',
+  params: unknown,
+  caller: Caller,
+): Promise<string> {
+  const { address, message } = parseMessage(method, params);
+  const account = context.accounts.get(address, 'address');
+  const purpose: Purpose = { kind: 'message', bytes: message.length };
+  return signed(context, caller, account, { kind: 'message', method }, purpose, () => personalDigest(message));
+}
+
+/** eth_signTypedData_v4 (EIP-712). Returns r, s and v: 65 bytes, hex with 0x. */
+export async function signTypedData(context: SignerContext, params: unknown, caller: Caller): Promise<string> {
+  const { address, typed } = parseTypedData(params, context.chainConfig.chainId);
+  const { primaryType, domain } = typed;
+  const account = context.accounts.get(address, 'address');
+  const { verifyingContract } = domain;
+  const intent: Intent = {
+    kind: 'typed-data',
+    method: 'eth_signTypedData_v4',
+    primaryType,
+    ...(typeof verifyingContract === 'string' ? { verifyingContract: verifyingContract.toLowerCase() } : {}),
+  };
+  return signed(context, caller, account, intent, typedDataPurpose(primaryType, domain), () => typedDataDigest(typed));
+}
+
+/** @param digestOf called only for an authorized request, because hashing typed data can be expensive */
+function signed(
+  context: SignerContext,
+  caller: Caller,
+  account: Account,
+  intent: Exclude<Intent, { kind: 'transaction' }>,
+  purpose: Purpose,
+  digestOf: () => Uint8Array,
+): Promise<string> {
+  return auditingRefusals(context, caller, account, intent, async () => {
+    const origin = await authorize(context, caller, account, intent);
+    const digest = digestOf();
+    context.assertUsable();
+    const entry = auditEntry(origin, account, digest, purpose);
+    const sign = () => signDigest(context.hsm, account, digest);
+    return signatureHex(await signStandalone(context, account, entry, intent.kind, sign));
+  });
+}

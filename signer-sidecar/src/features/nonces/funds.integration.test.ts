@@ -1,0 +1,77 @@
+import { randomUUID } from 'node:crypto';
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { insertTransactions, lockNonce, markMined } from '../transactions/rows.ts';
+import { Funds } from './funds.ts';
+
+const address = `0x${'a1'.repeat(20)}`;
+const token = `0x${'70'.repeat(20)}`;
+let store: EmbeddedStore;
+
+beforeAll(async () => {
+  store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
+  await store.whenReady();
+  await store.query(
+    "INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash) VALUES ($1, 'a', '01', 1, 'a', 'b')",
+    [address],
+  );
+  await lockNonce(store, address, 0);
+});
+afterAll(() => store.close());
+
+/** A node that reports this transaction count and balance for the account. */
+const nodeAt = (transactions: number, balance: number): ChainClient => ({
+  call: async (method) => {
+    if (method === 'eth_getTransactionCount') return `0x${transactions.toString(16)}`;
+    if (method === 'eth_blockNumber') return '0x10';
+    return `0x${balance.toString(16).padStart(64, '0')}`;
+  },
+  batch: async () => [],
+});
+
+test('counts a mined transaction as pending for a node that is a block behind', async () => {
+  const id = randomUUID();
+  const funds = new Funds(store, address);
+  funds.take(id, { native: 10n, token: { address: token, amount: 60n } });
+  const common = {
+    address,
+    purpose: 'request' as const,
+    requestHash: '',
+    raw: '0x',
+    issuer: '',
+    subject: '',
+    node: '',
+  };
+  await insertTransactions(store, [{ ...common, id, nonce: 0, hash: '0x01' }]);
+  await funds.save(new Map([[id, 0]]));
+  await markMined(store, [{ id, blockNumber: 16, receiptStatus: 1, gasUsed: 21_000 }]);
+
+  const outflow = (amount: bigint) => ({ native: 0n, token: { address: token, amount } });
+  const behind = new Funds(store, address);
+  await expect(behind.check(nodeAt(0, 100), outflow(41n))).rejects.toMatchObject({
+    data: { reason: 'insufficient_funds', balance: '100', pending: '60' },
+  });
+  await behind.check(nodeAt(0, 100), outflow(40n));
+  await expect(behind.check(nodeAt(0, 100), { native: 91n })).rejects.toMatchObject({ data: { pending: '10' } });
+  // A node with the block already includes the amount in its balance, so it must not count twice.
+  await new Funds(store, address).check(nodeAt(1, 40), outflow(40n));
+});
+
+test('a transfer removes the oldest amounts, and a bounded number of them', async () => {
+  const other = `0x${'b2'.repeat(20)}`;
+  await store.query(
+    "INSERT INTO transaction_amounts SELECT gen_random_uuid(), $1, n, 1, '', 0 FROM generate_series(0, 2499) AS n",
+    [other],
+  );
+  const transfer = async (nonce: number) => {
+    const [id, funds] = [randomUUID(), new Funds(store, other)];
+    await funds.check(nodeAt(nonce, 100), { native: 1n });
+    funds.take(id, { native: 1n });
+    await funds.save(new Map([[id, nonce]]));
+    return store.query('SELECT min(nonce)::int AS oldest FROM transaction_amounts WHERE address = $1', [other]);
+  };
+  expect(await transfer(2_500)).toEqual([{ oldest: 1_000 }]);
+  expect(await transfer(2_501)).toEqual([{ oldest: 1_501 }]);
+});

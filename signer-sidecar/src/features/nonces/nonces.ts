@@ -1,0 +1,293 @@
+/**
+ * Allocates nonces. One database transaction locks the account's row, commits the audit entries separately, signs,
+ * stores the signed bytes and advances the nonce. Whatever crashes, a nonce is thus used exactly when its transaction
+ * is stored, and every signature has an audit entry. Requests that queue meanwhile form the next batch: one lock and
+ * two commits for up to 64 signatures.
+ */
+
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Logger } from 'pino';
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { CommitUnknownError, type Store, type Transaction } from '../../adapters/store/store.ts';
+import { databaseError, databaseUnavailable, outcomeUnknown, throwDatabaseError } from '../../base/errors.ts';
+import { lockLineage } from '../accounts/lineages.ts';
+import type { SignedTransaction } from '../accounts/sign.ts';
+import type { AuditLog } from '../audit/log.ts';
+import { countKnown, insertTransactions, type NewTransaction, setNextNonce } from '../transactions/rows.ts';
+import { claimKeys, releaseKeys } from './claim-keys.ts';
+import type { FailoverRecovery } from './failover.ts';
+import { lockNonceOnServer } from './failover-rows.ts';
+import { LockedAccount } from './locked.ts';
+import {
+  type Decision,
+  HangLimit,
+  lookUp,
+  type NonceRequest,
+  prepareInOrder,
+  type QueuedRequest,
+  repeated,
+  type StoredTransaction,
+  signInOrder,
+} from './nonce-batch.ts';
+
+export type { NonceRequest, StoredTransaction } from './nonce-batch.ts';
+
+const MAX_BATCH = 64;
+const FLOOR_TTL_MS = 1_000;
+const COMMIT_LOOKUP_MS = 8_000;
+/** After a failover, a batch waits this long for the other gateways. */
+const RECOVERY_WAIT_MS = 3_000;
+const RETRY_MS = 250;
+
+interface Queue {
+  waiting: QueuedRequest[];
+  running: boolean;
+  /** Result of the request that was queued last. */
+  last?: Promise<unknown>;
+  floor?: { at: number; value: Promise<number> } | undefined;
+}
+
+interface Lock {
+  /** The next nonce according to the database, and the lowest unused nonce on the chain. */
+  readonly next: number;
+  readonly floor: number;
+  readonly server: string;
+}
+
+interface Decided extends Lock {
+  readonly decisions: Map<QueuedRequest, Decision>;
+  readonly rows: NewTransaction[];
+  /** Number of nonces used on the chain but unknown to the database. */
+  readonly foreign: number;
+}
+
+export class NonceAllocator {
+  readonly #store: Store;
+  readonly #chain: ChainClient;
+  readonly #audit: AuditLog;
+  readonly #log: Logger;
+  readonly #onForeign: (address: string, count: number) => void;
+  readonly #recovery: FailoverRecovery | undefined;
+  readonly #hangLimit = new HangLimit();
+  readonly #queues = new Map<string, Queue>();
+
+  /**
+   * @param onForeign called with the number of nonces used on the chain but unknown to the database
+   * @param recovery absent for the embedded database, which has no failover
+   */
+  constructor(
+    store: Store,
+    chain: ChainClient,
+    audit: AuditLog,
+    log: Logger,
+    onForeign: (address: string, count: number) => void = () => undefined,
+    recovery?: FailoverRecovery,
+  ) {
+    this.#recovery = recovery;
+    this.#onForeign = onForeign;
+    this.#store = store;
+    this.#chain = chain;
+    this.#audit = audit;
+    this.#log = log;
+  }
+
+  /**
+   * Signs with the account's next nonce and stores the result.
+   * @returns after COMMIT, in nonce order
+   * @throws RpcError. Nothing was stored, unless the reason is `outcome_unknown`.
+   */
+  allocate(address: string, request: NonceRequest): Promise<StoredTransaction> {
+    const queue = this.#queue(address);
+    const stored = new Promise<StoredTransaction>((resolve, reject) => {
+      queue.waiting.push({ id: randomUUID(), acceptedAt: new Date().toISOString(), request, resolve, reject });
+      if (!queue.running) void this.#run(address, queue);
+    });
+    queue.last = stored;
+    return stored;
+  }
+
+  /** The account's next nonce after the requests that are queued now. Takes no lock. */
+  async nextNonce(address: string): Promise<number> {
+    await this.#queue(address).last?.catch(() => undefined);
+    const [row] = await this.#store
+      .query<{ next: string | number }>('SELECT next FROM nonces WHERE address = $1', [address])
+      .catch(throwDatabaseError);
+    return Math.max(Number(row?.next ?? 0), await chainNonce(this.#chain, address));
+  }
+
+  /** Drops the cached chain nonce after another sender has used the account. */
+  forgetFloor(address: string): void {
+    this.#queue(address).floor = undefined;
+  }
+
+  #queue(address: string): Queue {
+    const known = this.#queues.get(address);
+    if (known !== undefined) return known;
+    const queue: Queue = { waiting: [], running: false };
+    this.#queues.set(address, queue);
+    return queue;
+  }
+
+  async #run(address: string, queue: Queue): Promise<void> {
+    queue.running = true;
+    while (queue.waiting.length > 0) {
+      const batch = queue.waiting.splice(0, MAX_BATCH);
+      try {
+        await this.#settle(address, batch);
+      } catch (error) {
+        for (const { reject } of batch) reject(error);
+      }
+    }
+    queue.running = false;
+  }
+
+  /** Returns the lowest unused nonce according to the node, cached briefly. */
+  #floor(address: string, queue: Queue): Promise<number> {
+    const now = performance.now();
+    if (queue.floor === undefined || now - queue.floor.at > FLOOR_TTL_MS) {
+      const value = chainNonce(this.#chain, address);
+      queue.floor = { at: now, value };
+      value.catch(() => {
+        queue.floor = undefined;
+      });
+    }
+    return queue.floor.value;
+  }
+
+  async #settle(address: string, batch: QueuedRequest[]): Promise<void> {
+    let decided: Decided | undefined;
+    let decisions: Map<QueuedRequest, Decision>;
+    try {
+      const { rows, server, foreign, ...rest } = await this.#locked(address, async (queries, lock) => {
+        decided = await this.#decide(queries, address, batch, lock);
+        return decided;
+      });
+      this.#recovery?.remember({ rows, server, confirmed: true });
+      if (foreign > 0) this.#foreign(address, foreign);
+      decisions = rest.decisions;
+    } catch (error) {
+      if (!(error instanceof CommitUnknownError)) throw databaseError(error);
+      if (decided === undefined) throw databaseUnavailable(error);
+      decisions = await this.#afterUnknownCommit(address, batch, decided, error);
+    }
+    for (const waiting of batch) {
+      const decision = decisions.get(waiting) ?? {
+        error: databaseUnavailable(new Error('the nonce allocation returned no result')),
+      };
+      if ('stored' in decision) waiting.resolve(decision.stored);
+      else waiting.reject(decision.error);
+    }
+  }
+
+  /** Runs `work` in a transaction that has the account's lock, on a server that every gateway has checked for lost transactions. */
+  async #locked<T extends object>(
+    address: string,
+    work: (queries: Transaction, lock: Lock) => Promise<T>,
+    knownFloor?: number,
+  ): Promise<T> {
+    const deadline = performance.now() + RECOVERY_WAIT_MS;
+    for (let attempt = 1; ; attempt += 1) {
+      const floor = knownFloor ?? (await this.#floor(address, this.#queue(address)));
+      const result = await this.#store.transaction(async (queries) => {
+        const { next, server, unchecked } = await lockNonceOnServer(queries, address, floor);
+        if (this.#recovery !== undefined && (unchecked || !this.#recovery.hasChecked(server))) return undefined;
+        return work(queries, { next, floor, server });
+      });
+      if (result !== undefined) return result;
+      if (attempt > 1) {
+        if (performance.now() > deadline)
+          throw databaseUnavailable(new Error('waiting for all gateways to check the new database server'));
+        await sleep(RETRY_MS);
+      }
+      await this.#recovery?.check();
+      this.forgetFloor(address);
+    }
+  }
+
+  async #decide(queries: Transaction, address: string, batch: QueuedRequest[], lock: Lock): Promise<Decided> {
+    await lockLineage(queries, address);
+    const { next, floor } = lock;
+    const first = Math.max(next, floor);
+    const foreign = floor > next ? floor - next - (await countKnown(queries, address, next, floor)) : 0;
+    const { decisions, repeats } = await claimKeys(queries, batch);
+    const fresh = batch.filter((waiting) => !decisions.has(waiting) && !repeats.has(waiting));
+    const account = new LockedAccount(queries, address);
+    const prepared = await prepareInOrder(fresh, first, decisions, account);
+    const entries = prepared.map(({ transaction }) => transaction.entry);
+    await this.#audit.commit(entries, address, queries.apart);
+    const signed = await signInOrder(prepared, decisions, this.#hangLimit);
+    await releaseKeys(queries, fresh, decisions);
+    const rows = signed.map(({ waiting, nonce, transaction }) => ({
+      ...this.#row(address, waiting, nonce, transaction),
+      ...account.recordOf(waiting.id),
+    }));
+    await insertTransactions(queries, rows);
+    await account.save(new Map(signed.map(({ waiting, nonce }) => [waiting.id, nonce])));
+    if (signed.length > 0) await setNextNonce(queries, address, first + signed.length);
+    for (const { waiting, nonce, transaction } of signed) {
+      const { privateSend } = waiting.request;
+      decisions.set(waiting, { stored: { id: waiting.id, nonce, ...transaction, privateSend, fresh: true } });
+    }
+    for (const [waiting, id] of repeats) decisions.set(waiting, await repeated(queries, id, decisions, batch));
+    return { ...lock, decisions, foreign, rows };
+  }
+
+  #foreign(address: string, count: number): void {
+    const text = 'another sender is using this account: it has used nonces that are not in the database';
+    this.#log.error({ account: address, count }, text);
+    this.#onForeign(address, count);
+  }
+
+  #row(address: string, waiting: QueuedRequest, nonce: number, transaction: SignedTransaction): NewTransaction {
+    const { id, acceptedAt, request } = waiting;
+    const { issuer, subject, requestHash, idempotencyKey, privateSend } = request;
+    const { raw, hash } = transaction;
+    const { node } = this.#audit;
+    const requestFields = {
+      purpose: 'request' as const,
+      requestHash,
+      idempotencyKey,
+      issuer,
+      subject,
+      acceptedAt,
+      privateSend,
+    };
+    return { id, address, nonce, raw, hash, node, ...requestFields };
+  }
+
+  /**
+   * Determines the outcome of an unconfirmed COMMIT. Once the row lock is acquired again, that transaction has
+   * committed or rolled back, so its rows show the outcome.
+   */
+  async #afterUnknownCommit(
+    address: string,
+    batch: QueuedRequest[],
+    { floor, rows, server }: Decided,
+    cause: unknown,
+  ): Promise<Map<QueuedRequest, Decision>> {
+    const recent = { rows, server, confirmed: false };
+    this.#recovery?.remember(recent);
+    const deadline = performance.now() + COMMIT_LOOKUP_MS;
+    while (performance.now() < deadline) {
+      try {
+        const found = await this.#locked(address, (queries) => lookUp(queries, batch, cause), floor);
+        recent.confirmed = [...found.values()].some((decision) => 'stored' in decision);
+        return found;
+      } catch (error) {
+        this.#log.warn({ err: error }, 'failed to determine whether a commit succeeded; retrying');
+        await sleep(RETRY_MS);
+      }
+    }
+    return new Map(batch.map((waiting) => [waiting, { error: outcomeUnknown(waiting.id, cause) }]));
+  }
+}
+
+/** Returns the lowest nonce that is unused on the chain and in the node's pool. */
+export async function chainNonce(chain: ChainClient, address: string): Promise<number> {
+  const [pending, latest] = await Promise.all([
+    chain.call('eth_getTransactionCount', [address, 'pending']),
+    chain.call('eth_getTransactionCount', [address, 'latest']),
+  ]);
+  return Math.max(Number(BigInt(pending as string)), Number(BigInt(latest as string)));
+}

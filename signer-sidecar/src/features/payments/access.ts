@@ -1,0 +1,97 @@
+/** Decides what a caller may read of other users' payments. See "Who sees a payment" in docs/rest-api.md. */
+import { z } from 'zod';
+import type { Caller } from '../../base/caller.ts';
+import { RpcError } from '../../base/errors.ts';
+import { isAdministrator } from '../../base/rest-shared.ts';
+import { isSameUser } from '../approvals/state.ts';
+import { mayUseAccount } from '../policies/check.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { notAdministrator } from '../users/refusals.ts';
+import { PAYMENTS_SCOPE } from '../users/route-shared.ts';
+import { type TransactionView, transactionById } from './history-rows.ts';
+import { TRANSFER_OUTCOMES, transferOutcomes } from './outcomes.ts';
+
+export const restrictedSchema = z
+  .strictObject({
+    id: z.uuid(),
+    state: z.string(),
+    outcome: z.enum(TRANSFER_OUTCOMES).optional(),
+    transactionId: z.uuid().optional().meta({ description: 'Set for a signed approval request.' }),
+    restricted: z.literal(true),
+  })
+  .meta({ id: 'PaymentState', description: "The state of another user's payment or request that has a reference." });
+type Restricted = z.output<typeof restrictedSchema>;
+
+export const readsAllPayments = (caller: Caller): boolean =>
+  isAdministrator(caller) || caller.identity.scopes.has(PAYMENTS_SCOPE);
+
+/** A token that can read only through the payments scope needs no all=true, so that its report is never empty by mistake. */
+export const wantsAll = ({ identity }: Caller, all: 'true' | 'false'): boolean =>
+  all === 'true' || !identity.scopes.allows('eth_getTransactionByHash');
+
+export function mayNotListAll(): RpcError {
+  const error = notAdministrator();
+  error.data.action = `Use a token with the scope ${PAYMENTS_SCOPE}, or that of an enrolled administrator.`;
+  return error;
+}
+
+/** Whether the caller can get a `reference_conflict` that names this payment or request. */
+export function mayLearnState(
+  { accounts, policies }: SignerContext,
+  caller: Caller,
+  { address, reference }: { address: string; reference?: string | undefined },
+): boolean {
+  if (reference === undefined || !caller.identity.scopes.allows('eth_sendTransaction')) return false;
+  const snapshot = policies?.engine.snapshot();
+  // No policy names a retired key, which would make it look open to every user.
+  const keys = accounts.lineage({ address }).filter(({ retired }) => !retired);
+  return keys.some((key) => policies === undefined || (snapshot !== undefined && mayUseAccount(snapshot, caller, key)));
+}
+
+/** @param requested the id or hash in the request. A hash is public, so it never reveals another user's payment. */
+export function transactionAccess(
+  context: SignerContext,
+  caller: Caller,
+  { id, from, user, approvers = [], token, amount, reference }: TransactionView,
+  requested: string,
+): 'full' | 'state' | 'none' {
+  const { identity } = caller;
+  const isParty = [user, ...approvers].some((party) => isSameUser(party, identity));
+  if (isParty && identity.scopes.allows('eth_getTransactionByHash')) return 'full';
+  const isPayment = token !== undefined || amount !== undefined;
+  if (isPayment ? readsAllPayments(caller) : isAdministrator(caller)) return 'full';
+  return requested.toLowerCase() === id && mayLearnState(context, caller, { address: from, reference })
+    ? 'state'
+    : 'none';
+}
+
+export async function restrictedTransaction(context: SignerContext, transaction: TransactionView): Promise<Restricted> {
+  const { id, state, token, receipt } = transaction;
+  const outcome = (await transferOutcomes(context, [transaction])).get(id)?.outcome;
+  // The view has no receipt, which is the only proof for the native coin.
+  const ofCoin = token === undefined && receipt ? (receipt.status === 'success' ? 'moved' : 'reverted') : undefined;
+  return { id, state, outcome: outcome ?? ofCoin, restricted: true };
+}
+
+/** Rethrows an error, and adds to a `reference_conflict` the state of the payment or request that it names. */
+export async function rethrowWithHolder(context: SignerContext, error: unknown): Promise<never> {
+  if (!(error instanceof RpcError) || error.data.reason !== 'reference_conflict') throw error;
+  // The refusal stands even if the state cannot be read.
+  const holder = await holderOf(context, error).catch(() => undefined);
+  if (holder === undefined) throw error;
+  const { state, outcome } = holder;
+  const text = outcome === 'moved' ? 'paid' : `${state}${outcome === undefined ? '' : `, with the outcome ${outcome}`}`;
+  const details = { ...error.data, holder: { state, outcome } };
+  throw new RpcError(error.code, `${error.message}; that payment is ${text}`, details, {
+    httpStatus: error.httpStatus,
+  });
+}
+
+async function holderOf(
+  context: SignerContext,
+  { data: { transactionId } }: RpcError,
+): Promise<Pick<Restricted, 'state' | 'outcome'> | undefined> {
+  if (typeof transactionId !== 'string') return { state: 'pending' };
+  const found = await transactionById(context.store, transactionId);
+  return found && restrictedTransaction(context, found.transaction);
+}

@@ -1,0 +1,83 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
+import { balanceOf } from '../../adapters/geth/erc20.ts';
+import { rethrowWithEvmVersion } from '../../adapters/geth/evm-version.ts';
+import { revertOf, revertText } from '../../adapters/geth/revert.ts';
+import { UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { invalidParams, throwDatabaseError, wouldRevert } from '../../base/errors.ts';
+import type { TransactionIntent } from '../../base/intent.ts';
+import { costOf, prepare } from '../gas/prepare.ts';
+import { Funds } from '../nonces/funds.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { refuseLeak } from '../transactions/request.ts';
+import { chainOf, requestOf, type Transfer, transferIntent } from '../transfers/request.ts';
+import { transactionById } from './history-rows.ts';
+import { storeOutcome } from './outcome-rows.ts';
+import { currentOutcome } from './outcomes.ts';
+import { paymentWithReference } from './references.ts';
+
+/** Refuses a transfer that would fail, before gas is estimated. Funds are checked again under the account's lock. */
+export async function checkTransfer(context: SignerContext, transfer: Transfer): Promise<void> {
+  await freeUnpaidReference(context, transfer).catch(throwDatabaseError);
+  await checkExecution({ ...context, chain: chainOf(context, transfer.privacy) }, transfer).catch((error) =>
+    rethrowWithEvmVersion(context.chain, error),
+  );
+}
+
+/** Checks a transfer that is not signed now, and returns its intent with the cost, for the caller to check. Stores no private payload. */
+export async function simulateTransfer(
+  context: SignerContext,
+  transfer: Transfer,
+  block?: 'latest',
+): Promise<TransactionIntent & { cost: bigint }> {
+  const { facts, chain, chainConfig } = context;
+  const request = requestOf(transfer);
+  await refuseLeak(context, request);
+  await checkTransfer(context, transfer);
+  const body = await prepare(request, await facts.get(), chain, chainConfig.chainId, { block, checkFunds: true });
+  return { ...transferIntent(transfer), cost: costOf(body) };
+}
+
+/** Frees the reference from each payment that provably moved nothing. */
+async function freeUnpaidReference(context: SignerContext, { account, reference }: Transfer): Promise<void> {
+  if (reference === undefined) return;
+  const { store } = context;
+  for (;;) {
+    const id = await paymentWithReference(store, account.address, reference);
+    const holder = id === undefined ? undefined : (await transactionById(store, id))?.transaction;
+    if (holder === undefined) return;
+    const outcome = (await currentOutcome(context, holder))?.outcome;
+    if (outcome !== 'reverted' && outcome !== 'not_moved') return;
+    await storeOutcome(store, holder.id, { outcome });
+  }
+}
+
+async function checkExecution({ chain, state, store, units }: SignerContext, transfer: Transfer): Promise<void> {
+  const { account, token, amount } = transfer;
+  const request = requestOf(transfer);
+  if (request.private !== undefined && (await state?.kindOf(token!)) === 'public') {
+    throw invalidParams(`privateFor: ${token} is public, and a private transaction cannot change a public contract`, {
+      field: 'privateFor',
+      action: 'Remove privateFor, or use a token that was deployed with privateFor.',
+    });
+  }
+  const outflow = token === undefined ? { native: amount } : { native: 0n, token: { address: token, amount } };
+  // A mint needs no funds, but its simulation would also succeed at an address without a contract.
+  if (transfer.operation === 'mint') await balanceOf(chain, token!, account.address);
+  else await new Funds(store, account.address).check(chain, outflow, units);
+  const call = {
+    from: request.from,
+    to: request.to,
+    value: hex(request.value),
+    data: request.data,
+  };
+  let result: unknown;
+  try {
+    result = await chain.call('eth_call', [call, 'latest']);
+  } catch (error) {
+    const revert = error instanceof UpstreamRpcError ? revertOf(error.upstream) : undefined;
+    throw revert === undefined ? error : wouldRevert(revertText(revert), revert);
+  }
+  if (token !== undefined && typeof result === 'string' && /^0x0{64}$/.test(result)) {
+    throw wouldRevert('the token contract returned false', { kind: 'silent' });
+  }
+}

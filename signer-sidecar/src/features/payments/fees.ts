@@ -1,0 +1,58 @@
+/** The coin that a mined transaction took from its account besides its payment. */
+import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import { keccak256, Transaction } from 'ethers';
+import { z } from 'zod';
+import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
+import { PLAIN_GAS } from '../replacements/replacement-rule.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { signedBytes, type TransactionView } from './history-rows.ts';
+import { textOf } from './readable.ts';
+import { briefly } from './receipt.ts';
+
+export const feeFields = {
+  gasFee: z.string().optional().meta({
+    description: 'Wei that the account paid for gas, also for a revert or a cancellation. Absent while it is unknown.',
+  }),
+  gasFeeText: textOf('gasFee').optional(),
+  value: z.string().optional().meta({ description: 'Wei that a successful call sent to the token besides.' }),
+};
+type Fees = z.output<z.ZodObject<typeof feeFields>>;
+
+type Mined = Pick<TransactionView, 'id' | 'hash' | 'token' | 'receipt' | 'replacedBy' | 'cancellation'>;
+type Offer = { readonly gasPrice: bigint | string | null; readonly value: bigint | string };
+
+/**
+ * Reads gas prices from the stored bytes, and asks a node only for transactions whose bytes the signer lacks.
+ * @returns `feeFields` by transaction id
+ */
+export async function feesOf({ store, chain }: SignerContext, views: readonly Mined[]): Promise<Map<string, Fees>> {
+  const mined = views.filter(
+    ({ receipt, cancellation, replacedBy }) => receipt ?? (replacedBy && cancellation === replacedBy),
+  );
+  const hashOf = (view: Mined): string => view.replacedBy ?? view.hash;
+  const offers = new Map<string, Offer | null>();
+  for (const { raw } of (
+    await signedBytes(
+      store,
+      mined.map(({ id }) => id),
+    )
+  ).values()) {
+    if (raw !== undefined) offers.set(keccak256(raw), Transaction.from(raw));
+  }
+  const unknown = mined.map(hashOf).filter((hash) => (offers.get(hash)?.gasPrice ?? null) === null);
+  const calls = unknown.map((hash) => ({ method: 'eth_getTransactionByHash', params: [hash] }));
+  const responses = calls.length === 0 ? [] : ((await briefly(batchWithSplitting(chain, calls))) ?? []);
+  for (const [at, response] of responses.entries()) {
+    if ('result' in response) offers.set(unknown[at]!, response.result as Offer | null);
+  }
+  return new Map(mined.map((view) => [view.id, feeOf(view, offers.get(hashOf(view)))]));
+}
+
+function feeOf({ receipt, token }: Mined, offer: Offer | null | undefined): Fees {
+  const gasUsed = receipt?.gasUsed ?? PLAIN_GAS;
+  // The first release did not record the gas used.
+  if (!offer || offer.gasPrice === null || gasUsed === 0) return {};
+  const fee = BigInt(gasUsed) * BigInt(offer.gasPrice);
+  const value = token !== undefined && receipt?.status === 'success' ? BigInt(offer.value) : 0n;
+  return { gasFee: String(fee), gasFeeText: formatAmount(fee, COIN), ...(value > 0n && { value: String(value) }) };
+}

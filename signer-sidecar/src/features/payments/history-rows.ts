@@ -1,0 +1,240 @@
+import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
+import { keccak256 } from 'ethers';
+import type { Queries } from '../../adapters/store/store.ts';
+import type { PrivateSend } from '../../base/private-args.ts';
+import { inLineage } from '../accounts/lineages.ts';
+import { readPrivateSend, STATUS } from '../transactions/rows.ts';
+import { hasReference } from './references.ts';
+
+/**
+ * - `accepted`: the request was received. It is stored in the same commit as `signed`, so it cannot be lost in between.
+ * - `signed`: the transaction is stored.
+ * - `sent`: a node accepted it.
+ * - `mined`: it is in a block, possibly reverted (see `receipt`).
+ * - `replaced`: another transaction with its nonce is in a block.
+ * - `failed`: it was abandoned.
+ */
+export type TransactionState = 'accepted' | 'signed' | 'sent' | 'mined' | 'replaced' | 'failed';
+
+export interface TransactionView extends Payment {
+  id: string;
+  hash: string;
+  /** Account, lower case. */
+  from: string;
+  nonce: number;
+  state: TransactionState;
+  /** The states in order, each with its start time in RFC 3339. */
+  history: { state: TransactionState; at: string }[];
+  /** The node whose gateway signed. */
+  node: string;
+  private: boolean;
+  user: Owner;
+  policyVersion?: string | undefined;
+  /** Set for `mined`. Absent for a private transaction until a node with its private state has reported the outcome. */
+  receipt?: { blockNumber: number; status: 'success' | 'reverted'; gasUsed: number };
+  /** Set for `replaced` and `failed`. */
+  reason?: string;
+  /** Set for a transfer of eth_signTransaction, which the gateway does not send. */
+  signedOnly?: true;
+  /** Hashes of the same call at other gas prices. */
+  earlierHashes?: string[];
+  /** Hash of the transaction that was sent to cancel this one. */
+  cancellation?: string;
+  /** Hash of the different transaction that took the nonce. */
+  replacedBy?: string;
+  /** Set for a `replaced` payment that the other transaction may have made. */
+  inDoubt?: true;
+  /** The token's unit at the time of signing. */
+  unit?: Unit;
+}
+
+export interface Owner {
+  issuer: string;
+  subject: string;
+}
+
+/** Amounts are decimal strings, and times RFC 3339. `user` and `approver` are subjects. `token` may be `native`. */
+type Filters = Partial<Record<keyof typeof FILTERS, string | undefined>>;
+
+/** A payment in doubt is stored as mined (migration 0030). */
+const STATE = `CASE WHEN replaced_by IS NULL THEN ${STATUS} ELSE 'replaced' END`;
+
+/** SQL conditions, in which `?` is the filter's value. */
+const FILTERS = {
+  // The first condition lets Postgres use the partial indexes on `status`.
+  state: `status IN (?, replace(?, 'sent', 'signed'), replace(?, 'replaced', 'mined')) AND ${STATE} = ?`,
+  account: inLineage('address', '?'),
+  user: 'subject = ?',
+  token: "transaction_id IS NOT NULL AND coalesce(token, 'native') = lower(?)",
+  operation: "transaction_id IS NOT NULL AND coalesce(operation, 'transfer') = ?",
+  recipient: 'recipient = lower(?)',
+  amount: 'amount = ?::numeric',
+  minAmount: 'amount >= ?::numeric',
+  maxAmount: 'amount <= ?::numeric',
+  reference: hasReference('?'),
+  approver: "approvers @> jsonb_build_array(jsonb_build_object('subject', ?))",
+  policyVersion: 'policy_version = lower(?)',
+  since: 'created_at >= ?::timestamptz',
+  until: 'created_at < ?::timestamptz',
+  before: `(created_at, nonce, id) < (SELECT created_at, nonce, id FROM transactions WHERE id = ?::uuid
+    UNION ALL SELECT created_at, nonce, id FROM signed_transfers WHERE id = ?::uuid)`,
+} as const;
+
+const SENT_OR_APPROVED =
+  "approval_id IS NOT NULL AND (approvers || jsonb_build_object('issuer', issuer, 'subject', subject)) @> ?::jsonb";
+
+export interface Page extends Filters {
+  limit: number;
+  /** Selects transactions older than the one with this id. */
+  before?: string | undefined;
+  state?: TransactionState | undefined;
+  /** Selects only transfers. */
+  payments?: boolean;
+}
+
+const COLUMNS = `id, hash, address, nonce, ${STATE} AS status, node, issuer, subject, accepted_at, created_at, sent_at, ended_at,
+  block_number, coalesce(private_status, receipt_status) AS receipt_status, gas_used, private_args, error, policy_version,
+  token, recipient, amount::text, reference, approval_id, approvers, operation, unit, earlier_hashes, cancellation,
+  nullif(replaced_by, '') AS replaced_by, status = 'mined' AND replaced_by IS NOT NULL AS in_doubt`;
+
+/** Signed transfers with the columns of `transactions`, except those whose bytes the gateway has also sent. */
+const SIGNED_TRANSFERS = `(SELECT *, 'request' AS purpose, NULL::timestamptz AS accepted_at, NULL::timestamptz AS sent_at,
+    NULL::smallint AS private_status, 'another transaction with its nonce was mined' AS error,
+    NULL::text[] AS earlier_hashes, NULL::text AS cancellation, NULL::text AS replaced_by
+  FROM signed_transfers s
+  WHERE NOT EXISTS (SELECT 1 FROM transactions same WHERE same.hash = s.hash AND same.status <> 'failed'))`;
+
+/** Queries each table apart, so that each uses its indexes. `order` includes the limit. */
+function selectViews(condition: string, order: string): string {
+  const part = (table: string, signedOnly: boolean): string =>
+    `(SELECT ${COLUMNS}, ${signedOnly} AS signed_only FROM ${table} t LEFT JOIN payments p ON p.transaction_id = t.id
+      WHERE ${condition} ORDER BY ${order})`;
+  return `SELECT * FROM (${part('transactions', false)} UNION ALL ${part(SIGNED_TRANSFERS, true)}) AS found ORDER BY ${order}`;
+}
+
+const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
+
+/** `id` may also be the hash, or an earlier one. Returns undefined for an unknown transaction or a filler. */
+export async function transactionById(
+  queries: Queries,
+  id: string,
+): Promise<{ owner: Owner; transaction: TransactionView } | undefined> {
+  const isHash = /^0x[0-9a-f]{64}$/i.test(id);
+  if (!isHash && !UUID.test(id)) return undefined;
+  const find = async (condition: string): Promise<Record<string, unknown> | undefined> => {
+    const order = "status IN ('failed', 'replaced'), created_at DESC LIMIT 1";
+    const sql = selectViews(`${condition} AND purpose = 'request'`, order);
+    return (await queries.query<Record<string, unknown>>(sql, [id.toLowerCase()]))[0];
+  };
+  const row = isHash
+    ? ((await find('hash = $1')) ?? (await find('earlier_hashes @> ARRAY[$1::text]')))
+    : await find('id = $1');
+  if (row === undefined) return undefined;
+  return { owner: { issuer: String(row.issuer), subject: String(row.subject) }, transaction: viewOf(row) };
+}
+
+/** Newest first. Transactions of one commit share a timestamp and are ordered by nonce. */
+export async function listTransactions(
+  queries: Queries,
+  owner: Owner | undefined,
+  { limit, payments, ...filters }: Page,
+): Promise<TransactionView[]> {
+  const parameters: unknown[] = [limit];
+  const conditions = ["purpose = 'request'", ...(payments ? ['transaction_id IS NOT NULL'] : [])];
+  const where = (sql: string, value: string | undefined): void => {
+    if (value !== undefined) conditions.push(sql.replaceAll('?', () => `$${parameters.push(value)}::text`));
+  };
+  if (owner !== undefined && filters.approver !== undefined) {
+    where(SENT_OR_APPROVED, JSON.stringify([{ issuer: owner.issuer, subject: owner.subject }]));
+  } else {
+    where('issuer = ?', owner?.issuer);
+    where('subject = ?', owner?.subject);
+  }
+  if (!UUID.test(filters.before ?? '')) filters.before = undefined;
+  for (const [name, sql] of Object.entries(FILTERS)) where(sql, filters[name as keyof Filters]);
+  const rows = await queries.query<Record<string, unknown>>(
+    selectViews(conditions.join(' AND '), 'created_at DESC, nonce DESC, id DESC LIMIT $1'),
+    parameters,
+  );
+  return rows.map(viewOf);
+}
+
+export interface SignedBytes {
+  /** Absent if the bytes are not stored, or are too long to be a token transfer. */
+  raw: string | undefined;
+  privateSend: PrivateSend | undefined;
+}
+
+export async function signedBytes(queries: Queries, ids: string[]): Promise<Map<string, SignedBytes>> {
+  if (ids.length === 0) return new Map();
+  const rows = await queries.query<{ id: string; raw: string | null; private_args: string | null }>(
+    `SELECT id, CASE WHEN octet_length(raw) <= 8192 THEN raw END AS raw, private_args FROM transactions WHERE id = ANY($1::uuid[])
+     UNION ALL SELECT id, NULL, private_args FROM signed_transfers WHERE id = ANY($1::uuid[])`,
+    [ids],
+  );
+  return new Map(
+    rows.map(({ id, raw, private_args: args }) => [id, { raw: raw ?? undefined, privateSend: readPrivateSend(args) }]),
+  );
+}
+
+function viewOf(row: Record<string, unknown>): TransactionView {
+  const state = row.status as TransactionState;
+  const view: TransactionView = {
+    id: String(row.id),
+    hash: String(row.hash),
+    from: String(row.address),
+    nonce: Number(row.nonce),
+    state,
+    history: historyOf(row, state),
+    node: String(row.node),
+    private: readPrivateSend(row.private_args) !== undefined,
+    user: { issuer: String(row.issuer), subject: String(row.subject) },
+    ...recordOf(row),
+  };
+  if (state === 'mined' && row.block_number !== null && !(view.private && row.receipt_status === null)) {
+    view.receipt = {
+      blockNumber: Number(row.block_number),
+      // Rows written by earlier versions have no receipt status.
+      status: row.receipt_status === 0 ? 'reverted' : 'success',
+      gasUsed: Number(row.gas_used ?? 0),
+    };
+  }
+  if (row.error !== null && (state === 'failed' || state === 'replaced')) view.reason = String(row.error);
+  if (row.cancellation !== null) view.cancellation = keccak256(String(row.cancellation));
+  if (row.in_doubt) view.inDoubt = true;
+  if (row.signed_only) view.signedOnly = true;
+  return view;
+}
+
+function recordOf(row: Record<string, unknown>): Partial<TransactionView> {
+  const {
+    token,
+    recipient,
+    amount,
+    reference,
+    operation,
+    approvers,
+    approval_id: approvalId,
+    policy_version: policyVersion,
+  } = row;
+  const parties = token === null ? undefined : readPrivateSend(row.private_args)?.args;
+  const record = { token, recipient, amount, reference, approvalId, approvers, policyVersion, operation, ...parties };
+  const more = { unit: row.unit, earlierHashes: row.earlier_hashes, replacedBy: row.replaced_by };
+  return Object.fromEntries(Object.entries({ ...record, ...more }).filter(([, value]) => value !== null));
+}
+
+function historyOf(row: Record<string, unknown>, state: TransactionState): TransactionView['history'] {
+  const ended = state === 'mined' || state === 'replaced' || state === 'failed' ? state : undefined;
+  const steps: [TransactionState, unknown][] = [
+    ['accepted', row.accepted_at],
+    ['signed', row.created_at],
+    ['sent', row.sent_at],
+    ...(ended === undefined ? [] : [[ended, row.ended_at] as [TransactionState, unknown]]),
+  ];
+  return steps.flatMap(([step, at]) => (at === null || at === undefined ? [] : [{ state: step, at: time(at) }]));
+}
+
+function time(value: unknown): string {
+  return (value instanceof Date ? value : new Date(String(value))).toISOString();
+}

@@ -1,0 +1,83 @@
+/** The fields of REST responses that are written for people. None of them decides what is signed. */
+import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import { z } from 'zod';
+import type { TokenUnits } from '../../adapters/geth/token-units.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { type ReviewedTransfer, type Warning, warningsField, warningsOf } from './warnings.ts';
+
+export const textOf = (field: string): z.ZodString =>
+  z.string().meta({ description: `\`${field}\` for people, exact and with its unit, such as "1,250,000.50 EURT".` });
+
+export const unitFields = {
+  decimals: z.int().optional().meta({ description: 'Absent if the token declares none, or no node can supply them.' }),
+  symbol: z.string().optional().meta({
+    description:
+      "The token's symbol, if it is a short plain word. Any contract can claim any symbol, so show `token` too.",
+  }),
+};
+
+export const amountFields = { amountText: textOf('amount').optional(), ...unitFields };
+export const reviewFields = { ...amountFields, warnings: warningsField };
+export const movedFields = {
+  receivedText: textOf('received').optional(),
+  debited: z.string().optional().meta({
+    description: "Base units that the token's events took from the account. Set only if that is not `amount`.",
+  }),
+  debitedText: textOf('debited').optional(),
+};
+
+/** In base units. Without `token`, of the native coin. */
+interface Amounts {
+  readonly token?: string | undefined;
+  readonly amount?: string | undefined;
+  readonly received?: string | undefined;
+  readonly debited?: string | undefined;
+  /** The unit that was recorded with a payment. Default: the token's current unit. */
+  readonly unit?: Unit | undefined;
+}
+
+interface Readable extends Unit {
+  readonly amountText?: string;
+  readonly receivedText?: string | undefined;
+  readonly debitedText?: string | undefined;
+}
+
+/** Returns `unitFields`. The native coin has no symbol. */
+export function unitView(token: string | undefined, unit: Unit | undefined): Unit {
+  return { decimals: unit?.decimals, symbol: token && unit?.symbol };
+}
+
+/** Appends `amountFields` and `receivedText`, if the item has an amount. Never rejects. */
+export async function withAmountText<Item extends Amounts>(
+  units: TokenUnits,
+  { unit, ...item }: Item,
+): Promise<Omit<Item, 'unit'> & Readable> {
+  return item.amount === undefined ? item : { ...item, ...readable(item, unit ?? (await units.read(item.token))) };
+}
+
+/** Returns `reviewFields` and `receivedText`. Never rejects. */
+export async function review(
+  { units, accounts }: SignerContext,
+  transfer: ReviewedTransfer & Amounts,
+): Promise<Readable & { warnings: Warning[] }> {
+  const unit = transfer.unit ?? (await units.read(transfer.token));
+  const retired = accounts.known().flatMap((account) => (account.retired ? [account.address] : []));
+  return { ...readable(transfer, unit), warnings: warningsOf(transfer, unit, retired) };
+}
+
+export async function withReview<View extends ReviewedTransfer>(
+  context: SignerContext,
+  view: View,
+  unit?: Unit,
+): Promise<View> {
+  return { ...view, ...(await review(context, { ...view, unit })) };
+}
+
+function readable({ token, amount, received, debited }: Amounts, unit: Unit | undefined): Readable {
+  return {
+    amountText: formatAmount(BigInt(amount!), unit),
+    receivedText: received && formatAmount(BigInt(received), unit),
+    debitedText: debited && formatAmount(BigInt(debited), unit),
+    ...unitView(token, unit),
+  };
+}

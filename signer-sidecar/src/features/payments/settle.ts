@@ -1,0 +1,53 @@
+import type { Caller } from '../../base/caller.ts';
+import { noSuchTransaction, notUnconfirmed } from '../../base/errors.ts';
+import { auditedChange } from '../audit/audited-change.ts';
+import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { authenticate } from '../signing/authorization.ts';
+import { transactionById } from './history-rows.ts';
+import { type FinalOutcome, storedOutcomes, storeOutcome } from './outcome-rows.ts';
+import { currentOutcome } from './outcomes.ts';
+import { paymentWithReference } from './references.ts';
+
+const METHOD = 'POST /v1/transactions/{id}/settle';
+
+/**
+ * Records an administrator's decision on an unconfirmed payment. Safe to repeat. Needs a session or password, because
+ * "not paid" lets the reference be paid again.
+ * @returns in `duplicate`, the id of another payment that has taken the reference meanwhile
+ * @throws RpcError `not_unconfirmed` if the chain shows the outcome, or may still show it
+ */
+export async function settlePayment(
+  context: SignerContext,
+  idOrHash: string,
+  caller: Caller,
+  { paid, reason }: { paid: boolean; reason: string },
+): Promise<FinalOutcome & { id: string; duplicate: string | undefined }> {
+  const view = (await transactionById(context.store, idOrHash))?.transaction;
+  const account = context.accounts.known().find(({ address }) => address === view?.from);
+  if (view === undefined || account === undefined) throw noSuchTransaction();
+  const rules = await authenticate(context, caller, account, { kind: 'message', method: METHOD });
+  const current = await currentOutcome(context, view);
+  if (current === undefined) throw noSuchTransaction();
+  if (current.outcome !== 'unconfirmed' && current.settlement === undefined) {
+    throw notUnconfirmed(current.outcome === 'unknown' && view.state !== 'mined' ? view.state : current.outcome);
+  }
+  const { id, hash, token, operation, recipient, amount, reference } = view;
+  const { privateFor, privateFrom, privacyFlag, mandatoryFor } = view;
+  const parties = recipient === undefined ? {} : { privateFor, privateFrom, privacyFlag, mandatoryFor };
+  const outcome = paid ? 'moved' : 'not_moved';
+  return auditedChange(context, async (queries, record) => {
+    if (await storeOutcome(queries, id, { outcome }, { by: caller.identity, reason })) {
+      const origin = { who: caller.identity, method: METHOD, verdict: { result: 'allowed' as const, rules } };
+      const payment = { token, operation, recipient, amount, reference, ...parties };
+      await record(auditEntry(origin, account, NO_DIGEST, { kind: 'settlement', hash, paid, payment, reason }));
+    }
+    const stored = (await storedOutcomes(queries, [id])).get(id)!;
+    if (stored.outcome !== outcome || stored.settlement === undefined) throw notUnconfirmed(stored.outcome);
+    const duplicate =
+      paid && reference !== undefined
+        ? await paymentWithReference(queries, account.address, reference, undefined, id)
+        : undefined;
+    return { id, ...stored, duplicate };
+  });
+}

@@ -1,0 +1,39 @@
+/** Follows the transfers of eth_signTransaction on the chain. The gateway never sends them. */
+import { receiptsOf } from '../../adapters/geth/receipts.ts';
+import { minedNonce } from '../gas/unmined.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { hasOpenTransfers, markTransfersMined, markTransfersReplaced, openTransfers } from './signed-transfer-rows.ts';
+
+const AT_ONCE = 1_000;
+
+/** Marks the account's signed transfers whose nonce is used as mined or replaced. */
+export async function followSignedTransfers({ store, chain, state }: SignerContext, address: string): Promise<void> {
+  if (!(await hasOpenTransfers(store, address))) return;
+  // Use one node, because a lagging node would lack receipts for nonces that another reports as used.
+  const node = chain.pinned?.() ?? chain;
+  const open = await openTransfers(store, address, await minedNonce(node, address), AT_ONCE);
+  const receipts = await receiptsOf(node, open);
+  await markTransfersReplaced(
+    store,
+    open.flatMap(({ id }, at) => (receipts[at] === undefined ? [id] : [])),
+  );
+  const mined = open.flatMap((transfer, at) => (receipts[at] ? [{ ...transfer, receipt: receipts[at] }] : []));
+  for (const [tessera, transfers] of Map.groupBy(mined, ({ privateSend }) => privateSend?.manager)) {
+    if (tessera === undefined) {
+      await markTransfersMined(
+        store,
+        transfers.map(({ receipt }) => receipt),
+      );
+    } else if (state?.tesseras().includes(tessera)) {
+      await markTransfersMined(
+        store,
+        (await receiptsOf(state.of(tessera), transfers)).flatMap((receipt) => receipt ?? []),
+      );
+    } else {
+      await markTransfersMined(
+        store,
+        transfers.map(({ id, receipt: { blockNumber } }) => ({ id, blockNumber })),
+      );
+    }
+  }
+}

@@ -1,0 +1,107 @@
+import { randomUUID } from 'node:crypto';
+import type { HsmClient } from '../../adapters/hsm/types.ts';
+import type { Store, Transaction } from '../../adapters/store/store.ts';
+import type { TransactionBody } from '../../base/intent.ts';
+import type { Account } from '../accounts/accounts.ts';
+import { signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
+import { auditEntry, ownOrigin, transactionPurpose } from '../audit/entry.ts';
+import type { AuditLog } from '../audit/log.ts';
+import type { ChainFacts } from '../gas/chain-facts.ts';
+import { suggestedTip } from '../gas/prepare.ts';
+import {
+  endTransaction,
+  insertTransactions,
+  lockNonce,
+  missingNonces,
+  nonceAfterUsed,
+  setNextNonce,
+} from '../transactions/rows.ts';
+import type { PrivateSender } from '../transactions/sender.ts';
+
+export interface FillerTools {
+  store: Store;
+  hsm: HsmClient;
+  chainId: number;
+  audit: AuditLog;
+  facts(): Promise<ChainFacts>;
+  privates?: PrivateSender | undefined;
+}
+
+/**
+ * Marks a refused transaction as failed, and releases the trailing nonces that no live transaction uses. A gap before a
+ * live transaction is left to the repair loop, which fills it with a zero-value transfer to the account itself.
+ * @param floor the lowest unused nonce on the chain
+ * @param isAlone act only if the request was the sole sender, since a node may have accepted another sender's copy
+ * @returns false if this call did not close the transaction
+ */
+export async function releaseNonce(
+  store: Store,
+  account: Account,
+  refused: { id: string; nonce: number },
+  floor: number,
+  reason: string,
+  isAlone = false,
+): Promise<boolean> {
+  return store.transaction(async (queries) => {
+    const next = await lockNonce(queries, account.address, floor);
+    if (!(await endTransaction(queries, refused.id, 'failed', reason, isAlone))) return false;
+    const free = await nonceAfterUsed(queries, account.address, floor, isAlone);
+    if (free < next) await setNextNonce(queries, account.address, free);
+    return true;
+  });
+}
+
+/**
+ * Fills allocated nonces that have no live transaction and are unused on the chain, for example after a database
+ * restore, or a crash before a refusal was handled.
+ * @param from the lowest unused nonce on the chain
+ * @returns the filled nonces
+ */
+export async function fillGaps(tools: FillerTools, account: Account, from: number): Promise<number[]> {
+  const body = fillerBody(account, tools.chainId, await tools.facts());
+  return tools.store.transaction(async (queries) => {
+    const next = await lockNonce(queries, account.address, from);
+    const missing = await missingNonces(queries, account.address, from, next);
+    if (missing.length > 0) await storeFillers(tools, queries, account, body, missing);
+    return missing;
+  });
+}
+
+async function storeFillers(
+  { audit, hsm }: FillerTools,
+  queries: Transaction,
+  account: Account,
+  body: TransactionBody,
+  nonces: number[],
+): Promise<void> {
+  const unsigned = nonces.map((nonce) => unsignedTransaction(body, nonce));
+  const origin = ownOrigin(audit.node, 'filler', 'a nonce that was given out has no transaction');
+  const entries = unsigned.map(({ nonce, digest }) =>
+    auditEntry(origin, account, digest, transactionPurpose(body, nonce)),
+  );
+  await audit.commit(entries, account.address, queries.apart);
+  for (const transaction of unsigned) {
+    const { raw, hash } = await signUnsigned(hsm, account, transaction);
+    await insertTransactions(queries, [
+      {
+        id: randomUUID(),
+        address: account.address,
+        nonce: transaction.nonce,
+        purpose: 'filler',
+        requestHash: '',
+        raw,
+        hash,
+        issuer: '',
+        subject: '',
+        node: audit.node,
+      },
+    ]);
+  }
+}
+
+function fillerBody(account: Account, chainId: number, facts: ChainFacts): TransactionBody {
+  const common = { chainId, gas: 21_000n, to: account.address, value: 0n, data: '0x' };
+  if (facts.baseFee === undefined) return { type: 0, ...common, gasPrice: facts.gasPrice };
+  const tip = suggestedTip(facts);
+  return { type: 2, ...common, maxFeePerGas: facts.baseFee * 2n + tip, maxPriorityFeePerGas: tip, accessList: [] };
+}

@@ -1,0 +1,180 @@
+import { privateDigest } from '../../adapters/geth/private-guard.ts';
+import { receiptsOf } from '../../adapters/geth/receipts.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import type { Caller } from '../../base/caller.ts';
+import {
+  databaseUnavailable,
+  earlierNotSettled,
+  idempotencyConflict,
+  repetitionNotCompared,
+  throwDatabaseError,
+  transactionCancelled,
+} from '../../base/errors.ts';
+import type { Identity } from '../../base/identity.ts';
+import type { Account } from '../accounts/accounts.ts';
+import { inLineage } from '../accounts/lineages.ts';
+import { mayBeMined } from '../approvals/rows.ts';
+import type { StoredTransaction } from '../nonces/nonces.ts';
+import type { SignerContext } from '../sending/context.ts';
+import type { TransactionRequest } from './fields.ts';
+import { payloadOf } from './request.ts';
+import { confirmStored, markMined, readPrivateSend, STATUS, type TransactionStatus } from './rows.ts';
+
+interface EarlierRow {
+  id: string;
+  status: TransactionStatus;
+  nonce: string | number;
+  raw: string;
+  hash: string;
+  private_args: string | null;
+  /** Whether the transaction was abandoned while no transaction with its nonce is mined yet. */
+  unsettled: boolean;
+  cancelled: boolean;
+}
+
+/** Selects the key's current transaction, and abandoned ones that had the key. Of those, `followed` ones come first. */
+const EARLIER = `
+  SELECT t.id, ${STATUS} AS status, t.nonce, t.raw, t.hash, t.private_args, false AS unsettled, false AS cancelled
+  FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
+  WHERE k.issuer = $1 AND k.subject = $2 AND k.key = $3 AND k.request_hash = $4
+  UNION ALL (
+    SELECT t.id, t.status, t.nonce, t.raw, t.hash, t.private_args,
+      t.followed AND t.status = 'failed' AND t.nonce < (SELECT next FROM nonces n WHERE n.address = t.address)
+        AND NOT EXISTS (SELECT 1 FROM transactions m
+          WHERE m.address = t.address AND m.nonce = t.nonce AND m.status = 'mined'),
+      t.cancellation IS NOT NULL
+    FROM transactions t
+    WHERE t.issuer = $1 AND t.subject = $2 AND t.idempotency_key = $3 AND t.request_hash = $4
+      AND t.status IN ('failed', 'replaced') AND t.created_at > now() - interval '7 days'
+    ORDER BY t.followed DESC, t.created_at DESC LIMIT 50)`;
+
+/**
+ * Finds the transaction of a repeated request. This needs no node, so it works during a node outage, unless the
+ * transaction was abandoned and may have been mined anyway.
+ * @throws RpcError also while an abandoned transaction's outcome is undecided
+ */
+export async function sentEarlier(
+  { store, chain }: SignerContext,
+  { identity, idempotencyKey }: Caller,
+  requestHash: string,
+): Promise<StoredTransaction | undefined> {
+  if (idempotencyKey === undefined) return undefined;
+  const rows = await store
+    .query<EarlierRow>(
+      EARLIER,
+      [identity.issuer, identity.subject, idempotencyKey, requestHash],
+      'transactions-earlier',
+    )
+    .catch(throwDatabaseError);
+  const live = rows.find(({ status }) => status !== 'failed' && status !== 'replaced');
+  if (live?.status === 'signed') {
+    const confirmed = await confirmStored(store, live.id).catch(throwDatabaseError);
+    if (!confirmed) throw databaseUnavailable(new Error('the database server changed during the request'));
+  }
+  if (live !== undefined) return storedEarlier(live);
+  const receipts = await receiptsOf(chain, rows);
+  const index = receipts.findIndex((receipt) => receipt !== undefined);
+  if (index >= 0) {
+    await markMined(store, [receipts[index]!]);
+    return storedEarlier(rows[index]!);
+  }
+  const unsettled = rows.find((row) => row.unsettled);
+  if (unsettled !== undefined) throw earlierNotSettled(unsettled.id, unsettled.hash);
+  const cancelled = rows.find((row) => row.cancelled);
+  if (cancelled !== undefined) throw transactionCancelled(cancelled.id);
+  return undefined;
+}
+
+/**
+ * The account of the transaction that has the caller's key. After a key rotation, a repeated request would otherwise name a retired
+ * account, or default to another one.
+ * @returns undefined if the key is new, or if the signer has only ever had one account
+ */
+export async function accountOfKey(
+  { store, accounts }: SignerContext,
+  { identity, idempotencyKey }: Caller,
+): Promise<Account | undefined> {
+  if (idempotencyKey === undefined || accounts.known().length === 1) return undefined;
+  const [row] = await store
+    .query<{ address: string }>(
+      `SELECT t.address FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
+       WHERE k.issuer = $1 AND k.subject = $2 AND k.key = $3 AND t.status NOT IN ('failed', 'replaced')`,
+      [identity.issuer, identity.subject, idempotencyKey],
+    )
+    .catch(throwDatabaseError);
+  return accounts.known().find(({ address }) => address === row?.address);
+}
+
+interface KeyUse {
+  readonly id: string;
+  readonly address: string;
+  readonly hash: string;
+  readonly request_hash: string;
+}
+
+/**
+ * Finds the transaction that any key of the account has signed for the caller's idempotency key. An abandoned transaction counts
+ * until a block decides its nonce, because a transaction of another key cannot displace it.
+ */
+export async function useOfKey(
+  { store }: SignerContext,
+  { identity, idempotencyKey }: Caller,
+  account: Account,
+): Promise<KeyUse | undefined> {
+  if (idempotencyKey === undefined) return undefined;
+  const counts = `${inLineage('t.address', '$4')} AND ${mayBeMined('t.nonce + 1')}`;
+  const [row] = await store
+    .query<KeyUse>(
+      `SELECT t.id, t.address, t.hash, t.request_hash, 1 AS rank FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
+       WHERE k.issuer = $1 AND k.subject = $2 AND k.key = $3 AND ${counts}
+       UNION ALL SELECT t.id, t.address, t.hash, t.request_hash, 2 FROM transactions t
+       WHERE t.issuer = $1 AND t.subject = $2 AND t.idempotency_key = $3 AND t.status IN ('failed', 'replaced') AND ${counts}
+       ORDER BY rank LIMIT 1`,
+      [identity.issuer, identity.subject, idempotencyKey, account.address],
+      'transactions-key-use',
+    )
+    .catch(throwDatabaseError);
+  return row;
+}
+
+/** Refuses a request that reached a retired account through its idempotency key, but repeats no live transaction. */
+export async function refuseRetired(
+  context: SignerContext,
+  caller: Caller,
+  account: Account,
+  requestHash: string,
+): Promise<void> {
+  const use = await useOfKey(context, caller, account);
+  if (use?.request_hash === requestHash) throw earlierNotSettled(use.id, use.hash);
+  if (use !== undefined && context.accounts.payers(account).length > 0) throw idempotencyConflict();
+  context.accounts.get(account.address);
+}
+
+export async function isKeyInUse(queries: Queries, { issuer, subject }: Identity, key: string): Promise<boolean> {
+  const rows = await queries.query(
+    `SELECT 1 FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
+     WHERE k.issuer = $1 AND k.subject = $2 AND k.key = $3`,
+    [issuer, subject, key],
+  );
+  return rows.length > 0;
+}
+
+function storedEarlier({ id, nonce, raw, hash, private_args: args }: EarlierRow): StoredTransaction {
+  return { id, nonce: Number(nonce), raw, hash, privateSend: readPrivateSend(args), fresh: false };
+}
+
+/** A private payload is not in the request hash, so Tessera compares it with that of the repeated request. */
+export async function repeated(
+  { privates }: SignerContext,
+  request: TransactionRequest,
+  stored: StoredTransaction,
+): Promise<StoredTransaction> {
+  const { privateSend, raw } = stored;
+  if (privateSend === undefined || privates === undefined) return stored;
+  const kept = { digest: privateDigest([raw]), manager: privateSend.manager };
+  const same = await privates.holds(kept, payloadOf(request)).catch((error) => {
+    throw repetitionNotCompared(stored.hash, error);
+  });
+  if (!same) throw idempotencyConflict();
+  return stored;
+}

@@ -1,0 +1,120 @@
+import { z } from 'zod';
+import type { Caller } from '../../base/caller.ts';
+import { databaseError, RpcError } from '../../base/errors.ts';
+import { remainingLimit, remainingLimits, unlockedAccount } from '../balances/remaining-limits.ts';
+import { dependsOnState, inTurn } from '../gas/simulate.ts';
+import { simulateTransfer } from '../payments/check.ts';
+import { payingKey } from '../payments/paying-key.ts';
+import { matchesField, paymentFields } from '../payments/payment-fields.ts';
+import { reviewFields } from '../payments/readable.ts';
+import { transferFields, transferResponse } from '../payments/response.ts';
+import type { Granted } from '../policies/authorizer.ts';
+import type { SignerContext } from '../sending/context.ts';
+import { authenticate } from '../signing/authorization.ts';
+import { requestOf, type TransferBody, transferIntent, transferOf } from './request.ts';
+
+/** Other errors say nothing about the transfer, and are passed on. */
+const VERDICTS = new Set([
+  'policy_refused',
+  'account_frozen',
+  'reference_conflict',
+  'insufficient_funds',
+  'would_revert',
+  'not_a_token',
+  'rejected',
+  'private_refused',
+  'retired_account',
+]);
+
+export const dryRunResponse = z
+  .strictObject({
+    dryRun: z.literal(true),
+    verdict: z.enum(['allowed', 'needs_approval', 'refused']),
+    policy: z.string().optional().meta({ description: 'The deciding policy.' }),
+    rule: z.string().optional().meta({
+      description: 'The rule that refuses or needs approval, or else the allowing rule as the audit log names it.',
+    }),
+    reason: z.string().optional().meta({ description: 'The reason of the error that the transfer would get.' }),
+    matches: matchesField,
+    message: z.string(),
+    policyVersion: z.string().optional(),
+    approval: z.strictObject({ count: z.int(), roles: z.array(z.string()) }).optional(),
+    limits: z.array(remainingLimit).meta({ description: 'The limits of the deciding policy.' }),
+    ...transferResponse.pick({ account: true, receiver: true, token: true, amount: true, reference: true }).shape,
+    ...paymentFields,
+    ...reviewFields,
+  })
+  .meta({ id: 'DryRun' });
+export type DryRun = z.output<typeof dryRunResponse>;
+
+type Decision = Pick<
+  DryRun,
+  'verdict' | 'policy' | 'rule' | 'reason' | 'matches' | 'message' | 'policyVersion' | 'approval'
+>;
+
+/** Runs a transfer's checks without the account's lock. Signs, reserves and audits nothing. */
+export async function dryRun(context: SignerContext, body: TransferBody, caller: Caller): Promise<DryRun> {
+  const { policies, freezes } = context;
+  const requested = await transferOf(context, body, undefined);
+  const account = await payingKey(context, requested, caller.stopWaiting);
+  const transfer = { ...requested, account };
+  const intent = transferIntent(transfer);
+  if (caller.access !== undefined) await authenticate(context, caller, account, intent);
+  const unlocked = unlockedAccount(context, account);
+  let granted: Granted | undefined;
+  const decide = async (): Promise<Decision> => {
+    granted = await policies?.screen(caller, account, intent);
+    await freezes.check(account);
+    const priced = await inTurn(context, requestOf(transfer), caller, (_, block) =>
+      simulateTransfer(context, transfer, block),
+    );
+    await unlocked.checkReference(priced);
+    await unlocked.funds.check(context.chain, { native: priced.cost });
+    granted = await policies?.choose(unlocked, caller, account, priced);
+    return allowed(granted);
+  };
+  try {
+    const decision = await decide().catch((error: unknown) => refused(error, granted));
+    const limits = await remainingLimits(
+      context,
+      unlocked,
+      policies?.engine.limits(decision.policy, caller, intent) ?? [],
+    );
+    return { dryRun: true, ...decision, limits, ...transferFields(transfer) };
+  } catch (error) {
+    throw databaseError(error);
+  }
+}
+
+function allowed(granted: Granted | undefined): Decision {
+  const { policy, policyVersion, approval, rule = 'the signer has no policies' } = granted ?? {};
+  if (approval === undefined) {
+    return { verdict: 'allowed', policy, rule, message: `allowed: ${rule}`, policyVersion };
+  }
+  const { count, roles } = approval;
+  const message = `${rule} requires ${count} approval${count === 1 ? '' : 's'} by the roles ${roles.join(', ')}`;
+  return {
+    verdict: 'needs_approval',
+    policy,
+    rule: 'approval',
+    message,
+    policyVersion,
+    approval: { count, roles: [...roles] },
+  };
+}
+
+function refused(error: unknown, granted: Granted | undefined): Decision {
+  if (
+    !(error instanceof RpcError) ||
+    !(VERDICTS.has(error.data.reason) || dependsOnState(error) || error.data.evmVersion)
+  )
+    throw error;
+  const {
+    policy = granted?.policy,
+    rule,
+    policyVersion = granted?.policyVersion,
+    reason,
+    matches,
+  } = error.data as Partial<Decision>;
+  return { verdict: 'refused', policy, rule, reason, matches, message: error.message, policyVersion };
+}

@@ -1,0 +1,109 @@
+/** Denies disabled and deleted users what their JWT alone would allow: sending signed transactions, and reading private state. */
+
+import { type Call, dependenceOf } from '../../adapters/geth/forward/private-reads.ts';
+import type { Store } from '../../adapters/store/store.ts';
+import { databaseUnavailable, RpcError } from '../../base/errors.ts';
+import { type Identity, identityKey } from '../../base/identity.ts';
+import { isFilterMethod } from '../../base/methods.ts';
+import { userDeleted, userDisabled } from './refusals.ts';
+import { removedUsers } from './rows.ts';
+
+/** Maximum delay until a change at another gateway takes effect. */
+const REFRESH_MS = 2_000;
+
+const PAYLOAD_METHODS: ReadonlySet<string> = new Set([
+  'eth_getPrivateTransactionByHash',
+  'eth_getPrivateTransactionReceipt',
+  'eth_getQuorumPayload',
+  'eth_sendRawPrivateTransaction',
+]);
+
+/** Refusals that precede the password check, and describe a policy or a token. */
+const REVEALING: ReadonlySet<string> = new Set([
+  'policy_refused',
+  'approval_required',
+  'not_a_token',
+  'invalid_params',
+]);
+
+/** Signing methods are not listed: they need a password or session, and a disabled user has neither. */
+function isDenied(call: Call): boolean {
+  const { method } = call;
+  if (method === 'eth_sendRawTransaction' || PAYLOAD_METHODS.has(method) || isFilterMethod(method)) return true;
+  return dependenceOf(call).kind !== 'none';
+}
+
+/** The organization's disabled and deleted users, kept in memory so that reads cost no query and survive a database outage. */
+export class DisabledUsers {
+  readonly #store: Pick<Store, 'query' | 'whenReady'>;
+  readonly #organization: string;
+  readonly #followers = new Set<{ user: string; end(): void }>();
+  /** Each user's refusal, by `identityKey`. Undefined until the first successful read. */
+  #disabled: ReadonlyMap<string, () => RpcError> | undefined;
+  #started = 0;
+  #applied = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(store: Pick<Store, 'query' | 'whenReady'>, organization: string) {
+    this.#store = store;
+    this.#organization = organization;
+  }
+
+  start(): void {
+    this.#store.whenReady().then(
+      () => this.refresh(),
+      () => undefined,
+    );
+    this.#timer = setInterval(() => void this.refresh(), REFRESH_MS).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** Keeps the last list if the database is unavailable. Never rejects. */
+  async refresh(): Promise<void> {
+    this.#started += 1;
+    const generation = this.#started;
+    const users = await removedUsers(this.#store, this.#organization).catch(() => undefined);
+    // A slow query must not overwrite the result of a later one.
+    if (users === undefined || generation < this.#applied) return;
+    const before = this.#disabled;
+    const now = new Map(users.map((user) => [identityKey(user), user.deleted ? userDeleted : userDisabled]));
+    this.#applied = generation;
+    this.#disabled = now;
+    for (const { user, end } of this.#followers) if (now.has(user) && !before?.has(user)) end();
+  }
+
+  /** @throws RpcError user_disabled, user_deleted */
+  refuse(identity: Identity): void {
+    const refusal = this.#refusalOf(identity);
+    if (refusal !== undefined) throw refusal();
+  }
+
+  /** @throws RpcError user_disabled, user_deleted; database_unavailable for private payloads while the list has never been read */
+  admit(identity: Identity, call: Call): void {
+    const refusal = this.#refusalOf(identity);
+    if (refusal !== undefined && isDenied(call)) throw refusal();
+    if (this.#disabled === undefined && identity.kind !== 'certificate' && PAYLOAD_METHODS.has(call.method)) {
+      throw databaseUnavailable(new Error('the list of disabled users has not been read yet'));
+    }
+  }
+
+  /** Rethrows the error of a signing request, or the user's refusal if the error would reveal too much. */
+  rethrow(identity: Identity, error: unknown): never {
+    if (error instanceof RpcError && REVEALING.has(error.data.reason)) this.refuse(identity);
+    throw error;
+  }
+
+  /** Calls `end` when the user is disabled or deleted. Call the returned function when the WebSocket closes. */
+  follow(identity: Identity, end: () => void): () => void {
+    const follower = { user: identityKey(identity), end };
+    this.#followers.add(follower);
+    return () => this.#followers.delete(follower);
+  }
+
+  #refusalOf(identity: Identity): (() => RpcError) | undefined {
+    return this.#disabled?.size ? this.#disabled.get(identityKey(identity)) : undefined;
+  }
+}

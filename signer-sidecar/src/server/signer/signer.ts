@@ -1,0 +1,361 @@
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
+import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Logger } from 'pino';
+import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
+import { TokenUnits } from '../../adapters/geth/token-units.ts';
+import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { HsmClient } from '../../adapters/hsm/types.ts';
+import { type Store, StoreUnavailableError } from '../../adapters/store/store.ts';
+import type { PayloadStore } from '../../adapters/tessera/client.ts';
+import type { Caller } from '../../base/caller.ts';
+import { databaseUnavailable, hsmUnavailable, internalError, RpcError } from '../../base/errors.ts';
+import type { SignaturePurpose } from '../../base/intent.ts';
+import type { LocalMethod } from '../../base/methods.ts';
+import { type Account, Accounts, bindAccounts } from '../../features/accounts/accounts.ts';
+import { Anchorer } from '../../features/anchors/anchors.ts';
+import {
+  accountCheckpointKey,
+  Checkpointer,
+  type CheckpointKey,
+  type CheckpointOptions,
+  defaultCheckpoints,
+} from '../../features/audit/checkpoints.ts';
+import { wrongAccountEntry } from '../../features/audit/entry.ts';
+import { AuditLog } from '../../features/audit/log.ts';
+import { RefusalLog } from '../../features/audit/refusals.ts';
+import { Freezes } from '../../features/freezes/freezes.ts';
+import { ChainFactsCache } from '../../features/gas/chain-facts.ts';
+import { MinedNonces } from '../../features/gas/unmined.ts';
+import { signMessage, signTypedData } from '../../features/messages/sign-message.ts';
+import { FailoverRecovery } from '../../features/nonces/failover.ts';
+import { NonceAllocator } from '../../features/nonces/nonces.ts';
+import { followSignedTransfers } from '../../features/payments/signed-transfers.ts';
+import type { Authorizer } from '../../features/policies/authorizer.ts';
+import { PolicyAuthorizer } from '../../features/policies/authorizer.ts';
+import type { PolicyEngine } from '../../features/policies/engine.ts';
+import { PolicyHistory } from '../../features/policies/history.ts';
+import { defaultRepair, Repair, type RepairOptions, type RepairReport } from '../../features/repair/repair.ts';
+import type { SignerContext } from '../../features/sending/context.ts';
+import { sendTransaction } from '../../features/sending/send.ts';
+import { signTransactionOnly } from '../../features/sending/sign-transaction.ts';
+import { OutcomeSweep } from '../../features/transactions/private-outcomes.ts';
+import { type PrivateSender, Sender } from '../../features/transactions/sender.ts';
+import { backfillPayments } from '../../features/upgrades/payment-backfill.ts';
+
+const BIND_RETRY_MS = 2_000;
+/** As in the alert QuorumNonceGap. */
+const STUCK_SECONDS = 180;
+const ANCHOR_POLL_MS = 15_000;
+
+export interface AuditEvents {
+  entries?(entries: AuditEntry[]): void;
+  /** Reports the time of the latest checkpoint, in seconds since 1970. */
+  checkpoint?(seconds: number): void;
+  failure?(kind: 'entry' | 'checkpoint'): void;
+}
+
+export interface SignerParts {
+  config: SignerConfig;
+  chainConfig: GatewayConfig['chain'];
+  /** Name of the node. */
+  node: string;
+  /** See AuditLogOptions. */
+  replicaOf?: string | undefined;
+  isValidator?: boolean;
+  organization: string;
+  hsm: HsmClient;
+  store: Store;
+  /** The same database for the audit log, which is written even while `store` waits for the chain. Default: `store`. */
+  auditStore?: Store | undefined;
+  chain: ChainClient;
+  /** Access to Tessera. Without it, private transactions are refused. */
+  privates?: (PayloadStore & PrivateSender) | undefined;
+  state?: PrivateState | undefined;
+  log: Logger;
+  /** Without policies, every user may sign anything. */
+  policies?: PolicyEngine | undefined;
+  onRefusal?: (rule: string) => void;
+  /** Checked in this order before anything is signed, after the policies. */
+  authorizers?: readonly Authorizer[];
+  repair?: RepairOptions;
+  checkpoints?: CheckpointOptions;
+  anchorPollMs?: number;
+  /** The key that signs audit checkpoints. Default: the first account's key. */
+  checkpointKey?: CheckpointKey;
+  onAudit?: AuditEvents;
+  onSignature?: (purpose: SignaturePurpose, seconds: number, ok: boolean) => void;
+  onReport?: (account: Account, report: RepairReport) => void;
+  /** Called when another sender has used nonces of an account. */
+  onForeign?: (address: string, count: number) => void;
+}
+
+export class Signer {
+  readonly accounts: Accounts;
+  /** Exposed for the REST handlers. */
+  readonly context: SignerContext;
+  readonly #parts: SignerParts;
+  readonly #facts: ChainFactsCache;
+  readonly #sender: Sender;
+  readonly #repair: Repair;
+  readonly #audit: AuditLog;
+  readonly #recovery: FailoverRecovery | undefined;
+  readonly #checkpoints: Checkpointer;
+  readonly #anchors: Anchorer | undefined;
+  /** Set if the database binds these accounts to another chain. */
+  #refusal: Error | undefined;
+  /** The repair loop's latest report, by address. */
+  readonly #reports = new Map<string, RepairReport>();
+  #bound = false;
+  #lastError: string | undefined;
+  #stopped = false;
+  readonly #stopping = new AbortController();
+  #backfill: Promise<void> | undefined;
+
+  constructor(parts: SignerParts) {
+    this.#parts = parts;
+    const { config, store, chain, node, replicaOf, organization, log, onAudit } = parts;
+    this.accounts = new Accounts(config.accounts);
+    this.#facts = new ChainFactsCache(chain, () => ({
+      declared: parts.policies?.snapshot()?.minGasPrice,
+      isValidator: parts.isValidator,
+    }));
+    this.#audit = new AuditLog({
+      store: parts.auditStore ?? store,
+      node,
+      replicaOf,
+      organization,
+      onEntries: (entries) => onAudit?.entries?.(entries),
+      onFailure: () => onAudit?.failure?.('entry'),
+      onGap: (gap) => log.error(gap, 'the database lost audit entries that this gateway had committed'),
+    });
+    const bind = (): Promise<void> => bindAccounts(store, this.accounts, parts.chainConfig);
+    this.#recovery =
+      store.kind === 'postgres'
+        ? new FailoverRecovery({ store, chain, audit: this.#audit, log, bindAccounts: bind })
+        : undefined;
+    this.#checkpoints = this.#checkpointer();
+    this.#sender = new Sender(chain, parts.privates, store, log);
+    this.context = this.#newContext();
+    this.#anchors = this.#anchorer();
+    const onReport = (account: Account, report: RepairReport): void => {
+      this.#reports.set(account.address, report);
+      parts.onReport?.(account, report);
+    };
+    const outcomes = parts.state && new OutcomeSweep(store, parts.state);
+    const { repair = defaultRepair } = parts;
+    this.#repair = new Repair(this.#fillerTools(), this.accounts, chain, log, onReport, repair, {
+      'checking private outcomes': async (address) => outcomes?.turn(address),
+      'checking signed transfers': (address) => followSignedTransfers(this.context, address),
+    });
+  }
+
+  #newContext(): SignerContext {
+    const {
+      chainConfig,
+      node,
+      organization,
+      hsm,
+      store,
+      chain,
+      log,
+      authorizers = [],
+      policies: engine,
+      onRefusal,
+      onForeign,
+    } = this.#parts;
+    const refusals = new RefusalLog(this.#audit, log);
+    const units = new TokenUnits(this.#parts.state ?? chain);
+    const policies = engine && new PolicyAuthorizer(engine, new PolicyHistory(store, organization, engine), units);
+    return {
+      node,
+      organization,
+      chainConfig,
+      hsm,
+      store,
+      chain,
+      log,
+      accounts: this.accounts,
+      facts: this.#facts,
+      units,
+      minedNonces: new MinedNonces(chain),
+      audit: this.#audit,
+      refusals,
+      allocator: new NonceAllocator(store, chain, this.#audit, log, onForeign, this.#recovery),
+      sender: this.#sender,
+      privates: this.#parts.privates,
+      state: this.#parts.state,
+      authorizers,
+      policies,
+      freezes: new Freezes(store),
+      onRefusal: onRefusal ?? (() => undefined),
+      onForeign: onForeign ?? (() => undefined),
+      assertUsable: () => this.#assertUsable(),
+      timed: (purpose, work) => this.#timed(purpose, work),
+    };
+  }
+
+  /** Returns immediately. Once the database is ready, binds the accounts and starts the background loops. */
+  start(): void {
+    this.context.policies?.history.start();
+    void this.#bind();
+  }
+
+  async #bind(): Promise<void> {
+    const { store, chainConfig, log } = this.#parts;
+    while (!this.#stopped) {
+      try {
+        await store.whenReady();
+        await bindAccounts(store, this.accounts, chainConfig);
+        this.#bound = true;
+        this.#refusal = undefined;
+        this.#recovery?.start();
+        this.#repair.start();
+        this.#checkpoints.start();
+        this.#anchors?.start();
+        this.#backfill = backfillPayments(store, log, this.#stopping.signal);
+        return;
+      } catch (error) {
+        if (this.#stopped) return;
+        if (!(error instanceof StoreUnavailableError)) this.#refusal = error as Error;
+        log.error({ err: error }, 'the accounts cannot be used yet');
+        await new Promise((resolve) => setTimeout(resolve, BIND_RETRY_MS).unref());
+      }
+    }
+  }
+
+  #anchorer(): Anchorer | undefined {
+    const { config, anchorPollMs } = this.#parts;
+    if (config.anchor === undefined) return undefined;
+    const { account: name, everySeconds } = config.anchor;
+    const account = this.accounts.list().find((each) => name === undefined || each.name === name);
+    if (account === undefined) return undefined;
+    return new Anchorer(this.context, { account, everySeconds, pollMs: anchorPollMs ?? ANCHOR_POLL_MS });
+  }
+
+  #checkpointer(): Checkpointer {
+    const { hsm, store, chainConfig, organization, log, onAudit, checkpointKey } = this.#parts;
+    return new Checkpointer({
+      store,
+      audit: this.#audit,
+      key: checkpointKey ?? accountCheckpointKey(hsm, this.accounts.all()[0]!),
+      organization,
+      chainId: chainConfig.chainId,
+      log,
+      options: this.#parts.checkpoints ?? defaultCheckpoints,
+      onLast: (seconds) => onAudit?.checkpoint?.(seconds),
+      onFailure: () => onAudit?.failure?.('checkpoint'),
+    });
+  }
+
+  async handle(method: LocalMethod, params: unknown, caller: Caller): Promise<unknown> {
+    try {
+      return await this.#handle(method, params, caller);
+    } catch (error) {
+      const { reason, account }: { reason?: unknown; account?: unknown } = error instanceof RpcError ? error.data : {};
+      if (reason === 'unknown_account' || reason === 'retired_account') {
+        const entry = wrongAccountEntry(caller.identity, caller.rules, method, String(account), reason);
+        await this.context.refusals.write(entry);
+      }
+      throw error;
+    }
+  }
+
+  async #handle(method: LocalMethod, params: unknown, caller: Caller): Promise<unknown> {
+    switch (method) {
+      case 'eth_accounts':
+        return this.accounts.list().map(({ address }) => address);
+      case 'eth_sendTransaction':
+        return (await sendTransaction(this.context, params, caller)).hash;
+      case 'eth_signTransaction':
+        return signTransactionOnly(this.context, params, caller);
+      case 'eth_sign':
+      case 'personal_sign':
+        return signMessage(this.context, method, params, caller);
+      case 'eth_signTypedData_v4':
+        return signTypedData(this.context, params, caller);
+    }
+  }
+
+  async #timed<T>(purpose: SignaturePurpose, work: () => Promise<T>): Promise<T> {
+    const started = performance.now();
+    let ok = false;
+    try {
+      const result = await work();
+      ok = true;
+      return result;
+    } catch (error) {
+      this.#lastError = messageOf(error);
+      throw error;
+    } finally {
+      this.#parts.onSignature?.(purpose, (performance.now() - started) / 1000, ok);
+    }
+  }
+
+  #assertUsable(): void {
+    const { hsm, store } = this.#parts;
+    if (this.#refusal !== undefined) throw internalError(this.#refusal);
+    if (!this.#bound || !store.ready())
+      throw databaseUnavailable(new Error(store.lastError() ?? 'the accounts are not yet registered in the database'));
+    // An idle token is usable, because the request's session will log in.
+    if (!hsm.ready() && hsm.idle?.() !== true)
+      throw hsmUnavailable(hsm.lastError()?.code ?? 'HSM_UNAVAILABLE', true, hsm.lastError());
+  }
+
+  #fillerTools() {
+    const { store, hsm, chainConfig, privates } = this.#parts;
+    return { store, hsm, audit: this.#audit, chainId: chainConfig.chainId, facts: () => this.#facts.get(), privates };
+  }
+
+  status(): SignerStatus {
+    const { hsm, store } = this.#parts;
+    const keys = new Map(hsm.keys().map((key) => [key.id.toLowerCase(), key.address.toLowerCase()]));
+    const loggedIn = hsm.ready();
+    const idle = hsm.idle?.() === true;
+    // The keys cannot be read before the first login, so trust the configuration until then.
+    const keysUnread = idle && keys.size === 0;
+    const accounts = this.accounts.list().map(({ name, address, keyId, succeeds }) => {
+      const known = keysUnread || keys.get(keyId.toLowerCase()) === address;
+      return { name, address, keyId, ...(succeeds && { succeeds }), ready: (loggedIn || idle) && known };
+    });
+    const retired = this.accounts
+      .all()
+      .filter((account) => account.retired)
+      .map(({ name, address, keyId }) => ({ name, address, keyId }));
+    const stuck = [...this.#reports].flatMap(([address, { oldestSeconds, pendingNonce: nonce }]) =>
+      nonce !== undefined && oldestSeconds > STUCK_SECONDS ? [{ address, nonce }] : [],
+    );
+    const hsmReady = loggedIn || idle;
+    const databaseReady = store.ready() && this.#bound;
+    const lastError =
+      this.#refusal?.message ??
+      (idle ? undefined : hsm.lastError()?.message) ??
+      (databaseReady ? undefined : store.lastError()) ??
+      this.#lastError;
+    const ready = hsmReady && databaseReady && accounts.every((account) => account.ready);
+    return {
+      ready,
+      hsmReady,
+      loggedIn,
+      databaseReady,
+      accounts,
+      ...(stuck.length === 0 ? {} : { stuck }),
+      ...(retired.length === 0 ? {} : { retired }),
+      ...(lastError === undefined ? {} : { lastError }),
+    };
+  }
+
+  /** Waits until sent transactions are marked. The caller stops the HSM and the database. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.context.policies?.history.stop();
+    this.#stopping.abort();
+    await this.#backfill;
+    await this.#anchors?.stop();
+    await this.#checkpoints.stop();
+    await this.#repair.stop();
+    await this.#sender.drain();
+    await this.#recovery?.stop();
+  }
+}
