@@ -5,9 +5,9 @@
  */
 import { appendFileSync } from 'node:fs';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import type { ChainClient } from '@quorum-operator/signer-sidecar/adapters/geth/chain.ts';
 import { Nodes } from '@quorum-operator/signer-sidecar/adapters/geth/forward/nodes.ts';
 import { PrivateRoute } from '@quorum-operator/signer-sidecar/adapters/geth/forward/private-route.ts';
-import type { ChainClient } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import type { Queries, Store, Transaction } from '@quorum-operator/signer-sidecar/adapters/store/store.ts';
 import { TesseraClient } from '@quorum-operator/signer-sidecar/adapters/tessera/client.ts';

@@ -1,6 +1,7 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
+import type { RpcHeader } from '@quorum-operator/signer-sidecar/adapters/geth/rpc-types.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
-import { type RpcHeader, readSealing } from '@quorum-operator/signer-sidecar/features/ledger/header.ts';
+import { readSealing } from '@quorum-operator/signer-sidecar/features/ledger/header.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 

@@ -1,4 +1,5 @@
-import { type ChainClient, Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
+import type { ChainClient } from '@quorum-operator/signer-sidecar/adapters/geth/chain.ts';
+import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
 import { PrivateOutcomes } from '@quorum-operator/signer-sidecar/features/ledger/private-outcomes.ts';
 import { observe, silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';

@@ -1,6 +1,7 @@
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
-import { type ChainClient, Upstream } from '../../src/adapters/geth/upstream.ts';
+import type { ChainClient } from '../../src/adapters/geth/chain.ts';
+import { Upstream } from '../../src/adapters/geth/upstream.ts';
 import type { Store } from '../../src/adapters/store/store.ts';
 import { Members } from '../../src/features/ledger/members.ts';
 import { LedgerMetrics } from '../../src/features/ledger/metrics.ts';

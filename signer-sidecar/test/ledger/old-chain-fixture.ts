@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { hex } from '@quorum-operator/common/base/hex.ts';
-import type { ChainClient, UpstreamResponse } from '../../src/adapters/geth/upstream.ts';
+import type { ChainClient, UpstreamResponse } from '../../src/adapters/geth/chain.ts';
 
 const hashOf = (number: number) => `0x${hash('sha256', String(number), 'hex')}`;
 const zeros = (bytes: number) => `0x${'00'.repeat(bytes)}`;

@@ -3,7 +3,7 @@
  * independent of `header.ts`, so that the two check each other.
  */
 import { concat, encodeRlp, getBytes, getCreateAddress, keccak256, SigningKey, Transaction, toBeHex } from 'ethers';
-import type { RpcHeader } from '../../src/features/ledger/header.ts';
+import type { RpcHeader } from '../../src/adapters/geth/rpc-types.ts';
 import { REVERT } from './ledger-fixture.ts';
 
 const ISTANBUL = '0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { answerTooLarge, tooLargeForNode } from '../../base/errors.ts';
 import { BlockReader } from './block-reader.ts';
-import type { ChainClient } from './upstream.ts';
+import type { ChainClient } from './chain.ts';
 
 /** Stand-in for a node whose response is too large for more than `atOnce` blocks. */
 function nodeWithLargeBlocks(atOnce: number): ChainClient {

@@ -1,10 +1,25 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
-import { type FullBlock, MalformedBlockError, type RpcBlock, type RpcReceipt } from '../../features/ledger/events.ts';
 import { MIN_RECEIPTS_PER_BLOCK } from './block-receipts.ts';
-import { batchWithSplitting } from './receipts.ts';
-import { type ChainClient, isBatchTooLarge, type UpstreamResponse } from './upstream.ts';
+import { batchWithSplitting, type ChainClient, getBlockNumber, type UpstreamResponse } from './chain.ts';
+import { isBatchTooLarge } from './node-errors.ts';
+import type { RpcBlock, RpcReceipt } from './rpc-types.ts';
 
 const RECEIPTS_AT_ONCE = 500;
+
+/** A block with its receipts, in transaction order. */
+export interface FullBlock {
+  block: RpcBlock;
+  /** Null where the node no longer finds the receipt. */
+  receipts: (RpcReceipt | null)[];
+  /** The validators that a contract selected for this block, whose header then lists none. */
+  validators?: readonly string[] | undefined;
+  /** Hashes of private transactions whose receipt did not come from the organization's private state. */
+  unknown?: ReadonlySet<string> | undefined;
+}
+
+export class MalformedBlockError extends Error {
+  override name = 'MalformedBlockError';
+}
 
 export class BlockReader {
   readonly #chain: ChainClient;
@@ -15,7 +30,7 @@ export class BlockReader {
 
   /** @throws RpcError if the node does not respond */
   async head(): Promise<number> {
-    const number = Number(await this.#chain.call('eth_blockNumber', []));
+    const number = await getBlockNumber(this.#chain);
     if (!Number.isSafeInteger(number) || number < 0)
       throw new MalformedBlockError('eth_blockNumber did not return a valid block number');
     return number;

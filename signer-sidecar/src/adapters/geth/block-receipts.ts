@@ -3,19 +3,9 @@
  * the whole block for each `eth_getTransactionReceipt` (ReadTransaction in core/rawdb): seconds of CPU for a full
  * block.
  */
-
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { z } from 'zod';
-
-/** The fields of a JSON-RPC receipt that the gateway stores. Quantities are 0x and hex. */
-export interface BlockReceipt {
-  blockHash: string;
-  blockNumber: string;
-  transactionHash: string;
-  status: string;
-  gasUsed: string;
-  contractAddress: string | null;
-}
+import type { RpcReceipt } from './rpc-types.ts';
 
 /** Minimum number of receipts needed from a block for a whole-block read to be cheaper than single calls. */
 export const MIN_RECEIPTS_PER_BLOCK = 32;
@@ -43,15 +33,15 @@ const responseSchema = z.object({
  * @returns the receipts in block order, or undefined if they must be fetched one by one
  */
 export async function readBlockReceipts(
-  receipt: Partial<BlockReceipt> | null,
+  receipt: Partial<RpcReceipt> | null,
   graphql: (request: object) => Promise<unknown>,
-): Promise<BlockReceipt[] | undefined> {
+): Promise<RpcReceipt[] | undefined> {
   // Before Byzantium a receipt has no status, and GraphQL reports every transaction as failed.
   if (receipt?.status === undefined) return undefined;
-  const { blockHash, blockNumber, transactionHash, status, gasUsed } = receipt as BlockReceipt;
+  const { blockHash, blockNumber, transactionHash, status, gasUsed } = receipt as RpcReceipt;
   const receipts = await queryReceipts(blockHash, blockNumber, graphql);
   const same = receipts?.find((one) => one.transactionHash === transactionHash);
-  return same?.status === status && same.gasUsed === gasUsed ? receipts : undefined;
+  return same?.status === status && same?.gasUsed === gasUsed ? receipts : undefined;
 }
 
 /** GoQuorum's resolvers share the block without a lock, so a request may fail. */
@@ -66,8 +56,8 @@ export async function readUnindexedReceipts(
   block: { hash: string; number: string },
   graphql: (request: object) => Promise<unknown>,
   byzantiumBlock: () => Promise<number | undefined>,
-): Promise<BlockReceipt[] | undefined> {
-  let receipts: BlockReceipt[] | undefined;
+): Promise<RpcReceipt[] | undefined> {
+  let receipts: RpcReceipt[] | undefined;
   for (let attempt = 0; receipts === undefined && attempt < ATTEMPTS; attempt += 1)
     receipts = await queryReceipts(block.hash, block.number, graphql);
   if (receipts === undefined || receipts.some(({ status }) => status === '0x1')) return receipts;
@@ -79,7 +69,7 @@ async function queryReceipts(
   blockHash: string,
   blockNumber: string,
   graphql: (request: object) => Promise<unknown>,
-): Promise<BlockReceipt[] | undefined> {
+): Promise<RpcReceipt[] | undefined> {
   const { data } = responseSchema.safeParse(await graphql({ query: QUERY, variables: { hash: blockHash } }));
   return data?.data.block.transactions.map((one) => ({
     blockHash,

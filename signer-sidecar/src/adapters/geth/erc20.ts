@@ -1,5 +1,6 @@
 import { notAToken } from '../../base/errors.ts';
-import { type ChainClient, UpstreamRpcError } from './upstream.ts';
+import { type ChainClient, callContract } from './chain.ts';
+import { isStatePruned, UpstreamRpcError } from './node-errors.ts';
 
 const SELECTOR = {
   balanceOf: '0x70a08231',
@@ -49,34 +50,40 @@ export function transferredAmount(data: string): bigint | undefined {
 }
 
 /** The owner makes the call, because some tokens show a balance only to its holder. */
-export function balanceCall(token: string, owner: string): { from: string; to: string; data: string } {
-  return { from: owner, to: token, data: `${SELECTOR.balanceOf}${word(owner)}` };
+async function readBalance(
+  chain: ChainClient,
+  token: string,
+  owner: string,
+  block?: number,
+): Promise<bigint | undefined> {
+  const result = await callContract(chain, { from: owner, to: token, data: SELECTOR.balanceOf + word(owner) }, block);
+  return /^0x[0-9a-f]{64}/i.test(result) ? BigInt(result.slice(0, 66)) : undefined;
 }
 
 /**
- * Returns an account's token balance in base units.
- * @param block a hex quantity or `latest`
+ * Returns an account's token balance in base units, by default at the latest block.
  * @throws RpcError when there is no token at that address
  */
-export async function balanceOf(chain: ChainClient, token: string, owner: string, block = 'latest'): Promise<bigint> {
-  return BigInt(`0x${await callToken(chain, balanceCall(token, owner), 'balanceOf', block)}`);
+export async function balanceOf(chain: ChainClient, token: string, owner: string, block?: number): Promise<bigint> {
+  const balance = await readBalance(chain, token, owner, block).catch((error: unknown) => {
+    if (!(error instanceof UpstreamRpcError)) throw error;
+  });
+  if (balance === undefined) throw notAToken(token, 'balanceOf');
+  return balance;
 }
 
-/** @returns one word, 64 hex digits */
-async function callToken(
+const TOKEN_FAILED = /revert|invalid opcode|invalid jump|out of gas/i;
+
+/** @returns undefined if a retry cannot help: the node has pruned the state, or the token cannot answer */
+export function balanceAt(
   chain: ChainClient,
-  call: { to: string },
-  functionName: string,
-  block: string,
-): Promise<string> {
-  const { to } = call;
-  let result: unknown;
-  try {
-    result = await chain.call('eth_call', [call, block]);
-  } catch (error) {
-    if (error instanceof UpstreamRpcError) throw notAToken(to, functionName);
+  token: string,
+  owner: string,
+  block: number,
+): Promise<bigint | undefined> {
+  return readBalance(chain, token, owner, block).catch((error: unknown) => {
+    if (error instanceof UpstreamRpcError && (isStatePruned(error) || TOKEN_FAILED.test(error.message)))
+      return undefined;
     throw error;
-  }
-  if (typeof result !== 'string' || !/^0x[0-9a-fA-F]{64}/.test(result)) throw notAToken(to, functionName);
-  return result.slice(2, 66);
+  });
 }

@@ -2,8 +2,9 @@
  * Detects the solc `evmVersion` that a chain supports, and explains missing-opcode errors. Probing the node's EVM
  * follows forks as they activate and needs no copy of the genesis.
  */
-import type { ChainClient, UpstreamResponse } from './upstream.ts';
-import { UpstreamRpcError } from './upstream.ts';
+import { codes } from '../../base/errors.ts';
+import type { ChainClient, UpstreamResponse } from './chain.ts';
+import { UpstreamRpcError } from './node-errors.ts';
 
 /** solc's names, oldest first. Forks that solc treats alike have the name that current compilers still accept. */
 const VERSIONS = [
@@ -147,4 +148,13 @@ export function missingOpcodeIn(creation: string, version: EvmVersion): number |
     else if (ENDS.has(opcode) && code[at + 1] !== JUMPDEST) return undefined;
   }
   return undefined;
+}
+
+/** Throws the error that an estimate would give for a constructor that was compiled for a later EVM. */
+export async function refuseMissingOpcode(chain: ChainClient, creation: string): Promise<void> {
+  const version = await evmVersionOf(chain);
+  const opcode = version && missingOpcodeIn(creation, version);
+  if (opcode === undefined) return;
+  const message = `invalid opcode: opcode 0x${opcode.toString(16)} not defined`;
+  throw await withEvmVersion(chain, 'eth_estimateGas', { code: codes.server, message });
 }

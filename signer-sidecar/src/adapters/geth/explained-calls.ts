@@ -1,11 +1,9 @@
 /** Adds hints about the chain's EVM version and free gas to a node's errors for simulated calls. */
-
 import { failure, type RpcCall, type RpcResponse } from '../../base/jsonrpc.ts';
-import { isErrorText } from '../../server/gateway/dialect.ts';
 import { simulatedTransaction } from './call-params.ts';
+import type { CallForwarder, ChainClient } from './chain.ts';
 import { isMissingOpcode, withEvmVersion } from './evm-version.ts';
-import { adviceOn, USE_PRICE_ZERO } from './node-advice.ts';
-import type { CallForwarder, ChainClient } from './upstream.ts';
+import { adviceOn, isErrorText, USE_PRICE_ZERO } from './node-advice.ts';
 
 /** Errors for an account without funds. GoQuorum charges the gas price of a simulated call even where gas is free. */
 const CANNOT_PAY = /^(err: )?insufficient funds|^gas required exceeds allowance/i;

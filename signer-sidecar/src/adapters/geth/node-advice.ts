@@ -111,7 +111,7 @@ export function withAdvice(method: string, response: RpcResponse): RpcResponse {
 
 /** Applies `withAdvice` to a response text. Results can be long and are not parsed. */
 export function textWithAdvice(method: string, text: string): string {
-  if (/"(result|error)"\s*:/.exec(text)?.[1] !== 'error') return text;
+  if (!isErrorText(text)) return text;
   try {
     const response = JSON.parse(text) as RpcResponse;
     const complete = withAdvice(method, response);
@@ -119,4 +119,9 @@ export function textWithAdvice(method: string, text: string): string {
   } catch {
     return text;
   }
+}
+
+/** Whether a node's response is an error. Avoids parsing the result, which may be large. */
+export function isErrorText(text: string): boolean {
+  return /"(result|error)"\s*:/.exec(text)?.[1] === 'error';
 }

@@ -1,4 +1,11 @@
-import type { UpstreamResponse } from './upstream.ts';
+import {
+  privacyEnhancementsDisabled,
+  type RpcError,
+  recipientUnavailable,
+  transactionRejected,
+} from '../../base/errors.ts';
+import type { UpstreamResponse } from './chain.ts';
+import { USE_PRICE_ZERO } from './node-advice.ts';
 
 export type Outcome =
   /** The node has the transaction. `known` is true if it had it before this call. */
@@ -50,4 +57,26 @@ function outcome(response: UpstreamResponse, otherwise: 'later' | 'refused'): Ou
   const kind = patterns.find(([pattern]) => pattern.test(message))?.[1] ?? otherwise;
   if (kind === 'accepted') return { kind, known: true };
   return { kind: kind === 'refused' && response.unsure ? 'later' : kind, message };
+}
+
+/**
+ * Tessera errors as geth passes them on: 410 if a recipient does not respond, 404 if no known peer has its key (which
+ * also follows a 410), and 500 if the recipient refused the payload.
+ */
+const RECIPIENT_UNAVAILABLE =
+  /\b410 status|Recipient not found for key|Unable to push payload to recipient|Connection error while communicating with/i;
+
+/** Uses GoQuorum's exact message. */
+export function gasPriceNotZero(): RpcError {
+  const error = transactionRejected('Gas price not 0', USE_PRICE_ZERO);
+  error.data.essential = true;
+  return error;
+}
+
+/** Returns the client's error for a transaction that the node refused, and whose nonce was released. */
+export function refusalError(message: string, isPrivate: boolean): RpcError {
+  if (message === 'Gas price not 0') return gasPriceNotZero();
+  if (ENHANCEMENTS_DISABLED.test(message)) return privacyEnhancementsDisabled(message);
+  if (isPrivate && RECIPIENT_UNAVAILABLE.test(message)) return recipientUnavailable(message);
+  return transactionRejected(message, 'The node rejected the transaction. Its nonce was released.');
 }

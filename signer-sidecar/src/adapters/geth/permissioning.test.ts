@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import type { UpstreamResponse } from './chain.ts';
 import { Permissioning } from './permissioning.ts';
-import type { UpstreamResponse } from './upstream.ts';
 
 const NO_API = { error: { code: -32601, message: 'the method does not exist/is not available' } };
 

@@ -10,7 +10,7 @@ import type {
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { Interface } from 'ethers/abi';
 import { upstreamUnavailable } from '../../base/errors.ts';
-import type { ChainClient, UpstreamResponse } from './upstream.ts';
+import type { ChainClient, UpstreamResponse } from './chain.ts';
 
 /** Shorter than any restart of geth, so that a state never outlives the process that reported it. */
 const MAX_AGE_MS = 250;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { tooLargeForNode } from '../../base/errors.ts';
+import type { ChainClient } from './chain.ts';
 import { receiptsOf } from './receipts.ts';
-import type { ChainClient } from './upstream.ts';
 
 /** A node that accepts `limit` calls per batch and has a receipt for every second transaction. */
 function nodeWithBatchLimit(limit: number): { chain: ChainClient; requests: number[] } {

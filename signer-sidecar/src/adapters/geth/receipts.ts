@@ -1,29 +1,34 @@
-import type { MinedTransaction } from '../../features/transactions/rows.ts';
 import { MIN_RECEIPTS_PER_BLOCK } from './block-receipts.ts';
-import { type ChainClient, isBatchTooLarge, type UpstreamResponse } from './upstream.ts';
+import { batchOf, type ChainClient, orThrow } from './chain.ts';
+import type { RpcReceipt } from './rpc-types.ts';
+import type { Log } from './transfer-events.ts';
 
 /** Another gateway accepts 100 calls per batch, unless its node is configured differently. */
 const BATCH_SIZE = 50;
 
-interface Receipt {
-  blockNumber: string;
-  status?: string;
-  gasUsed?: string;
+export interface MinedTransaction {
+  id: string;
+  /** Becomes the row's hash. It differs if the same call was mined at another gas price. */
+  hash: string;
+  blockNumber: number;
+  /** 1 success, 0 reverted. */
+  receiptStatus: 0 | 1;
+  gasUsed: number;
 }
 
-type Call = Parameters<ChainClient['batch']>[0][number];
+export interface Receipt {
+  hash: string;
+  blockNumber: number;
+  ok: boolean;
+  gasUsed: bigint;
+  logs: Log[];
+  /** The revert data, if the node stores it. */
+  revertReason?: string | undefined;
+}
 
-export async function batchWithSplitting(chain: ChainClient, calls: Call[]): Promise<UpstreamResponse[]> {
-  try {
-    return await chain.batch(calls);
-  } catch (error) {
-    if (!isBatchTooLarge(error) || calls.length === 1) throw error;
-    const half = calls.length >> 1;
-    return [
-      ...(await batchWithSplitting(chain, calls.slice(0, half))),
-      ...(await batchWithSplitting(chain, calls.slice(half))),
-    ];
-  }
+export function getReceipts(chain: ChainClient, hashes: readonly string[]): Promise<(RpcReceipt | null | Error)[]> {
+  const params = hashes.map((hash) => [hash]);
+  return batchOf(chain, 'eth_getTransactionReceipt', params);
 }
 
 /** Fetches each transaction's outcome, or undefined if it has no receipt. Cheapest with transactions in nonce order. */
@@ -36,10 +41,8 @@ export async function receiptsOf(
   const rest = hashes.filter((hash) => !receipts.has(hash));
   for (let at = 0; at < rest.length; at += BATCH_SIZE) {
     const part = rest.slice(at, at + BATCH_SIZE);
-    const calls = part.map((hash) => ({ method: 'eth_getTransactionReceipt', params: [hash] }));
-    for (const [index, response] of (await batchWithSplitting(chain, calls)).entries()) {
-      if ('error' in response) throw new Error(`eth_getTransactionReceipt: ${response.error.message}`);
-      if (response.result !== null) receipts.set(part[index]!, response.result as Receipt);
+    for (const [index, receipt] of (await getReceipts(chain, part)).map(orThrow).entries()) {
+      if (receipt !== null) receipts.set(part[index]!, receipt);
     }
   }
   return transactions.map(({ id, hash }) => {
@@ -59,8 +62,8 @@ export async function receiptsOf(
  * Reads whole blocks while they contain many of the hashes. The first block may contain few, because an earlier call
  * can have settled the rest.
  */
-async function byBlock(chain: ChainClient, hashes: readonly string[]): Promise<Map<string, Receipt>> {
-  const receipts = new Map<string, Receipt>();
+async function byBlock(chain: ChainClient, hashes: readonly string[]): Promise<Map<string, RpcReceipt>> {
+  const receipts = new Map<string, RpcReceipt>();
   const open = new Set(hashes);
   for (let sparse = 0; open.size >= MIN_RECEIPTS_PER_BLOCK && sparse < 2; ) {
     const [next] = open;
@@ -71,4 +74,36 @@ async function byBlock(chain: ChainClient, hashes: readonly string[]): Promise<M
     sparse = matching.length < MIN_RECEIPTS_PER_BLOCK ? sparse + 1 : 0;
   }
   return receipts;
+}
+
+/** Returns the node's own result, for a user's parameters. */
+export function rawReceipt(chain: ChainClient, params: unknown[]): Promise<unknown> {
+  return chain.call('eth_getTransactionReceipt', params);
+}
+
+export async function receiptOf(chain: ChainClient, hash: string): Promise<Receipt | undefined> {
+  return parseReceipt(await rawReceipt(chain, [hash]));
+}
+
+/** Never rejects. An entry is undefined if no node has the receipt now. */
+export async function fullReceipts(
+  chain: ChainClient,
+  transactions: readonly { hash: string }[],
+): Promise<(Receipt | undefined)[]> {
+  const hashes = transactions.map(({ hash }) => hash);
+  const receipts = await getReceipts(chain, hashes).catch(() => []);
+  return receipts.map((receipt) => (receipt instanceof Error ? undefined : parseReceipt(receipt)));
+}
+
+function parseReceipt(result: unknown): Receipt | undefined {
+  const found = result as (Required<RpcReceipt> & Pick<Receipt, 'logs' | 'revertReason'>) | null;
+  if (found === null || found.blockNumber === null) return undefined;
+  return {
+    hash: found.transactionHash,
+    blockNumber: Number(found.blockNumber),
+    ok: BigInt(found.status) === 1n,
+    gasUsed: BigInt(found.gasUsed),
+    logs: found.logs,
+    revertReason: found.revertReason,
+  };
 }

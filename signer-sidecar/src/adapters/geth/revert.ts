@@ -1,5 +1,8 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { AbiCoder, Interface } from 'ethers';
+import { type ChainClient, callContract, getTransaction } from './chain.ts';
+import { UpstreamRpcError } from './node-errors.ts';
+import type { Receipt } from './receipts.ts';
 
 export type Revert =
   /** `require(false, message)` or `revert(message)`. */
@@ -107,4 +110,30 @@ export function revertOf(error: { code: number; message: string; data?: unknown 
     typeof error.data === 'object' && error.data !== null ? (error.data as { data?: unknown }).data : error.data;
   if (typeof data === 'string' && data.startsWith('0x') && data.length > 2) return decodeRevert(data);
   return /revert/i.test(error.message) ? { kind: 'silent' } : undefined;
+}
+
+/**
+ * Finds why a mined transaction reverted, from the receipt or by replaying it on the previous block's state. That state
+ * lacks the earlier transactions of the same block, so the replay may succeed and give no reason.
+ * @param payload calldata of a private transaction
+ */
+export async function whyReverted(
+  chain: ChainClient,
+  hash: string,
+  receipt: Receipt,
+  payload?: string,
+): Promise<Revert> {
+  if (receipt.revertReason !== undefined && receipt.revertReason !== '0x') return decodeRevert(receipt.revertReason);
+  try {
+    const transaction = await getTransaction(chain, hash);
+    if (transaction === null) return { kind: 'silent' };
+    if (BigInt(transaction.gas) === receipt.gasUsed) return { kind: 'out-of-gas' };
+    const { from, to, gas, value, input } = transaction;
+    const call = { from, ...(to ? { to } : {}), gas, value, data: payload ?? input };
+    await callContract(chain, call, Math.max(receipt.blockNumber - 1, 0));
+    return { kind: 'silent' };
+  } catch (error) {
+    // The revert itself is certain, even if no node can give the reason now.
+    return (error instanceof UpstreamRpcError ? revertOf(error.upstream) : undefined) ?? { kind: 'silent' };
+  }
 }

@@ -6,11 +6,10 @@
  * for a snapshot that is already in its cache (`snapshot` in consensus/istanbul/backend/engine.go). Requesting each
  * snapshot twice, in order, therefore rebuilds the right one.
  */
-
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { lastCheckpoint } from '@quorum-operator/common/ethereum/quorum.ts';
 import type { Logger } from 'pino';
-import type { ChainClient } from './upstream.ts';
+import { type ChainClient, getBlockNumber } from './chain.ts';
 
 const CHECK_EVERY_MS = 3_000;
 const BLOCKS_AT_ONCE = 50;
@@ -20,7 +19,7 @@ export type Repair = 'not-needed' | 'repaired' | 'failed';
 /** @throws RpcError if geth does not respond */
 export async function repairSnapshot(chain: ChainClient): Promise<Repair> {
   if (!(await rejectsOwnChain(chain))) return 'not-needed';
-  const head = Number(await chain.call('eth_blockNumber', []));
+  const head = await getBlockNumber(chain);
   for (let from = lastCheckpoint(head); from <= head; from += BLOCKS_AT_ONCE) {
     const calls = Array.from({ length: Math.min(BLOCKS_AT_ONCE, head - from + 1) }, (_, index) => ({
       method: 'istanbul_getValidators',

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { ChainClient, UpstreamResponse } from './chain.ts';
 import { StatusPoller } from './status-poller.ts';
-import type { ChainClient, UpstreamResponse } from './upstream.ts';
 
 /** Polls a node that returns the given responses, and null for other methods. */
 function statusWith(responses: Readonly<Record<string, UpstreamResponse>>) {

@@ -1,6 +1,6 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { NodeStatus, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
-import type { ChainClient, UpstreamResponse } from './upstream.ts';
+import type { ChainClient, UpstreamResponse } from './chain.ts';
 
 const MAX_AGE_MS = 2_000;
 /** Longer than geth takes to import a full block or to give up on a slow peer. */

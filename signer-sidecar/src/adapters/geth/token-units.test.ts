@@ -1,7 +1,8 @@
 import { AbiCoder, encodeBytes32String, MaxUint256, toBeHex } from 'ethers';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import type { ChainClient } from './chain.ts';
+import { UpstreamRpcError } from './node-errors.ts';
 import { readUnit, TokenUnits } from './token-units.ts';
-import { type ChainClient, UpstreamRpcError } from './upstream.ts';
 
 const TOKEN = `0x${'11'.repeat(20)}`;
 const string = (text: string) => AbiCoder.defaultAbiCoder().encode(['string'], [text]);

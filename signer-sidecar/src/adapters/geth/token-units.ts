@@ -1,7 +1,8 @@
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import { COIN, isPlainSymbol, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import type { ChainClient } from './chain.ts';
+import { UpstreamRpcError } from './node-errors.ts';
 import { withNodeTimeout } from './node-timeout.ts';
-import { type ChainClient, UpstreamRpcError } from './upstream.ts';
 
 const SELECTOR = { decimals: '0x313ce567', symbol: '0x95d89b41' } as const;
 /** 2^256 has 78 digits. */

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import type { ChainClient } from './chain.ts';
+import { UpstreamRpcError } from './node-errors.ts';
 import { transactionByNonce } from './transaction-by-nonce.ts';
-import { type ChainClient, UpstreamRpcError } from './upstream.ts';
 
 /** Stand-in for a node at block 1000 that keeps the state of 128 blocks. */
 const nodeWithNonceIn = (mined: number): ChainClient => ({

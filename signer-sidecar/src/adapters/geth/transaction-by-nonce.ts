@@ -1,19 +1,6 @@
-import { toQuantity } from 'ethers';
-import { type ChainClient, UpstreamRpcError } from './upstream.ts';
-
-/** A transaction in a block, as JSON-RPC returns it. */
-export interface BlockTransaction {
-  readonly hash: string;
-  readonly from: string;
-  readonly to: string | null;
-  readonly nonce: string;
-  readonly blockNumber: string;
-  readonly value: string;
-  readonly input: string;
-  readonly v: string;
-}
-
-const STATE_PRUNED = /missing trie node|historical state/i;
+import { type ChainClient, getBlock, getBlockNumber, getNonce, getTransaction } from './chain.ts';
+import { isStatePruned } from './node-errors.ts';
+import type { RpcTransaction } from './rpc-types.ts';
 
 /**
  * Finds the mined transaction with a nonce. GoQuorum has no such index, so this bisects the account's transaction count.
@@ -26,26 +13,23 @@ export async function transactionByNonce(
   address: string,
   nonce: number,
   likely: readonly string[],
-): Promise<BlockTransaction | undefined> {
+): Promise<RpcTransaction | undefined> {
   for (const hash of likely) {
-    const found = (await chain.call('eth_getTransactionByHash', [hash])) as BlockTransaction | null;
+    const found = await getTransaction(chain, hash);
     if (found?.blockNumber) return found;
   }
   const isUsedAt = (block: number): Promise<boolean> =>
-    chain.call('eth_getTransactionCount', [address, toQuantity(block)]).then(
-      (count) => Number(count) > nonce,
-      (error: unknown) =>
-        error instanceof UpstreamRpcError && STATE_PRUNED.test(error.message) ? false : Promise.reject(error),
+    getNonce(chain, address, block).then(
+      (count) => count > nonce,
+      (error: unknown) => (isStatePruned(error) ? false : Promise.reject(error)),
     );
-  let [unused, used] = [0, Number(await chain.call('eth_blockNumber', []))];
+  let [unused, used] = [0, await getBlockNumber(chain)];
   if (!(await isUsedAt(used))) throw new Error(`the node has not mined nonce ${nonce} of ${address}`);
   while (used - unused > 1) {
     const middle = Math.floor((unused + used) / 2);
     if (await isUsedAt(middle)) used = middle;
     else unused = middle;
   }
-  const block = (await chain.call('eth_getBlockByNumber', [toQuantity(used), true])) as {
-    transactions: BlockTransaction[];
-  };
+  const block = await getBlock(chain, used);
   return block.transactions.find((one) => one.from.toLowerCase() === address && Number(one.nonce) === nonce);
 }

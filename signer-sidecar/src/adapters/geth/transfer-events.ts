@@ -1,3 +1,6 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
+import type { ChainClient } from './chain.ts';
+
 /** keccak256("Transfer(address,address,uint256)"), whichever parameters are indexed. */
 export const TRANSFER_TOPIC = '0xddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef';
 
@@ -29,4 +32,15 @@ export function transferEvents(logs: readonly Log[], sender?: string): TransferE
     const [from, to] = indexed.length === 1 && `0x${second}` === sender ? [second, first] : [first, second];
     return [{ emitter: address.toLowerCase(), from: `0x${from}`, to: `0x${to}`, amount: BigInt(`0x${amount}`) }];
   });
+}
+
+/** Reads a token's events in the blocks `first` to `last`. */
+export async function getTransferEvents(
+  chain: ChainClient,
+  token: string,
+  first: number,
+  last: number,
+): Promise<TransferEvent[]> {
+  const filter = { address: token, topics: [TRANSFER_TOPIC], fromBlock: hex(first), toBlock: hex(last) };
+  return transferEvents((await chain.call('eth_getLogs', [filter])) as Log[]);
 }

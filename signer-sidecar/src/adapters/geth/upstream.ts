@@ -11,58 +11,19 @@ import {
   upstreamUnavailable,
 } from '../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
-import { type BlockReceipt, readBlockReceipts, readUnindexedReceipts } from './block-receipts.ts';
+import { readBlockReceipts, readUnindexedReceipts } from './block-receipts.ts';
 import { CallSocket } from './call-socket.ts';
+import type { CallForwarder, ChainClient, UpstreamResponse } from './chain.ts';
 import { LOG_SCAN_MS, LogScanner, namingRange, rangeCriteria } from './log-scan.ts';
 import { gethLogSource } from './log-source.ts';
-import { adviceOn } from './node-advice.ts';
+import { UpstreamRpcError } from './node-errors.ts';
 import { type PostOptions, postJson } from './post.ts';
 import { charged, MAX_RESPONSE_BYTES, type Meter, ownMeter, ResponseBudget } from './response-budget.ts';
+import type { RpcReceipt } from './rpc-types.ts';
 import { isScan, SCAN_LIMITS, ScanQueue, untilAbandoned } from './scan-queue.ts';
-
-/**
- * geth's response to one call. An error is `unsure` if an earlier node got the call and did not respond, because that
- * node may have executed it.
- */
-export type UpstreamResponse =
-  | { result: unknown }
-  | { error: { code: number; message: string; data?: unknown }; unsure?: true };
 
 export function unsure(response: UpstreamResponse): UpstreamResponse {
   return 'error' in response ? { ...response, unsure: true } : response;
-}
-
-/** An error that geth returned for `method`. The client receives its code and message unchanged. */
-export class UpstreamRpcError extends RpcError {
-  override name = 'UpstreamRpcError';
-  readonly upstream: { code: number; message: string; data?: unknown };
-
-  constructor(method: string, upstream: { code: number; message: string; data?: unknown }) {
-    super(upstream.code, upstream.message, adviceOn(method, upstream));
-    this.upstream = upstream;
-  }
-}
-
-export interface ChainClient {
-  /** @throws UpstreamRpcError if geth returns an error, RpcError if it does not respond */
-  call(method: string, params: unknown[]): Promise<unknown>;
-  /** Returns a result or error per call, in order. Throws RpcError (see `isBatchTooLarge`). */
-  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]>;
-  /**
-   * Returns a client bound to one node, for calls whose results must be consistent, since another node may lag. Absent
-   * if there is only one node.
-   */
-  pinned?(): ChainClient;
-  /** Reads all receipts of the transaction's block. Never rejects: undefined means fetch them one by one. */
-  blockReceipts?(transactionHash: string): Promise<BlockReceipt[] | undefined>;
-  /** Reads the receipts of a block whose transactions the node no longer indexes. Never rejects. */
-  unindexedReceipts?(block: { hash: string; number: string }): Promise<BlockReceipt[] | undefined>;
-}
-
-export interface CallForwarder {
-  /** Returns the response text. Throws RpcError if the node does not respond. */
-  pass(call: RpcCall): Promise<string>;
-  passBatch(calls: RpcCall[]): Promise<RpcResponse[]>;
 }
 
 export interface UpstreamOptions {
@@ -89,10 +50,6 @@ const FORWARDED_SCAN_MS = SCAN_LIMITS.waitMs + LOG_SCAN_MS + 5_000;
 interface Lane extends PostOptions {
   readonly pool: Pool;
   readonly meter: Meter;
-}
-
-export function isBatchTooLarge(error: unknown): boolean {
-  return error instanceof RpcError && (error.data.reason === 'too_large' || error.data.reason === 'answer_too_large');
 }
 
 /** Reasons with which a gateway reports that it is temporarily unavailable. Another gateway may succeed. */
@@ -173,15 +130,15 @@ export class Upstream implements ChainClient, CallForwarder {
     return calls.map((_, id) => byId.get(id) ?? missing);
   }
 
-  async blockReceipts(transactionHash: string): Promise<BlockReceipt[] | undefined> {
+  async blockReceipts(transactionHash: string): Promise<RpcReceipt[] | undefined> {
     // A gateway does not serve its node's GraphQL.
     if (this.#isGateway) return undefined;
     return this.call('eth_getTransactionReceipt', [transactionHash])
-      .then((receipt) => readBlockReceipts(receipt as BlockReceipt | null, this.#graphql))
+      .then((receipt) => readBlockReceipts(receipt as RpcReceipt | null, this.#graphql))
       .catch(() => undefined);
   }
 
-  async unindexedReceipts(block: { hash: string; number: string }): Promise<BlockReceipt[] | undefined> {
+  async unindexedReceipts(block: { hash: string; number: string }): Promise<RpcReceipt[] | undefined> {
     if (this.#isGateway) return undefined;
     const byzantiumBlock = async () => {
       const node = (await this.call('admin_nodeInfo', [])) as {

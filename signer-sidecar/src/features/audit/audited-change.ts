@@ -1,10 +1,10 @@
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
+import { chainNonce } from '../../adapters/geth/chain.ts';
 import { CommitUnknownError, type Transaction } from '../../adapters/store/store.ts';
 import { databaseError, databaseUnavailable } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { lockLineage } from '../accounts/lineages.ts';
 import { LockedAccount } from '../nonces/locked.ts';
-import { chainNonce } from '../nonces/nonces.ts';
 import type { SignerContext } from '../sending/context.ts';
 import { lockNonce } from '../transactions/rows.ts';
 import type { Appended } from './log.ts';

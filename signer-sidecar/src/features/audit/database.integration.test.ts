@@ -14,7 +14,7 @@ import { readySigner, user } from '../../../test/signing/signer-fixture.ts';
 import { failCommits } from '../../../test/store/failing-commit-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { makeTestToken } from '../../../test/token/softhsm-fixture.ts';
-import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream.ts';
+import type { ChainClient, UpstreamResponse } from '../../adapters/geth/chain.ts';
 import { startHsm } from '../../adapters/hsm/client.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';

@@ -2,8 +2,16 @@
  * Compares a restored database with the chain. The database does not know the references and idempotency keys of
  * payments that were made after its backup, and would pay them again, so an account with such transactions is frozen.
  */
-import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import {
+  type ChainClient,
+  chainNonce,
+  getBlockNumber,
+  getHead,
+  getNonce,
+  getTransactions,
+  oneNode,
+  orThrow,
+} from '../../adapters/geth/chain.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
 import { bindAccounts } from '../accounts/accounts.ts';
@@ -11,8 +19,6 @@ import { expireApprovals } from '../approvals/rows.ts';
 import { auditedChange } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST, ownOrigin } from '../audit/entry.ts';
 import { insertFreeze } from '../freezes/rows.ts';
-import { minedNonce } from '../gas/unmined.ts';
-import { chainNonce } from '../nonces/nonces.ts';
 import type { SignerContext } from '../sending/context.ts';
 import { type MissingNonces, recordMissing, recordsBetween, unsettledAccounts } from './missing-rows.ts';
 import { markCompared } from './rows.ts';
@@ -54,9 +60,9 @@ export class ChainComparison {
     const id = this.#database.uncompared();
     if (id !== this.#waiting?.id) this.#waiting = id === undefined ? undefined : { id, since: Date.now() / 1000 };
     if (this.#waiting === undefined) return;
-    const node = chain.pinned?.() ?? chain;
+    const node = oneNode(chain);
     // Only a new block proves that the node is synced: a node without peers reports that it is not syncing.
-    const head = (await node.call('eth_getBlockByNumber', ['latest', false])) as { timestamp: string };
+    const head = await getHead(node);
     if (Number(head.timestamp) < this.#waiting.since) return;
     await bindAccounts(store, accounts, chainConfig);
     const behind: Behind[] = [];
@@ -103,22 +109,14 @@ async function findMissing(
   const unsure = records.filter(({ nonce }) => !known.has(nonce));
   for (let at = 0; at < unsure.length; at += HASHES_AT_ONCE) {
     const part = unsure.slice(at, at + HASHES_AT_ONCE);
-    const calls = part.map(({ hash }) => ({ method: 'eth_getTransactionByHash', params: [hash] }));
-    for (const [index, response] of (await batchWithSplitting(node, calls)).entries()) {
-      if ('error' in response) throw new Error(`eth_getTransactionByHash: ${response.error.message}`);
-      if (response.result !== null) known.add(part[index]!.nonce);
+    for (const [index, found] of (await getTransactions(node, part)).entries()) {
+      if (orThrow(found) !== null) known.add(part[index]!.nonce);
     }
   }
   const count = next - first - known.size;
   if (count === 0) return undefined;
   let lowest = first;
   while (known.has(lowest)) lowest += 1;
-  const allMined = (await minedNonce(node, address)) >= next;
-  return {
-    address,
-    first: lowest,
-    next,
-    count,
-    block: allMined ? Number(await node.call('eth_blockNumber', [])) : null,
-  };
+  const allMined = (await getNonce(node, address)) >= next;
+  return { address, first: lowest, next, count, block: allMined ? await getBlockNumber(node) : null };
 }

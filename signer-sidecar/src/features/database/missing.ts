@@ -1,12 +1,9 @@
 /** Lists the transactions that a restored database lacks. It reads only blocks, so the node needs no old state. */
-import { toQuantity } from 'ethers';
 import { z } from 'zod';
+import { type ChainClient, getBlockNumber, getBlocks, getNonce, oneNode } from '../../adapters/geth/chain.ts';
 import { tokenCall } from '../../adapters/geth/erc20.ts';
-import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
-import type { BlockTransaction } from '../../adapters/geth/transaction-by-nonce.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { RpcTransaction } from '../../adapters/geth/rpc-types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { minedNonce } from '../gas/unmined.ts';
 import { knownHashes, type MissingNonces, readMissing } from './missing-rows.ts';
 
 const BLOCKS_AT_ONCE = 20;
@@ -46,23 +43,25 @@ export async function listMissing(
   from: number | undefined,
   page: typeof PAGE = PAGE,
 ): Promise<z.output<typeof missingPage>> {
-  const node = chain.pinned?.() ?? chain;
+  const node = oneNode(chain);
   const ranges = await readMissing(queries, addresses);
   const open = new Map<string, MissingNonces>();
   let [count, pending] = [0, 0];
   for (const range of ranges) {
-    const mined = await minedNonce(node, range.address);
+    const mined = await getNonce(node, range.address);
     count += range.count;
     pending += Math.min(Math.max(range.next - mined, 0), range.count);
     if (mined > range.first) open.set(range.address, range);
   }
-  const head = Number(await node.call('eth_blockNumber', []));
+  const head = await getBlockNumber(node);
   let block = Math.min(from ?? head, head, Math.max(0, ...ranges.map((range) => range.block ?? head)));
   const [lowest, deadline] = [Math.max(0, block - page.blocks), performance.now() + page.ms];
-  const found: BlockTransaction[] = [];
+  const found: RpcTransaction[] = [];
   while (open.size > 0 && block > lowest && found.length < page.transactions && performance.now() < deadline) {
     const numbers = Array.from({ length: Math.min(BLOCKS_AT_ONCE, block - lowest) }, (_, index) => block - index);
-    for (const transaction of await newestFirst(node, numbers)) {
+    for (const transaction of (await getBlocks(node, numbers)).flatMap(({ transactions }) =>
+      transactions.toReversed(),
+    )) {
       const [range, nonce] = [open.get(transaction.from.toLowerCase()), Number(transaction.nonce)];
       if (range === undefined) continue;
       if (nonce >= range.first && nonce < range.next) found.push(transaction);
@@ -78,16 +77,8 @@ export async function listMissing(
   return { count, pending, transactions, ...(open.size > 0 && block > 0 && { next: block }) };
 }
 
-async function newestFirst(node: ChainClient, numbers: readonly number[]): Promise<BlockTransaction[]> {
-  const calls = numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [toQuantity(number), true] }));
-  return (await batchWithSplitting(node, calls)).flatMap((response) => {
-    if ('error' in response) throw new Error(`eth_getBlockByNumber: ${response.error.message}`);
-    return (response.result as { transactions: BlockTransaction[] }).transactions.toReversed();
-  });
-}
-
 /** The input of a private transaction is only the hash of its payload. */
-function describe({ hash, from, to, nonce, blockNumber, value, input }: BlockTransaction) {
+function describe({ hash, from, to, nonce, blockNumber, value, input }: RpcTransaction) {
   const transaction = { hash, from: from.toLowerCase(), nonce: Number(nonce), block: Number(blockNumber) };
   if (to === null) return transaction;
   const call = tokenCall(input);

@@ -1,6 +1,6 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { expect, test } from 'vitest';
-import type { CallForwarder } from '../../adapters/geth/upstream.ts';
+import type { CallForwarder } from '../../adapters/geth/chain.ts';
 import { answerTooLarge, tooLargeForNode, withLogRange } from '../../base/errors.ts';
 import { success } from '../../base/jsonrpc.ts';
 import { commonLogs, newBlocks, newLogs, newTransactions } from './changes.ts';

@@ -1,7 +1,15 @@
 /** Blocks are final, so all nodes return the same changes for them. A node behind the filter returns none. */
-
-import { hex } from '@quorum-operator/common/base/hex.ts';
-import { type CallForwarder, isBatchTooLarge, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import type { CallForwarder } from '../../adapters/geth/chain.ts';
+import {
+  BATCH,
+  type Block,
+  blocksFrom,
+  headOf,
+  logsOf,
+  noncesAt,
+  pendingOf,
+} from '../../adapters/geth/metered-reads.ts';
+import { isBatchTooLarge } from '../../adapters/geth/node-errors.ts';
 import { type LogRange, RpcError } from '../../base/errors.ts';
 import { type Criteria, logQuery } from './criteria.ts';
 import { FILTER_LIMITS, type Progress } from './filter.ts';
@@ -15,52 +23,10 @@ export interface Log {
   blockNumber: string;
 }
 
-interface Block {
-  hash: string;
-  transactions: string[];
-}
-
-/** Blocks per batch. Other gateways accept 100 calls per batch by default. */
-const BATCH = 50;
 /** A poll reads no further blocks once it has this many transaction hashes. */
 const MAX_HASHES = 50_000;
 /** Above the 5120 transactions that geth's pool holds by default. */
 const MAX_POOLED = 8_192;
-
-/** Calls `method` per parameter list. Unlike `ChainClient.call`, it limits the response size. Throws RpcError. */
-export async function results<Result>(
-  node: CallForwarder,
-  method: string,
-  paramsOfCalls: unknown[][],
-): Promise<Result[]> {
-  const responses = await node.passBatch(paramsOfCalls.map((params, id) => ({ id, method, params })));
-  return responses.map((response) => {
-    if ('error' in response) throw new UpstreamRpcError(method, response.error);
-    return response.result as Result;
-  });
-}
-
-/** Like `results`, for any number of calls. Halves the batch size until the node accepts it. */
-async function inBatches<Result>(
-  node: CallForwarder,
-  method: string,
-  calls: unknown[][],
-  size = BATCH,
-): Promise<Result[]> {
-  const all: Result[] = [];
-  try {
-    while (all.length < calls.length)
-      all.push(...(await results<Result>(node, method, calls.slice(all.length, all.length + size))));
-    return all;
-  } catch (error) {
-    if (!isBatchTooLarge(error) || size === 1) throw error;
-    return [...all, ...(await inBatches<Result>(node, method, calls.slice(all.length), size >> 1))];
-  }
-}
-
-export async function headOf(node: CallForwarder): Promise<number> {
-  return Number((await results<string>(node, 'eth_blockNumber', [[]]))[0]);
-}
 
 /** Returns consecutive blocks after `delivered`. Stops before `head` if the backlog exceeds one poll's limits. */
 async function blocksAfter(node: CallForwarder, delivered: number, head: number): Promise<Block[]> {
@@ -68,8 +34,7 @@ async function blocksAfter(node: CallForwarder, delivered: number, head: number)
   const blocks: Block[] = [];
   for (let hashes = 0; blocks.length < count && hashes < MAX_HASHES; ) {
     const first = delivered + 1 + blocks.length;
-    const calls = Array.from({ length: Math.min(BATCH, count - blocks.length) }, (_, at) => [hex(first + at), false]);
-    for (const block of await inBatches<Block | null>(node, 'eth_getBlockByNumber', calls)) {
+    for (const block of await blocksFrom(node, first, Math.min(BATCH, count - blocks.length))) {
       if (block === null) return blocks;
       blocks.push({ hash: block.hash, transactions: block.transactions });
       hashes += block.transactions.length;
@@ -91,8 +56,8 @@ export async function newLogs(node: CallForwarder, criteria: Criteria, { block }
   for (let count = Math.min(last - fromBlock + 1, FILTER_LIMITS.blocksPerPoll); ; ) {
     const toBlock = fromBlock + count - 1;
     try {
-      const [items] = await results<Log[]>(node, 'eth_getLogs', [[logQuery(criteria, { fromBlock, toBlock })]]);
-      return { items: items!, progress: { block: toBlock } };
+      const items = await logsOf(node, logQuery(criteria, { fromBlock, toBlock }));
+      return { items, progress: { block: toBlock } };
     } catch (error) {
       const range = error instanceof RpcError ? (error.data.range as LogRange | undefined) : undefined;
       if ((range === undefined && !isBatchTooLarge(error)) || count === 1) throw error;
@@ -111,8 +76,6 @@ export function commonLogs(perNode: Changes<Log>[]): Changes<Log> | undefined {
     ? { items: items!, progress: { block } }
     : undefined;
 }
-
-type Pool = { pending: Record<string, Record<string, { hash: string }>> };
 
 /** 64 bits are enough to distinguish the transactions of one pool. */
 const prefix = (hash: string) => hash.slice(2, 18);
@@ -136,19 +99,14 @@ export async function newTransactions(node: CallForwarder, progress: Progress): 
 
 /** geth drops mined transactions from its pool shortly after the block, so nonces decide what is mined at `head`. */
 async function unmined(node: CallForwarder, head: number, known: Set<string>): Promise<string[]> {
-  const [pool] = await results<Pool>(node, 'txpool_content', [[]]);
-  const senders = Object.entries(pool!.pending)
+  const senders = Object.entries(await pendingOf(node))
     .map(([sender, byNonce]) => ({
       sender,
       fresh: Object.entries(byNonce).filter(([, { hash }]) => !known.has(prefix(hash))),
     }))
     .filter(({ fresh }) => fresh.length > 0);
-  const counts = await inBatches<string>(
-    node,
-    'eth_getTransactionCount',
-    senders.map(({ sender }) => [sender, hex(head)]),
-  );
+  const counts = await noncesAt(node, senders, head);
   return senders.flatMap(({ fresh }, at) =>
-    fresh.filter(([nonce]) => Number(nonce) >= Number(counts[at])).map(([, { hash }]) => hash),
+    fresh.filter(([nonce]) => Number(nonce) >= counts[at]!).map(([, { hash }]) => hash),
   );
 }

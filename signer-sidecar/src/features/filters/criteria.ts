@@ -1,7 +1,6 @@
 /** Parses the argument of eth_newFilter as GoQuorum does (eth/filters/api.go). */
-
 import { hex } from '@quorum-operator/common/base/hex.ts';
-import { UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { codes, invalidParams } from '../../base/errors.ts';
 
 /** The node validates `address`, `topics` and `blockHash`. An absent block number means the latest block. */

@@ -2,11 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import type { Nodes } from '../../adapters/geth/forward/nodes.ts';
 import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
+import { headOf, logsOf } from '../../adapters/geth/metered-reads.ts';
 import type { ResponseBudget } from '../../adapters/geth/response-budget.ts';
 import { filterNotFound, invalidParams } from '../../base/errors.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
-import { type Changes, commonLogs, headOf, newBlocks, newLogs, newTransactions, results } from './changes.ts';
+import { type Changes, commonLogs, newBlocks, newLogs, newTransactions } from './changes.ts';
 import { logQuery, parseCriteria } from './criteria.ts';
 import { type Definition, FILTER_LIMITS, type Filter, type FilterStore, type Progress } from './filter.ts';
 
@@ -58,7 +59,7 @@ export class Filters {
   async #logFilter(argument: unknown): Promise<Definition> {
     const criteria = parseCriteria(argument, FILTER_LIMITS.criteriaBytes);
     // The node validates addresses and topics, and the rules for private state apply as to eth_getLogs.
-    await results(this.#state, 'eth_getLogs', [[logQuery(criteria, { fromBlock: 0, toBlock: 0 })]]);
+    await logsOf(this.#state, logQuery(criteria, { fromBlock: 0, toBlock: 0 }));
     return { kind: 'logs', criteria, tessera: this.#state.soleTessera() };
   }
 
@@ -105,6 +106,6 @@ export class Filters {
     if (definition.kind !== 'logs') throw filterNotFound();
     const params = [logQuery(definition.criteria)];
     await this.#state.refuseOtherState({ method: 'eth_getLogs', params }, definition.tessera);
-    return (await results(this.#state, 'eth_getLogs', [params]))[0];
+    return logsOf(this.#state, params[0]!);
   }
 }

@@ -1,5 +1,5 @@
 /** Caches the chain's current fees and gas limit, so that the node is queried at most once a second. */
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { type ChainClient, getGasPrice, getHead } from '../../adapters/geth/chain.ts';
 
 export interface ChainFacts {
   /** The price to offer, in wei. */
@@ -54,15 +54,8 @@ export class ChainFactsCache {
   }
 
   async #fetch(): Promise<ChainFacts> {
-    const [price, block] = await Promise.all([
-      this.#chain.call('eth_gasPrice', []),
-      this.#chain.call('eth_getBlockByNumber', ['latest', false]),
-    ]);
-    const { gasLimit, baseFeePerGas } = block as { gasLimit: string; baseFeePerGas?: string };
-    const facts: ChainFacts = {
-      ...pricesOf(BigInt(price as string), this.#settings()),
-      blockGasLimit: BigInt(gasLimit),
-    };
+    const [price, { gasLimit, baseFeePerGas }] = await Promise.all([getGasPrice(this.#chain), getHead(this.#chain)]);
+    const facts: ChainFacts = { ...pricesOf(price, this.#settings()), blockGasLimit: BigInt(gasLimit) };
     return baseFeePerGas === undefined ? facts : { ...facts, baseFee: BigInt(baseFeePerGas), minGasPrice: 0n };
   }
 }

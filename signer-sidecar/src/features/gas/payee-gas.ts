@@ -2,8 +2,9 @@
  * Gas for a recipient that empties its account between the estimate and the block. Writing to a zero balance costs up to
  * 17,100 gas more than the estimate saw, which is about half of a token transfer.
  */
+import { type ChainClient, estimateGas } from '../../adapters/geth/chain.ts';
 import { tokenCall } from '../../adapters/geth/erc20.ts';
-import { type ChainClient, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import type { ChainFacts } from './chain-facts.ts';
 
 /** One storage slot, because the whole gas limit counts against the balance and the limits. */
@@ -29,9 +30,8 @@ export function withPayeeGas(gas: bigint, isFree: boolean, { blockGasLimit }: Ch
  * mined later or never, and that made the call cheaper.
  */
 export async function withoutPool(chain: ChainClient, call: unknown, onPending: bigint): Promise<bigint> {
-  const onLatest = await chain.call('eth_estimateGas', [call, 'latest']).then(
-    (gas) => BigInt(gas as string),
-    (error: unknown) => (error instanceof UpstreamRpcError ? 0n : Promise.reject(error)),
+  const onLatest = await estimateGas(chain, call, 'latest').catch((error: unknown) =>
+    error instanceof UpstreamRpcError ? 0n : Promise.reject(error),
   );
   return onLatest > onPending ? onLatest : onPending;
 }

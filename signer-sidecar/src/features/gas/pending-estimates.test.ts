@@ -1,6 +1,6 @@
 import { toQuantity } from 'ethers';
 import { describe, expect, test } from 'vitest';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
 import { PendingEstimates } from './pending-estimates.ts';
 

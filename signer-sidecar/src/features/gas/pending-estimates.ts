@@ -2,16 +2,15 @@
  * Makes eth_estimateGas allow for the sender's unmined transactions (see unmined.ts) and for a payee that empties
  * its account (see payee-gas.ts). Most client libraries estimate before they send.
  */
-
 import { toQuantity } from 'ethers';
 import { simulatedTransaction } from '../../adapters/geth/call-params.ts';
+import { type CallForwarder, type ChainClient, getNonce } from '../../adapters/geth/chain.ts';
 import { isMissingOpcode } from '../../adapters/geth/evm-version.ts';
-import type { CallForwarder, ChainClient } from '../../adapters/geth/upstream.ts';
 import { codes } from '../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
 import { ChainFactsCache } from './chain-facts.ts';
 import { creditsPayee, withoutPool, withPayeeGas } from './payee-gas.ts';
-import { awaitMined, type Backlog, minedNonce, withHeadroom } from './unmined.ts';
+import { awaitMined, type Backlog, withHeadroom } from './unmined.ts';
 
 export class PendingEstimates implements CallForwarder {
   readonly #forwarder: CallForwarder;
@@ -51,10 +50,10 @@ export class PendingEstimates implements CallForwarder {
   async #backlogOf(address: string): Promise<Backlog | undefined> {
     const since = performance.now();
     const [mined, pending] = await Promise.all([
-      minedNonce(this.#chain, address),
-      this.#chain.call('eth_getTransactionCount', [address, 'pending']),
+      getNonce(this.#chain, address),
+      getNonce(this.#chain, address, 'pending'),
     ]);
-    return Number(pending) > mined ? { address, mined, next: Number(pending), since } : undefined;
+    return pending > mined ? { address, mined, next: pending, since } : undefined;
   }
 
   async #correct(call: RpcCall, first: RpcResponse, backlog: Backlog | undefined): Promise<RpcResponse> {

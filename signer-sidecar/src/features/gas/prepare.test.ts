@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import type { TransactionBody } from '../../base/intent.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
 import { ChainFactsCache } from './chain-facts.ts';

@@ -1,10 +1,10 @@
 /** Turns a request into a transaction without nonce and signature. All node queries happen here, before any lock. */
-
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import { type ChainClient, estimateGas, getBalance } from '../../adapters/geth/chain.ts';
 import { evmVersionOf, isBefore, rethrowWithEvmVersion } from '../../adapters/geth/evm-version.ts';
 import { USE_PRICE_ZERO } from '../../adapters/geth/node-advice.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { gasPriceNotZero } from '../../adapters/geth/outcome.ts';
 import { invalidParams, type RpcError, transactionRejected } from '../../base/errors.ts';
 import type { TransactionBody } from '../../base/intent.ts';
 import { intrinsicGas } from '../accounts/encode.ts';
@@ -134,9 +134,7 @@ async function estimate(
     data: request.data,
     ...(fees.type === 0 ? {} : { accessList: fees.accessList }),
   };
-  const params = block === undefined ? [call] : [call, block];
-  const result = await chain.call('eth_estimateGas', params).catch((error) => rethrowWithEvmVersion(chain, error));
-  let estimated = BigInt(result as string);
+  let estimated = await estimateGas(chain, call, block).catch((error) => rethrowWithEvmVersion(chain, error));
   if (!isFree(facts)) {
     // Without a margin, a plain transfer can empty the account.
     if (estimated === BigInt(PLAIN_GAS)) return estimated;
@@ -175,7 +173,7 @@ async function checkBalance(
 ): Promise<void> {
   const cost = costOf(body);
   if (cost === 0n) return;
-  const balance = BigInt((await chain.call('eth_getBalance', [request.from, 'latest'])) as string);
+  const balance = await getBalance(chain, request.from);
   if (balance >= cost) return;
   // GoQuorum checks the price before the funds, and funding the account would not help.
   if (cost > body.value && isFree(facts)) throw gasPriceNotZero();
@@ -183,13 +181,6 @@ async function checkBalance(
     'insufficient funds for gas * price + value',
     `The account has ${formatAmount(balance, COIN)} but needs ${formatAmount(cost, COIN)}. Fund ${request.from}, or send less.`,
   );
-}
-
-/** Uses GoQuorum's exact message. */
-export function gasPriceNotZero(): RpcError {
-  const error = transactionRejected('Gas price not 0', USE_PRICE_ZERO);
-  error.data.essential = true;
-  return error;
 }
 
 /** Uses geth's exact message. */

@@ -1,10 +1,10 @@
 /** Private transactions are never simulated, because an estimate would give the plaintext payload to a node. */
 import { toQuantity, ZeroAddress } from 'ethers';
 import { simulatedTransaction } from '../../adapters/geth/call-params.ts';
-import { evmVersionOf, missingOpcodeIn, withEvmVersion } from '../../adapters/geth/evm-version.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
+import { refuseMissingOpcode } from '../../adapters/geth/evm-version.ts';
 import type { PayloadStore } from '../../adapters/tessera/client.ts';
-import { codes, privateNotAvailable } from '../../base/errors.ts';
+import { privateNotAvailable } from '../../base/errors.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
 import { intrinsicGas } from '../accounts/encode.ts';
 import { parseTransaction, type TransactionRequest } from '../transactions/fields.ts';
@@ -51,12 +51,7 @@ export async function privateGas(
   { blockGasLimit, gasPrice }: ChainFacts,
   chain: ChainClient,
 ): Promise<bigint> {
-  const version = request.to === undefined ? await evmVersionOf(chain) : undefined;
-  const opcode = version && missingOpcodeIn(request.data, version);
-  if (opcode !== undefined) {
-    const message = `invalid opcode: opcode 0x${opcode.toString(16)} not defined`;
-    throw await withEvmVersion(chain, 'eth_estimateGas', { code: codes.server, message });
-  }
+  if (request.to === undefined) await refuseMissingOpcode(chain, request.data);
   // A constructor can return more code than it contains. Where gas has a price, the account need not be able to pay for that.
   const codeBytes = gasPrice === 0n ? MAX_CODE_BYTES : Math.min(request.data.length / 2 - 1, MAX_CODE_BYTES);
   const codeGas = request.to === undefined ? CODE_BYTE_GAS * BigInt(codeBytes) : 0n;

@@ -1,6 +1,6 @@
 /** Prepares a transaction, and repeats a failed simulation once the account's earlier transactions are mined (see unmined.ts). */
-
-import { UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { getBalance } from '../../adapters/geth/chain.ts';
+import { isFailedEstimate } from '../../adapters/geth/node-errors.ts';
 import type { Caller } from '../../base/caller.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { TransactionBody } from '../../base/intent.ts';
@@ -77,8 +77,7 @@ export async function inTurn<T>(
 /** Whether a simulation failed for a reason that an earlier transaction can remove. */
 export function dependsOnState(error: unknown): boolean {
   if (!(error instanceof RpcError) || error.data.evmVersion !== undefined) return false;
-  const isEstimate = error instanceof UpstreamRpcError && error.data.method === 'eth_estimateGas';
-  return isEstimate || error.data.reason === 'would_revert';
+  return isFailedEstimate(error) || error.data.reason === 'would_revert';
 }
 
 /** Any contract may pay out tokens. Where gas has a price, only a call that surely does is worth the extra gas. */
@@ -98,7 +97,7 @@ async function enlarged(
   const larger = { ...body, gas: addGas(body.gas, isFree, await facts.get()) };
   if (isFree) return larger;
   if (body.data === '0x') return undefined;
-  const balance = BigInt((await chain.call('eth_getBalance', [request.from, 'latest'])) as string);
+  const balance = await getBalance(chain, request.from);
   return costOf(larger) <= balance ? larger : undefined;
 }
 

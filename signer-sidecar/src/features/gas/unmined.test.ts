@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { awaitMined, withHeadroom } from './unmined.ts';
 
 test.each<[bigint, boolean, bigint, bigint]>([

@@ -3,7 +3,7 @@
  * and every node runs with --mine. An estimate can therefore be too low, or fail although the transaction would succeed in its turn.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { type ChainClient, getNonce } from '../../adapters/geth/chain.ts';
 import type { ChainFacts } from './chain-facts.ts';
 
 /** Extra gas where it has a price, which the sender must be able to pay. Covers five new storage slots. */
@@ -25,10 +25,6 @@ export function withHeadroom(gas: bigint, isFree: boolean, { blockGasLimit }: Ch
 
 const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 
-export async function minedNonce(chain: ChainClient, address: string): Promise<number> {
-  return Number(await chain.call('eth_getTransactionCount', [address, 'latest']));
-}
-
 /** Reads each account's mined nonce at most once a second. An outdated value is too low, which only adds headroom. */
 export class MinedNonces {
   readonly #chain: ChainClient;
@@ -41,7 +37,7 @@ export class MinedNonces {
   get(address: string): Promise<number> {
     const cached = this.#cached.get(address);
     if (cached !== undefined && performance.now() - cached.at <= NONCE_TTL_MS) return cached.nonce;
-    const nonce = minedNonce(this.#chain, address);
+    const nonce = getNonce(this.#chain, address);
     this.#cached.set(address, { at: performance.now(), nonce });
     nonce.catch(() => this.#cached.delete(address));
     return nonce;
@@ -62,7 +58,7 @@ export interface Backlog {
 export async function awaitMined(chain: ChainClient, backlog: Backlog, stop?: AbortSignal): Promise<boolean> {
   let { mined, since } = backlog;
   for (;;) {
-    const now = await minedNonce(chain, backlog.address);
+    const now = await getNonce(chain, backlog.address);
     if (now >= backlog.next) return true;
     if (now > mined) [mined, since] = [now, performance.now()];
     if (performance.now() - since > STALL_TIMEOUT_MS || stop?.aborted) return false;

@@ -1,9 +1,9 @@
 import { AbiCoder, ZeroHash } from 'ethers';
 import { expect, test } from 'vitest';
 import { sealBlock, sealingKey } from '../../../test/ledger/sealed-block-fixture.ts';
-import type { UpstreamResponse } from '../../adapters/geth/upstream.ts';
+import { MalformedBlockError } from '../../adapters/geth/block-reader.ts';
+import type { UpstreamResponse } from '../../adapters/geth/chain.ts';
 import { ContractValidators } from './contract-validators.ts';
-import { MalformedBlockError } from './events.ts';
 import { readSealing } from './header.ts';
 
 const [first, second, stranger] = [sealingKey(), sealingKey(), sealingKey()];

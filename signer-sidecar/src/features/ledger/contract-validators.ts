@@ -1,9 +1,7 @@
 /** Finds the validators of QBFT blocks that a contract selected. The headers of those blocks list none. */
-
-import { hex } from '@quorum-operator/common/base/hex.ts';
-import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
-import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream.ts';
-import { type FullBlock, MalformedBlockError } from './events.ts';
+import { type FullBlock, MalformedBlockError } from '../../adapters/geth/block-reader.ts';
+import { type ChainClient, callContracts } from '../../adapters/geth/chain.ts';
+import { isStatePruned } from '../../adapters/geth/node-errors.ts';
 import { readSealing } from './header.ts';
 import type { Members } from './members.ts';
 
@@ -43,24 +41,23 @@ export class ContractValidators {
       const to = this.#members.contractAfter(number);
       return to === undefined ? [] : { number, to };
     });
-    if (wanted.length === 0) return new Map();
-    const responses = await batchWithSplitting(
+    const responses = await callContracts(
       this.#chain,
-      wanted.map(({ number, to }) => ({ method: 'eth_call', params: [{ to, data: GET_VALIDATORS }, hex(number)] })),
+      wanted.map(({ number, to }) => [{ to, data: GET_VALIDATORS }, number]),
     );
     return new Map(wanted.map(({ number, to }, index) => [number, validatorsIn(responses[index]!, to, number)]));
   }
 }
 
 /** Decodes an ABI-encoded `address[]`. */
-function validatorsIn(response: UpstreamResponse, contract: string, block: number): string[] {
-  if ('error' in response && /missing trie node/.test(response.error.message)) return [];
-  const data = 'result' in response && typeof response.result === 'string' ? response.result.slice(2) : '';
+function validatorsIn(response: string | Error, contract: string, block: number): string[] {
+  if (isStatePruned(response)) return [];
+  const data = typeof response === 'string' ? response.slice(2) : '';
   const word = (at: number) => data.slice(at, at + WORD);
   const start = 2 * Number.parseInt(word(0), 16);
   const length = Number.parseInt(word(start), 16);
   if (!/^[0-9a-f]+$/.test(data) || !(length > 0 && start + (length + 1) * WORD <= data.length)) {
-    const cause = 'error' in response ? `: ${response.error.message}` : '';
+    const cause = response instanceof Error ? `: ${response.message}` : '';
     throw new MalformedBlockError(`contract ${contract} returned no validators at block ${block}${cause}`);
   }
   return Array.from({ length }, (_, index) => `0x${word(start + (index + 1) * WORD).slice(-40)}`).sort();

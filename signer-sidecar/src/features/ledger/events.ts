@@ -1,38 +1,14 @@
 /** Converts JSON-RPC blocks and receipts to events: one JSON line each, used for both the log and the database. */
-import { isPrivateV } from '../../adapters/geth/forward/private-reads.ts';
-import { type RpcHeader, readSealing, type Sealing } from './header.ts';
+import { type FullBlock, MalformedBlockError } from '../../adapters/geth/block-reader.ts';
+import {
+  isPrivateV,
+  PRIVACY_MARKER,
+  type RpcBlock,
+  type RpcReceipt,
+  type RpcTransaction,
+} from '../../adapters/geth/rpc-types.ts';
+import { readSealing, type Sealing } from './header.ts';
 import { missedTurns } from './turns.ts';
-
-export interface RpcTransaction {
-  hash: string;
-  from: string;
-  to: string | null;
-  v: string;
-}
-
-export interface RpcReceipt {
-  blockHash: string;
-  transactionHash: string;
-  status?: string;
-  gasUsed: string;
-  contractAddress: string | null;
-  isPrivacyMarkerTransaction?: boolean;
-}
-
-export interface RpcBlock extends RpcHeader {
-  transactions: RpcTransaction[];
-}
-
-/** A block with its receipts, in transaction order. */
-export interface FullBlock {
-  block: RpcBlock;
-  /** Null where the node no longer finds the receipt. */
-  receipts: (RpcReceipt | null)[];
-  /** The validators that a contract selected for this block, whose header then lists none. */
-  validators?: readonly string[] | undefined;
-  /** Hashes of private transactions whose receipt did not come from the organization's private state. */
-  unknown?: ReadonlySet<string> | undefined;
-}
 
 /** `private`: v is 37 or 38. `marker`: a privacy marker transaction, which wraps a private one. */
 export type TransactionKind = 'public' | 'private' | 'marker';
@@ -69,11 +45,6 @@ export interface BlockEvents {
   eventLines: string[];
 }
 
-export class MalformedBlockError extends Error {
-  override name = 'MalformedBlockError';
-}
-
-const PRIVACY_PRECOMPILE = '0x000000000000000000000000000000000000007a';
 const ADDRESS = /^0x[0-9a-f]{40}$/;
 const HASH = /^0x[0-9a-f]{64}$/;
 
@@ -170,7 +141,7 @@ function transaction(
   if ((to !== null && !ADDRESS.test(to)) || (contract !== null && !ADDRESS.test(contract))) throw malformed(hash);
   const kind: TransactionKind = isPrivateV(v)
     ? 'private'
-    : receipt?.isPrivacyMarkerTransaction === true || to === PRIVACY_PRECOMPILE
+    : receipt?.isPrivacyMarkerTransaction === true || to === PRIVACY_MARKER
       ? 'marker'
       : 'public';
   const outcome = outcomeOf(to, unknown?.has(hash) ? undefined : receipt);

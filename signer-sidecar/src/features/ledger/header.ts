@@ -3,30 +3,10 @@
  * and signed bytes follow GoQuorum 24.4.1 (core/types/istanbul.go, consensus/istanbul/{qbft,ibft}/engine). Committers
  * are recovered from their seals, so no node has to be trusted.
  */
-
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import { bytes, encode, integer, type RlpItem } from '@quorum-operator/common/ethereum/rlp.ts';
 import secp256k1 from 'secp256k1/bindings.js';
-
-/** A block header as JSON-RPC returns it. Quantities are 0x hex. */
-export interface RpcHeader {
-  number: string;
-  hash: string;
-  parentHash: string;
-  sha3Uncles: string;
-  miner: string;
-  stateRoot: string;
-  transactionsRoot: string;
-  receiptsRoot: string;
-  logsBloom: string;
-  difficulty: string;
-  gasLimit: string;
-  gasUsed: string;
-  timestamp: string;
-  extraData: string;
-  mixHash: string;
-  nonce: string;
-}
+import type { RpcHeader } from '../../adapters/geth/rpc-types.ts';
 
 export interface Vote {
   /** Lower-case 0x address. */

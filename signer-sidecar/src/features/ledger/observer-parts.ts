@@ -1,7 +1,7 @@
 import { LEDGER_RETENTION_DAYS } from '@quorum-operator/common/api/ledger.ts';
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import type { Members } from './members.ts';
 import type { LedgerMetrics } from './metrics.ts';
 import type { PrivateOutcomes } from './private-outcomes.ts';

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { CREATE, ManualChain, observe, REVERT, silent } from '../../../test/ledger/ledger-fixture.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { MalformedBlockError } from '../../adapters/geth/block-reader.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { CommitUnknownError } from '../../adapters/store/store.ts';
-import { MalformedBlockError } from './events.ts';
 import { LedgerStore, OtherChainError } from './store.ts';
 
 const [ALICE, BOB] = [ManualChain.account(1), ManualChain.account(2)];

@@ -4,20 +4,12 @@
  * The cursor is stored atomically with each batch, so an outage, a crash or a second observer neither loses nor
  * duplicates a block. Every block is fetched by number; new heads only wake the observer.
  */
-
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
-import { BlockReader } from '../../adapters/geth/block-reader.ts';
+import { BlockReader, type FullBlock, MalformedBlockError } from '../../adapters/geth/block-reader.ts';
 import { CommitUnknownError, StoreUnavailableError } from '../../adapters/store/store.ts';
 import { RpcError } from '../../base/errors.ts';
 import { ContractValidators } from './contract-validators.ts';
-import {
-  type BlockEvents,
-  blockEvents,
-  type FullBlock,
-  type LineContext,
-  lineHead,
-  MalformedBlockError,
-} from './events.ts';
+import { type BlockEvents, blockEvents, type LineContext, lineHead } from './events.ts';
 import type { Refusal } from './metrics.ts';
 import { defaultObserver, type ObserverOptions, type ObserverParts } from './observer-parts.ts';
 import { CursorMovedError, OtherChainError, previousOf } from './store.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Registry } from 'prom-client';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { metricOf, silent } from '../../../test/ledger/ledger-fixture.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { Members } from './members.ts';
 import { PeerWatcher } from './peers.ts';

@@ -1,8 +1,8 @@
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
 import { Gauge, type Registry } from 'prom-client';
+import { type ChainClient, getEnode, getPeers } from '../../adapters/geth/chain.ts';
 import { nodeId } from '../../adapters/geth/status-poller.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { Repeater } from '../../base/repeater.ts';
 import { type LineContext, lineHead } from './events.ts';
 import type { Members } from './members.ts';
@@ -72,7 +72,7 @@ export class PeerWatcher {
   async poll(): Promise<void> {
     const { chain, context, output, store, members } = this.#parts;
     const now = await readPeers(chain);
-    this.#own ??= nodeId(((await chain.call('admin_nodeInfo', [])) as { enode?: string }).enode);
+    this.#own ??= nodeId(await getEnode(chain));
     await this.#loadStoredPeers();
     const before = this.#peers;
     const events: ObservedEvent[] = [];
@@ -171,13 +171,8 @@ export class PeerWatcher {
 }
 
 async function readPeers(chain: ChainClient): Promise<Map<string, Peer>> {
-  const response = (await chain.call('admin_peers', [])) as {
-    enode?: string;
-    name?: string;
-    network?: { remoteAddress?: string; inbound?: boolean };
-  }[];
   const peers = new Map<string, Peer>();
-  for (const { enode, name, network } of response) {
+  for (const { enode, name, network } of await getPeers(chain)) {
     const id = nodeId(enode);
     if (id === undefined) continue;
     peers.set(id, {

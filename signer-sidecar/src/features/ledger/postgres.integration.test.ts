@@ -3,7 +3,7 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ManualChain, observe, silent } from '../../../test/ledger/ledger-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import { LedgerStore } from './store.ts';
 

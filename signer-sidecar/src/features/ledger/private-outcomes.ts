@@ -3,14 +3,14 @@
  * consensus, so it does not wait for a party and records the outcome as unknown. This check follows behind and corrects
  * unknown outcomes, and those that an earlier version took from a node without Tessera.
  */
-
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
-import { isPrivateV } from '../../adapters/geth/forward/private-reads.ts';
+import type { FullBlock } from '../../adapters/geth/block-reader.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
-import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { getReceipts } from '../../adapters/geth/receipts.ts';
+import { isPrivateV, type RpcReceipt } from '../../adapters/geth/rpc-types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { type FullBlock, type LineContext, lineHead, outcomeOf, type RpcReceipt } from './events.ts';
+import { type LineContext, lineHead, outcomeOf } from './events.ts';
 
 /** Per step: blocks to search, and blocks with private transactions to check. */
 const RANGE = 50_000;
@@ -38,10 +38,8 @@ async function privateReceipts(
 ): Promise<(RpcReceipt | null | undefined)[]> {
   const receipts: (RpcReceipt | null | undefined)[] = [];
   for (let at = 0; at < hashes.length; at += 100) {
-    const calls = hashes.slice(at, at + 100).map((hash) => ({ method: 'eth_getTransactionReceipt', params: [hash] }));
-    for (const response of await batchWithSplitting(state, calls)) {
-      receipts.push('error' in response ? undefined : (response.result as RpcReceipt | null));
-    }
+    for (const receipt of await getReceipts(state, hashes.slice(at, at + 100)))
+      receipts.push(receipt instanceof Error ? undefined : receipt);
   }
   return receipts;
 }

@@ -1,14 +1,13 @@
 /** The observer runs only if the gateway has a database. Peer events and metrics need none. */
-
 import { dirname, join } from 'node:path';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { TESSERA_STATES_FILE } from '@quorum-operator/common/contracts/tessera-states.ts';
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
 import { startSnapshotRepair } from '../../adapters/geth/snapshot-repair.ts';
 import type { StatusPoller } from '../../adapters/geth/status-poller.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import type { Metrics } from '../../base/metrics.ts';
 import type { LineContext } from './events.ts';

@@ -3,9 +3,10 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { observe, silent } from '../../../test/ledger/ledger-fixture.ts';
 import { SealedChain } from '../../../test/ledger/sealed-chain-fixture.ts';
+import type { RpcHeader } from '../../adapters/geth/rpc-types.ts';
 import { Upstream } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { type RpcHeader, readSealing } from './header.ts';
+import { readSealing } from './header.ts';
 import { Members } from './members.ts';
 
 let network: SealedChain;

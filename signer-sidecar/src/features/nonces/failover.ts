@@ -5,8 +5,7 @@
  * docs/adr/0031-recovery-after-a-database-failover.md.
  */
 import type { Logger } from 'pino';
-import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { type ChainClient, getNonce, getTransactions } from '../../adapters/geth/chain.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import type { AuditLog } from '../audit/log.ts';
 import type { NewTransaction } from '../transactions/rows.ts';
@@ -125,7 +124,7 @@ export class FailoverRecovery {
   async #chainShowsLoss(): Promise<boolean> {
     const { store, chain } = this.#parts;
     for (const { address, first } of await firstNonces(store)) {
-      const used = Number(await chain.call('eth_getTransactionCount', [address, 'pending']));
+      const used = await getNonce(chain, address, 'pending');
       if (await hasNonceGaps(store, address, first, used)) return true;
     }
     return false;
@@ -160,9 +159,8 @@ export class FailoverRecovery {
 
   /** @returns the rows whose transactions a node has, or undefined if no node responds */
   async #atNode(rows: NewTransaction[]): Promise<Set<NewTransaction> | undefined> {
-    const calls = rows.map(({ hash }) => ({ method: 'eth_getTransactionByHash', params: [hash] }));
-    const responses = await batchWithSplitting(this.#parts.chain, calls).catch(() => undefined);
-    if (responses === undefined || responses.some((response) => 'error' in response)) return undefined;
-    return new Set(rows.filter((_, index) => (responses[index] as { result: unknown }).result !== null));
+    const found = await getTransactions(this.#parts.chain, rows).catch(() => undefined);
+    if (found === undefined || found.some((one) => one instanceof Error)) return undefined;
+    return new Set(rows.filter((_, index) => found[index] !== null));
   }
 }

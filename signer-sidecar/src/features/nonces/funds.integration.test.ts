@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { insertTransactions, lockNonce, markMined } from '../transactions/rows.ts';
 import { Funds } from './funds.ts';

@@ -2,12 +2,11 @@
  * Computes an account's balance net of its pending transactions, under the account's lock so that nothing is signed
  * meanwhile. The balance is read at one block, and only transactions after that block are subtracted.
  */
-
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import { type ChainClient, getBalance, getBlockNumber, getNonce } from '../../adapters/geth/chain.ts';
 import { balanceOf } from '../../adapters/geth/erc20.ts';
 import { withNodeTimeout } from '../../adapters/geth/node-timeout.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { insufficientFunds } from '../../base/errors.ts';
 
@@ -22,8 +21,7 @@ export interface Outflow {
 const NODE_TIMEOUT_MS = 5_000;
 
 interface Head {
-  /** Block number as a hex quantity. */
-  block: string;
+  block: number;
   /** The account's transaction count at that block. */
   nonce: number;
 }
@@ -82,7 +80,7 @@ export class Funds {
     if (known !== undefined) return known;
     const balance = this.#readHead(chain).then(({ block }) =>
       withTimeout(
-        token === '' ? nativeBalance(chain, this.#address, block) : balanceOf(chain, token, this.#address, block),
+        token === '' ? getBalance(chain, this.#address, block) : balanceOf(chain, token, this.#address, block),
       ),
     );
     this.#balances.set(token, balance);
@@ -91,11 +89,7 @@ export class Funds {
 
   #readHead(chain: ChainClient): Promise<Head> {
     this.#head ??= withTimeout(
-      (async () => {
-        const block = (await chain.call('eth_blockNumber', [])) as string;
-        const count = (await chain.call('eth_getTransactionCount', [this.#address, block])) as string;
-        return { block, nonce: Number(BigInt(count)) };
-      })(),
+      getBlockNumber(chain).then(async (block) => ({ block, nonce: await getNonce(chain, this.#address, block) })),
     );
     return this.#head;
   }
@@ -160,9 +154,5 @@ export class Funds {
 /** Number of mined nonces whose outflows are kept, in case the chain is rolled back a little. */
 const KEPT_NONCES = 1_000;
 const FORGET_AT_ONCE = 1_000;
-
-async function nativeBalance(chain: ChainClient, address: string, block: string): Promise<bigint> {
-  return BigInt((await chain.call('eth_getBalance', [address, block])) as string);
-}
 
 const withTimeout = <T>(work: Promise<T>): Promise<T> => withNodeTimeout(work, NODE_TIMEOUT_MS);

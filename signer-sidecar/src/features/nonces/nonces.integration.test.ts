@@ -9,7 +9,7 @@ import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
 import { TestPki } from '../../../test/gateway/gateway-fixture.ts';
 import { failCommits } from '../../../test/store/failing-commit-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
-import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream.ts';
+import type { ChainClient, UpstreamResponse } from '../../adapters/geth/chain.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import { CommitUnknownError, type Store } from '../../adapters/store/store.ts';

@@ -4,11 +4,10 @@
  * is stored, and every signature has an audit entry. Requests that queue meanwhile form the next batch: one lock and
  * two commits for up to 64 signatures.
  */
-
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { type ChainClient, chainNonce } from '../../adapters/geth/chain.ts';
 import { CommitUnknownError, type Store, type Transaction } from '../../adapters/store/store.ts';
 import { databaseError, databaseUnavailable, outcomeUnknown, throwDatabaseError } from '../../base/errors.ts';
 import { lockLineage } from '../accounts/lineages.ts';
@@ -281,13 +280,4 @@ export class NonceAllocator {
     }
     return new Map(batch.map((waiting) => [waiting, { error: outcomeUnknown(waiting.id, cause) }]));
   }
-}
-
-/** Returns the lowest nonce that is unused on the chain and in the node's pool. */
-export async function chainNonce(chain: ChainClient, address: string): Promise<number> {
-  const [pending, latest] = await Promise.all([
-    chain.call('eth_getTransactionCount', [address, 'pending']),
-    chain.call('eth_getTransactionCount', [address, 'latest']),
-  ]);
-  return Math.max(Number(BigInt(pending as string)), Number(BigInt(latest as string)));
 }

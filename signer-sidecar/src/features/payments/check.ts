@@ -1,8 +1,9 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
+import { callContract } from '../../adapters/geth/chain.ts';
 import { balanceOf } from '../../adapters/geth/erc20.ts';
 import { rethrowWithEvmVersion } from '../../adapters/geth/evm-version.ts';
+import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { revertOf, revertText } from '../../adapters/geth/revert.ts';
-import { UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { invalidParams, throwDatabaseError, wouldRevert } from '../../base/errors.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import { costOf, prepare } from '../gas/prepare.ts';
@@ -64,20 +65,12 @@ async function checkExecution({ chain, state, store, units }: SignerContext, tra
   // A mint needs no funds, but its simulation would also succeed at an address without a contract.
   if (transfer.operation === 'mint') await balanceOf(chain, token!, account.address);
   else await new Funds(store, account.address).check(chain, outflow, units);
-  const call = {
-    from: request.from,
-    to: request.to,
-    value: hex(request.value),
-    data: request.data,
-  };
-  let result: unknown;
-  try {
-    result = await chain.call('eth_call', [call, 'latest']);
-  } catch (error) {
+  const { from, to, value, data } = request;
+  const result = await callContract(chain, { from, to, value: hex(value), data }).catch((error: unknown) => {
     const revert = error instanceof UpstreamRpcError ? revertOf(error.upstream) : undefined;
     throw revert === undefined ? error : wouldRevert(revertText(revert), revert);
-  }
-  if (token !== undefined && typeof result === 'string' && /^0x0{64}$/.test(result)) {
+  });
+  if (token !== undefined && /^0x0{64}$/.test(result)) {
     throw wouldRevert('the token contract returned false', { kind: 'silent' });
   }
 }

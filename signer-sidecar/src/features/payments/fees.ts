@@ -2,7 +2,7 @@
 import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import { keccak256, Transaction } from 'ethers';
 import { z } from 'zod';
-import { batchWithSplitting } from '../../adapters/geth/receipts.ts';
+import { getTransactions } from '../../adapters/geth/chain.ts';
 import { PLAIN_GAS } from '../replacements/replacement-rule.ts';
 import type { SignerContext } from '../sending/context.ts';
 import { signedBytes, type TransactionView } from './history-rows.ts';
@@ -31,19 +31,13 @@ export async function feesOf({ store, chain }: SignerContext, views: readonly Mi
   );
   const hashOf = (view: Mined): string => view.replacedBy ?? view.hash;
   const offers = new Map<string, Offer | null>();
-  for (const { raw } of (
-    await signedBytes(
-      store,
-      mined.map(({ id }) => id),
-    )
-  ).values()) {
+  const ids = mined.map(({ id }) => id);
+  for (const { raw } of (await signedBytes(store, ids)).values()) {
     if (raw !== undefined) offers.set(keccak256(raw), Transaction.from(raw));
   }
-  const unknown = mined.map(hashOf).filter((hash) => (offers.get(hash)?.gasPrice ?? null) === null);
-  const calls = unknown.map((hash) => ({ method: 'eth_getTransactionByHash', params: [hash] }));
-  const responses = calls.length === 0 ? [] : ((await briefly(batchWithSplitting(chain, calls))) ?? []);
-  for (const [at, response] of responses.entries()) {
-    if ('result' in response) offers.set(unknown[at]!, response.result as Offer | null);
+  const unknown = mined.map(hashOf).flatMap((hash) => ((offers.get(hash)?.gasPrice ?? null) === null ? { hash } : []));
+  for (const [at, found] of ((await briefly(getTransactions(chain, unknown))) ?? []).entries()) {
+    if (!(found instanceof Error)) offers.set(unknown[at]!.hash, found);
   }
   return new Map(mined.map((view) => [view.id, feeOf(view, offers.get(hashOf(view)))]));
 }

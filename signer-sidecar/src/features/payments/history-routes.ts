@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { revertText } from '../../adapters/geth/revert.ts';
+import { receiptOf } from '../../adapters/geth/receipts.ts';
+import { revertText, whyReverted } from '../../adapters/geth/revert.ts';
 import { noSuchTransaction, privateStateUnavailable } from '../../base/errors.ts';
 import { parseQuery, timeParameter as time } from '../../base/rest-input.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
@@ -23,7 +24,6 @@ import { listTransactions, type TransactionView, transactionById } from './histo
 import { TRANSFER_OUTCOMES, transferOutcomes } from './outcomes.ts';
 import { paymentFields } from './payment-fields.ts';
 import { amountFields, movedFields, withAmountText } from './readable.ts';
-import { receiptOf, whyReverted } from './receipt.ts';
 import { settlementSchema } from './settlement-routes.ts';
 
 const states = ['accepted', 'signed', 'sent', 'mined', 'replaced', 'failed'] as const;

@@ -1,13 +1,14 @@
 /** Gathers the evidence for proof.ts. Responses, lists, references and settlements all get a payment's outcome here. */
 import { Transaction, ZeroAddress } from 'ethers';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { tokenCall } from '../../adapters/geth/erc20.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { fullReceipts, type Receipt } from '../../adapters/geth/receipts.ts';
 import type { SignerContext } from '../sending/context.ts';
 import { readBlockEvidence } from './block-evidence.ts';
 import { type SignedBytes, signedBytes, type TransactionView } from './history-rows.ts';
 import { type FinalOutcome, storedOutcomes, storeOutcome } from './outcome-rows.ts';
 import { type Claim, debitedBy, provenByBalances, provenByReceipt } from './proof.ts';
-import { before, fullReceipts, type Receipt } from './receipt.ts';
+import { before } from './receipt.ts';
 
 /** `unconfirmed`: the chain does not show whether a success paid. `unknown`: no node can supply the evidence now. */
 export const TRANSFER_OUTCOMES = ['moved', 'not_moved', 'reverted', 'unknown', 'unconfirmed'] as const;

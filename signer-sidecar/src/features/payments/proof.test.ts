@@ -1,7 +1,8 @@
 import { toBeHex, ZeroAddress } from 'ethers';
 import { expect, test } from 'vitest';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
+import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { type Log, TRANSFER_TOPIC } from '../../adapters/geth/transfer-events.ts';
-import { type ChainClient, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { readBlockEvidence } from './block-evidence.ts';
 import { type BlockEvidence, type Claim, provenByBalances, provenByReceipt } from './proof.ts';
 

@@ -3,9 +3,9 @@
  * event, so neither a success nor a missing event proves anything (ADR 0045).
  */
 import { ZeroAddress } from 'ethers';
+import type { Receipt } from '../../adapters/geth/receipts.ts';
 import { type TransferEvent, transferEvents } from '../../adapters/geth/transfer-events.ts';
 import type { FinalOutcome } from './outcome-rows.ts';
-import type { Receipt } from './receipt.ts';
 
 /** The movement that a call requests from a token. A private transfer's recipient and amount may be unknown. */
 export interface Movement {

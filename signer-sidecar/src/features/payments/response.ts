@@ -1,7 +1,8 @@
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { ZeroAddress } from 'ethers';
 import { z } from 'zod';
-import { type Revert, revertText } from '../../adapters/geth/revert.ts';
+import { type Receipt, receiptOf } from '../../adapters/geth/receipts.ts';
+import { type Revert, revertText, whyReverted } from '../../adapters/geth/revert.ts';
 import {
   givenUp,
   notMoved,
@@ -20,7 +21,7 @@ import { storedOutcomes } from './outcome-rows.ts';
 import { currentOutcome, outcomeOfReceipt, partyOf, type SentPayment, type TransferOutcome } from './outcomes.ts';
 import { paymentFields } from './payment-fields.ts';
 import { movedFields, reviewFields } from './readable.ts';
-import { briefly, type Receipt, receiptOf, waitForOutcome, whyReverted } from './receipt.ts';
+import { briefly, waitForOutcome } from './receipt.ts';
 
 /** Each request that waits for a receipt holds an in-flight slot. Requests beyond this limit return immediately. */
 const MAX_WAITING = 64;

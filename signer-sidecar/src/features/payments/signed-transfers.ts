@@ -1,6 +1,6 @@
 /** Follows the transfers of eth_signTransaction on the chain. The gateway never sends them. */
+import { getNonce, oneNode } from '../../adapters/geth/chain.ts';
 import { receiptsOf } from '../../adapters/geth/receipts.ts';
-import { minedNonce } from '../gas/unmined.ts';
 import type { SignerContext } from '../sending/context.ts';
 import { hasOpenTransfers, markTransfersMined, markTransfersReplaced, openTransfers } from './signed-transfer-rows.ts';
 
@@ -10,8 +10,8 @@ const AT_ONCE = 1_000;
 export async function followSignedTransfers({ store, chain, state }: SignerContext, address: string): Promise<void> {
   if (!(await hasOpenTransfers(store, address))) return;
   // Use one node, because a lagging node would lack receipts for nonces that another reports as used.
-  const node = chain.pinned?.() ?? chain;
-  const open = await openTransfers(store, address, await minedNonce(node, address), AT_ONCE);
+  const node = oneNode(chain);
+  const open = await openTransfers(store, address, await getNonce(node, address), AT_ONCE);
   const receipts = await receiptsOf(node, open);
   await markTransfersReplaced(
     store,

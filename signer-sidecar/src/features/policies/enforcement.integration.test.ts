@@ -8,7 +8,7 @@ import type { z } from 'zod';
 import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
 import { launchSigner, user } from '../../../test/signing/signer-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
-import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream.ts';
+import type { ChainClient, UpstreamResponse } from '../../adapters/geth/chain.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import type { Store } from '../../adapters/store/store.ts';

@@ -1,5 +1,5 @@
+import { type ChainClient, getHead } from '../../adapters/geth/chain.ts';
 import { receiptsOf } from '../../adapters/geth/receipts.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import { minedBeyond, reopen } from '../transactions/rows.ts';
 
@@ -21,7 +21,7 @@ export async function reopenLost(
 ): Promise<number> {
   const beyond = await minedBeyond(store, address, latest, seconds, AT_ONCE);
   if (beyond.length === 0) return 0;
-  const head = (await chain.call('eth_getBlockByNumber', ['latest', false])) as { timestamp: string };
+  const head = await getHead(chain);
   if (Date.now() / 1000 - Number(BigInt(head.timestamp)) > seconds) return 0;
   const receipts = await receiptsOf(chain, beyond);
   const lost = beyond.filter((_, index) => receipts[index] === undefined);

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import type { PrivateSender } from '../../adapters/geth/send-raw.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { Store, Transaction } from '../../adapters/store/store.ts';
 import type { TransactionBody } from '../../base/intent.ts';
@@ -16,7 +17,6 @@ import {
   nonceAfterUsed,
   setNextNonce,
 } from '../transactions/rows.ts';
-import type { PrivateSender } from '../transactions/sender.ts';
 
 export interface FillerTools {
   store: Store;

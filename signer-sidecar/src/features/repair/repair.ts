@@ -3,12 +3,12 @@
  * Every gateway runs it, and all steps are idempotent.
  */
 import type { Logger } from 'pino';
+import { type ChainClient, chainNonce, getNonce, getTransaction, oneNode } from '../../adapters/geth/chain.ts';
 import type { Outcome } from '../../adapters/geth/outcome.ts';
 import { receiptsOf } from '../../adapters/geth/receipts.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import { Repeater } from '../../base/repeater.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
-import { chainNonce } from '../nonces/nonces.ts';
 import { settleLostNonce } from '../replacements/lost-nonce.ts';
 import { rowById, uncomparedBelow } from '../replacements/rows.ts';
 import {
@@ -20,7 +20,6 @@ import {
   type OpenTransaction,
   openTransactions,
 } from '../transactions/rows.ts';
-import { sendPrivate, sendRaw } from '../transactions/sender.ts';
 import { reopenLost } from './chain-rollback.ts';
 import { type FillerTools, fillGaps, releaseNonce } from './nonce-gaps.ts';
 
@@ -172,8 +171,8 @@ export class Repair {
     }
     // Use one node for the whole pass, because a lagging node would lack receipts for nonces that another reports as
     // used.
-    const chain = this.#chain.pinned?.() ?? this.#chain;
-    const latest = await count(chain, account);
+    const chain = oneNode(this.#chain);
+    const latest = await getNonce(chain, account.address);
     this.#foreign = 0;
     const used = open.filter(({ nonce }) => nonce < latest);
     const waiting = open.filter(({ nonce }) => nonce >= latest);
@@ -334,7 +333,7 @@ export class Repair {
     // private transaction may be waiting for the recipients' Tesseras.
     if ((status === 'sent' || purpose === 'request') && ageSeconds < this.#options.giveUpSeconds) return;
     // The node may have received it from another gateway meanwhile.
-    if ((await this.#chain.call('eth_getTransactionByHash', [hash])) !== null) return;
+    if ((await getTransaction(this.#chain, hash)) !== null) return;
     if (purpose === 'request') {
       // The nonce gets a filler and not another request, which would be lost if this transaction were mined after all.
       await endTransaction(this.#tools.store, id, 'failed', outcome.message);
@@ -350,8 +349,4 @@ export class Repair {
     if (status === 'signed') return ageSeconds >= graceSeconds * (privateSend === undefined ? 1 : PRIVATE_GRACE);
     return (sentSecondsAgo ?? ageSeconds) >= this.#options.resendSeconds;
   }
-}
-
-async function count(chain: ChainClient, account: Account): Promise<number> {
-  return Number(BigInt((await chain.call('eth_getTransactionCount', [account.address, 'latest'])) as string));
 }

@@ -1,10 +1,11 @@
 /** Records the outcome of a transaction that has no receipt although its nonce is used. */
 import { keccak256, Transaction } from 'ethers';
-import { receiptsOf } from '../../adapters/geth/receipts.ts';
-import { type BlockTransaction, transactionByNonce } from '../../adapters/geth/transaction-by-nonce.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
+import { type MinedTransaction, receiptsOf } from '../../adapters/geth/receipts.ts';
+import { isPrivateV, type RpcTransaction } from '../../adapters/geth/rpc-types.ts';
+import { transactionByNonce } from '../../adapters/geth/transaction-by-nonce.ts';
 import type { Store } from '../../adapters/store/store.ts';
-import { type MinedTransaction, markMined } from '../transactions/rows.ts';
+import { markMined } from '../transactions/rows.ts';
 import { type Call, compareCalls, type MinedCall } from './replacement-rule.ts';
 import { belongsToAnother, markInDoubt, markReplaced, type ReplaceableRow } from './rows.ts';
 
@@ -46,14 +47,7 @@ function callOf({ raw, privateArgs }: ReplaceableRow): Call {
   return { to: to?.toLowerCase(), value, data, isPrivate: privateArgs !== null };
 }
 
-function minedCall({ to, value, input, v }: BlockTransaction, { receiptStatus, gasUsed }: MinedTransaction): MinedCall {
-  const isPrivate = [37, 38].includes(Number(v));
-  return {
-    to: to?.toLowerCase(),
-    value: BigInt(value),
-    data: input,
-    isPrivate,
-    reverted: receiptStatus === 0,
-    gasUsed,
-  };
+function minedCall({ to, value, input, v }: RpcTransaction, { receiptStatus, gasUsed }: MinedTransaction): MinedCall {
+  const call = { to: to?.toLowerCase(), value: BigInt(value), data: input, isPrivate: isPrivateV(v) };
+  return { ...call, reverted: receiptStatus === 0, gasUsed };
 }

@@ -1,5 +1,7 @@
 /** Reprices or cancels an unmined transaction. It keeps its row, and the block that uses its nonce decides (docs/adr/0064). */
 import { Transaction } from 'ethers';
+import { getNonce } from '../../adapters/geth/chain.ts';
+import { sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import type { Caller } from '../../base/caller.ts';
 import { notReplaceable, olderGateway, transactionRejected } from '../../base/errors.ts';
 import type { TransactionBody, TransactionIntent } from '../../base/intent.ts';
@@ -10,12 +12,10 @@ import { auditEntry, OWN_ISSUER, transactionPurpose } from '../audit/entry.ts';
 import { hasOlderGateway } from '../freezes/rows.ts';
 import type { ChainFacts } from '../gas/chain-facts.ts';
 import { costOf, underpriced } from '../gas/prepare.ts';
-import { minedNonce } from '../gas/unmined.ts';
 import type { SignerContext } from '../sending/context.ts';
 import { auditingRefusals, authenticate } from '../signing/authorization.ts';
 import { signStandalone } from '../signing/signatures.ts';
 import { openTransactions, readPrivateSend } from '../transactions/rows.ts';
-import { sendPrivate, sendRaw } from '../transactions/sender.ts';
 import { PLAIN_GAS } from './replacement-rule.ts';
 import { type ReplaceableRow, reserveAtLeast, storeCancellation, storeRepriced } from './rows.ts';
 
@@ -54,7 +54,7 @@ export async function replaceTransaction(
   const rules = await authenticate(context, caller, account, { kind: 'message', method: METHOD });
   if (await hasOlderGateway(store, MIGRATION)) throw olderGateway('replace');
   const isOpen = row.status === 'signed' || row.status === 'sent';
-  if (!isOpen || (await minedNonce(chain, address)) > nonce)
+  if (!isOpen || (await getNonce(chain, address)) > nonce)
     throw notReplaceable('it is no longer pending', `Read its outcome with GET /v1/transactions/${id}.`);
 
   // 1. Price. A cancellation stays one, and the signer's own fillers and anchors need not be mined.

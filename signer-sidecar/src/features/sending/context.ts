@@ -1,8 +1,9 @@
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Logger } from 'pino';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
+import type { PrivateSender } from '../../adapters/geth/send-raw.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import type { PayloadStore } from '../../adapters/tessera/client.ts';
@@ -15,7 +16,7 @@ import type { ChainFactsCache } from '../gas/chain-facts.ts';
 import type { MinedNonces } from '../gas/unmined.ts';
 import type { NonceAllocator } from '../nonces/nonces.ts';
 import type { Authorizer, PolicyAuthorizer } from '../policies/authorizer.ts';
-import type { PrivateSender, Sender } from '../transactions/sender.ts';
+import type { Sender } from '../transactions/sender.ts';
 
 export interface SignerContext {
   /** Name of the node. */

@@ -1,27 +1,15 @@
-import { ENHANCEMENTS_DISABLED } from '../../adapters/geth/outcome.ts';
+import { chainNonce } from '../../adapters/geth/chain.ts';
+import { refusalError } from '../../adapters/geth/outcome.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import {
-  privacyEnhancementsDisabled,
-  recipientUnavailable,
-  throwDatabaseError,
-  transactionRejected,
-} from '../../base/errors.ts';
+import { throwDatabaseError, transactionRejected } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { gasPriceNotZero } from '../gas/prepare.ts';
-import { chainNonce, type StoredTransaction } from '../nonces/nonces.ts';
+import type { StoredTransaction } from '../nonces/nonces.ts';
 import { releaseNonce } from '../repair/nonce-gaps.ts';
 import { markReplaced } from '../replacements/rows.ts';
 import type { SignerContext } from './context.ts';
 import { awaitNonceOutcome } from './nonce-outcome.ts';
 
 const MAX_TRIES = 3;
-
-/**
- * Tessera errors as geth passes them on: 410 if a recipient does not respond, 404 if no known peer has its key (which
- * also follows a 410), and 500 if the recipient refused the payload.
- */
-const RECIPIENT_UNAVAILABLE =
-  /\b410 status|Recipient not found for key|Unable to push payload to recipient|Connection error while communicating with/i;
 
 /**
  * @returns `again` if another program used the nonce, so that the request needs a new one
@@ -51,12 +39,7 @@ export async function deliver(
       throw transactionRejected(outcome.message, 'Another program is using the same account. Stop it, then retry.');
     case 'refused':
       if (!(await isGivenUp(context, account, stored, outcome.message))) return 'done';
-      if (outcome.message === 'Gas price not 0') throw gasPriceNotZero();
-      if (ENHANCEMENTS_DISABLED.test(outcome.message)) throw privacyEnhancementsDisabled(outcome.message);
-      if (stored.privateSend !== undefined && RECIPIENT_UNAVAILABLE.test(outcome.message)) {
-        throw recipientUnavailable(outcome.message);
-      }
-      throw transactionRejected(outcome.message, 'The node rejected the transaction. Its nonce was released.');
+      throw refusalError(outcome.message, stored.privateSend !== undefined);
   }
 }
 

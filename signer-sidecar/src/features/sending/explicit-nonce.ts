@@ -5,7 +5,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { accessListify, Transaction } from 'ethers';
-import { UpstreamRpcError } from '../../adapters/geth/upstream.ts';
+import { getNonce } from '../../adapters/geth/chain.ts';
+import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { RpcError, transactionRejected } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
@@ -84,7 +85,7 @@ async function poolError(
   );
   if (row === undefined ? !isTaken : row.status === 'mined') return undefined;
   // The database learns of a block later than the node.
-  if (Number(await context.chain.call('eth_getTransactionCount', [request.from, 'latest'])) > nonce) return undefined;
+  if ((await getNonce(context.chain, request.from)) > nonce) return undefined;
   if (row !== undefined && (await isSame(context, request, identity, row))) {
     const known = transactionRejected(
       'already known',

@@ -3,7 +3,7 @@
  * that is itself mined, for example if another gateway sent it, or a node accepted it without responding.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { type ChainClient, getNonce, getTransaction, oneNode } from '../../adapters/geth/chain.ts';
 
 export type NonceOutcome =
   | 'mined'
@@ -28,7 +28,7 @@ export async function awaitNonceOutcome(
   const deadline = performance.now() + TIMEOUT_MS;
   for (let last: NonceOutcome = 'open'; ; ) {
     // Use one node per poll, because a lagging node would lack a block that another has.
-    const outcome = await observe(chain.pinned?.() ?? chain, address, transaction).catch(() => 'open' as const);
+    const outcome = await observe(oneNode(chain), address, transaction).catch(() => 'open' as const);
     if (outcome === 'mined' || (outcome === 'replaced' && last === 'replaced')) return outcome;
     if (performance.now() > deadline) return 'open';
     last = outcome;
@@ -41,9 +41,8 @@ async function observe(
   address: string,
   { nonce, hash }: { nonce: number; hash: string },
 ): Promise<NonceOutcome> {
-  const count = (await chain.call('eth_getTransactionCount', [address, 'latest'])) as string;
-  if (Number(BigInt(count)) <= nonce) return 'open';
-  const found = (await chain.call('eth_getTransactionByHash', [hash])) as { blockNumber: string | null } | null;
+  if ((await getNonce(chain, address)) <= nonce) return 'open';
+  const found = await getTransaction(chain, hash);
   if (found === null) return 'replaced';
   return found.blockNumber === null ? 'open' : 'mined';
 }

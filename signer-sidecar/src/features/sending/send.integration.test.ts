@@ -1,13 +1,13 @@
 /** Two gateways share a database and an account. A request must yield one transaction, whichever sends it. */
-
 import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
 import { CHAIN_ID, TestChain } from '../../../test/gateway/gateway-fixture.ts';
 import { readySigner } from '../../../test/signing/signer-fixture.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { KnownNode, Nodes } from '../../adapters/geth/forward/nodes.ts';
-import { type ChainClient, Upstream } from '../../adapters/geth/upstream.ts';
+import { Upstream } from '../../adapters/geth/upstream.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { privacyUnavailable, upstreamUnavailable } from '../../base/errors.ts';
 import { Scopes } from '../../base/scopes.ts';

@@ -1,8 +1,9 @@
 /** Outcomes of the signer's private transactions. Only a node with the Tessera that sent one knows whether it succeeded. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isPrivateV } from '../../adapters/geth/forward/private-reads.ts';
+import { getTransaction } from '../../adapters/geth/chain.ts';
 import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
-import { receiptsOf } from '../../adapters/geth/receipts.ts';
+import { rawReceipt, receiptsOf } from '../../adapters/geth/receipts.ts';
+import { isPrivateV } from '../../adapters/geth/rpc-types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { databaseError } from '../../base/errors.ts';
 import type { Owner, TransactionView } from '../payments/history-rows.ts';
@@ -101,10 +102,10 @@ export async function receiptFor(store: Queries, state: PrivateState, params: un
       tessera = await tesseraOfUserTransaction(store, String(args[0]), user);
   } catch (error) {
     // A public receipt does not need the database.
-    const transaction = (await state.call('eth_getTransactionByHash', args)) as { v: string } | null;
+    const transaction = await getTransaction(state, args[0]);
     if (transaction === null) return null;
     if (isPrivateV(transaction.v)) throw databaseError(error);
   }
   const source = tessera !== undefined && state.tesseras().includes(tessera) ? state.of(tessera) : state;
-  return source.call('eth_getTransactionReceipt', args);
+  return rawReceipt(source, args);
 }

@@ -1,5 +1,6 @@
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { MinedTransaction } from '../../adapters/geth/receipts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import type { Charge } from '../policies/spending-rows.ts';
@@ -185,16 +186,6 @@ export async function markFollowed(queries: Queries, ids: string[]): Promise<Set
  */
 export async function confirmStored(queries: Queries, id: string): Promise<boolean> {
   return (await queries.query('UPDATE transactions SET status = status WHERE id = $1 RETURNING id', [id])).length > 0;
-}
-
-export interface MinedTransaction {
-  id: string;
-  /** Becomes the row's hash. It differs if the same call was mined at another gas price. */
-  hash: string;
-  blockNumber: number;
-  /** 1 success, 0 reverted. */
-  receiptStatus: 0 | 1;
-  gasUsed: number;
 }
 
 /**

@@ -3,10 +3,10 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { KnownNode } from '../../adapters/geth/forward/nodes.ts';
-import { inBatches } from '../../adapters/geth/send-raw.ts';
-import { type ChainClient, Upstream } from '../../adapters/geth/upstream.ts';
-import { sendPrivate, sendRaw } from './sender.ts';
+import { inBatches, sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
+import { Upstream } from '../../adapters/geth/upstream.ts';
 
 const GOQUORUM_LIMIT = 5 * 1024 * 1024;
 /** A transaction of the pool's maximum size, 128 KiB. */

@@ -1,23 +1,14 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { Logger } from 'pino';
-import { type Outcome, outcomeOf, privateOutcomeOf } from '../../adapters/geth/outcome.ts';
-import { inBatches } from '../../adapters/geth/send-raw.ts';
-import type { ChainClient, UpstreamResponse } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
+import type { Outcome } from '../../adapters/geth/outcome.ts';
+import { type PrivateSender, sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import type { Store } from '../../adapters/store/store.ts';
-import type { RpcError } from '../../base/errors.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import type { StoredTransaction } from '../nonces/nonces.ts';
 import { markAccepted, markReported } from './rows.ts';
 
 const MAX_BATCH = 64;
 const MARK_DELAY_MS = 50;
-
-/** Sends private transactions to a node that uses their Tessera. */
-export interface PrivateSender {
-  /** @throws RpcError if no such node is available */
-  send(raw: string, send: PrivateSend): Promise<UpstreamResponse>;
-}
 
 interface Waiting {
   transaction: StoredTransaction;
@@ -107,56 +98,5 @@ export class Sender {
   async drain(): Promise<void> {
     this.#flush();
     await Promise.all(this.#marks.values());
-  }
-}
-
-/**
- * Sends raw transactions in order, in as many batches as needed. Never rejects. If a batch gets no response, the rest
- * is not sent, because it would wait for the earlier nonces.
- */
-export async function sendRaw(chain: ChainClient, raws: string[]): Promise<Outcome[]> {
-  const outcomes: Outcome[] = [];
-  const batches = inBatches(raws);
-  for (let batch = batches.shift(); batch !== undefined; batch = batches.shift()) {
-    try {
-      const responses = await chain.batch(batch.map((raw) => ({ method: 'eth_sendRawTransaction', params: [raw] })));
-      outcomes.push(...responses.map(outcomeOf));
-    } catch (error) {
-      const { message, data } = error as RpcError;
-      if (data?.reason !== 'too_large') {
-        return raws.map((_, index) => outcomes[index] ?? { kind: 'later', message });
-      }
-      const half = batch.length >> 1;
-      if (half > 0) batches.unshift(batch.slice(0, half), batch.slice(half));
-      else outcomes.push({ kind: 'refused', message });
-    }
-  }
-  return outcomes;
-}
-
-/**
- * GoQuorum's error when it cannot reach Tessera, in which case no pool has the transaction. A restarting Tessera drops
- * kept-alive connections, and another of its pods responds a moment later.
- */
-const TESSERA_UNREACHABLE = /unable to submit request/i;
-const TESSERA_TRIES = 3;
-
-/** Never rejects. `pauseMs` is the delay before a retry if the node could not reach Tessera. */
-export async function sendPrivate(
-  privates: PrivateSender | undefined,
-  raw: string,
-  send: PrivateSend,
-  pauseMs = 1_000,
-): Promise<Outcome> {
-  try {
-    if (privates === undefined) throw new Error('this gateway has no route to Tessera');
-    for (let attempt = 1; ; attempt += 1) {
-      const outcome = privateOutcomeOf(await privates.send(raw, send));
-      if (outcome.kind !== 'refused' || attempt === TESSERA_TRIES || !TESSERA_UNREACHABLE.test(outcome.message))
-        return outcome;
-      await sleep(pauseMs);
-    }
-  } catch (error) {
-    return { kind: 'later', message: messageOf(error) };
   }
 }

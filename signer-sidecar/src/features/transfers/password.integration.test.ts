@@ -2,7 +2,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
 import { readySigner } from '../../../test/signing/signer-fixture.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import type { AccessProof, Caller } from '../../base/caller.ts';
 import { invalidRequest } from '../../base/errors.ts';

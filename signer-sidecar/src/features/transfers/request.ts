@@ -1,9 +1,9 @@
 import { COIN, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { getAddress } from 'ethers';
 import { z } from 'zod';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { tokenCallData, transferData } from '../../adapters/geth/erc20.ts';
 import { readUnit } from '../../adapters/geth/token-units.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import { invalidParams, privateNotAvailable } from '../../base/errors.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import { type PrivateArgs, privateArgs, privateFields } from '../../base/private-args.ts';

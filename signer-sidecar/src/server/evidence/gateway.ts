@@ -9,7 +9,7 @@ import type {
 } from '@quorum-operator/common/contracts/evidence.ts';
 import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { SignJWT } from 'jose';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { probeAddresses } from '../../base/probe-addresses.ts';
 import { CANARY } from './canary.ts';
 import type { OwnTls } from './handshake.ts';

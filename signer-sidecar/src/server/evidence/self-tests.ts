@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { SelfTest, SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
 import type { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { ITERATIONS, newSalt } from '../../adapters/sealing/kdf.ts';
 import { context, KEY_BYTES, openCredential, sealCredential, wipe } from '../../adapters/sealing/sealing.ts';
 import { CredentialError } from '../../adapters/sealing/types.ts';

@@ -17,11 +17,6 @@ export function inDialect(dialect: Dialect | undefined, response: RpcResponse, m
   return method === 'eth_signTransaction' ? { ...response, result: signed(response.result as string) } : response;
 }
 
-/** Whether a node's response is an error. Avoids parsing the result, which may be large. */
-export function isErrorText(text: string): boolean {
-  return /"(result|error)"\s*:/.exec(text)?.[1] === 'error';
-}
-
 /** geth returns 200 for any readable request, and some clients discard the body of a 400. */
 export function refusalStatus(dialect: Dialect | undefined, { httpStatus, data }: RpcError): number {
   return dialect === 'geth' && httpStatus === 400 && data.reason !== 'http' ? 200 : httpStatus;

@@ -1,18 +1,18 @@
 /** Refuses JSON-RPC calls from HTTP and WebSocket, handles them locally, or forwards them to geth. */
-
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Logger } from 'pino';
 import { normalizedParams } from '../../adapters/geth/call-params.ts';
+import type { CallForwarder } from '../../adapters/geth/chain.ts';
 import { ExplainedCalls } from '../../adapters/geth/explained-calls.ts';
 import type { NodeLink, Nodes } from '../../adapters/geth/forward/nodes.ts';
 import type { PrivateRoute } from '../../adapters/geth/forward/private-route.ts';
 import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
 import { errorFor } from '../../adapters/geth/log-scan.ts';
-import { textWithAdvice, withAdvice } from '../../adapters/geth/node-advice.ts';
+import { isErrorText, textWithAdvice, withAdvice } from '../../adapters/geth/node-advice.ts';
+import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { publicCallOf, refusePrivate, refusePrivateRaw } from '../../adapters/geth/private-guard.ts';
 import type { ResponseBudget } from '../../adapters/geth/response-budget.ts';
 import type { Tracing } from '../../adapters/geth/tracing/tracing.ts';
-import { type CallForwarder, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import type { Caller } from '../../base/caller.ts';
 import {
   accessDenied,
@@ -44,7 +44,7 @@ import { receiptFor } from '../../features/transactions/private-outcomes.ts';
 import type { DisabledUsers } from '../../features/users/disabled-users.ts';
 import type { Signer } from '../signer/signer.ts';
 import { type Admitted, stepsOf } from './batch-steps.ts';
-import { type Dialect, inDialect, isErrorText } from './dialect.ts';
+import { type Dialect, inDialect } from './dialect.ts';
 
 export interface RpcCaller extends Omit<Caller, 'rules'> {
   /** Response format. Defaults to the gateway's own. */

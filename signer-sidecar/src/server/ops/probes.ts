@@ -2,7 +2,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { limitConnections, PROBE_SERVER_OPTIONS } from '@quorum-operator/common/base/connection-limits.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
+import { type ChainClient, getBlockNumber } from '../../adapters/geth/chain.ts';
 import { reach } from '../evidence/reach.ts';
 
 const CACHE_MS = 1_000;
@@ -17,12 +17,7 @@ export function cached(check: () => Promise<boolean>): () => Promise<boolean> {
 }
 
 export function nodeResponds(chain: ChainClient): () => Promise<boolean> {
-  return cached(() =>
-    chain.call('eth_blockNumber', []).then(
-      (number) => typeof number === 'string',
-      () => false,
-    ),
-  );
+  return cached(() => getBlockNumber(chain).then(Number.isInteger, () => false));
 }
 
 /** Checks only that geth's HTTP port is open. A halted chain or a busy node still passes. */

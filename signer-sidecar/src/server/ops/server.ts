@@ -1,5 +1,4 @@
 /** The ops listener for the operator and Prometheus. Requires mutual TLS. */
-
 import { constants } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
@@ -15,8 +14,9 @@ import type { Logger } from 'pino';
 import type { Registry } from 'prom-client';
 import { Pool } from 'undici';
 import { z } from 'zod';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
+import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import type { StatusPoller } from '../../adapters/geth/status-poller.ts';
-import { type ChainClient, UpstreamRpcError } from '../../adapters/geth/upstream.ts';
 import { StoreUnavailableError } from '../../adapters/store/store.ts';
 import { readBody } from '../../base/body.ts';
 import { type CertificateIdentity, identifyCertificate } from '../../base/certificates.ts';

@@ -3,9 +3,10 @@ import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contra
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Logger } from 'pino';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
+import type { PrivateSender } from '../../adapters/geth/send-raw.ts';
 import { TokenUnits } from '../../adapters/geth/token-units.ts';
-import type { ChainClient } from '../../adapters/geth/upstream.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
 import { type Store, StoreUnavailableError } from '../../adapters/store/store.ts';
 import type { PayloadStore } from '../../adapters/tessera/client.ts';
@@ -41,7 +42,7 @@ import type { SignerContext } from '../../features/sending/context.ts';
 import { sendTransaction } from '../../features/sending/send.ts';
 import { signTransactionOnly } from '../../features/sending/sign-transaction.ts';
 import { OutcomeSweep } from '../../features/transactions/private-outcomes.ts';
-import { type PrivateSender, Sender } from '../../features/transactions/sender.ts';
+import { Sender } from '../../features/transactions/sender.ts';
 import { backfillPayments } from '../../features/upgrades/payment-backfill.ts';
 
 const BIND_RETRY_MS = 2_000;

@@ -1,7 +1,6 @@
 /** Classifies an address as public or private state. GoQuorum has no method for this. */
-
-import { batchWithSplitting } from '../receipts.ts';
-import { type ChainClient, type UpstreamResponse, UpstreamRpcError } from '../upstream.ts';
+import { batchWithSplitting, type ChainClient, type UpstreamResponse } from '../chain.ts';
+import { UpstreamRpcError } from '../node-errors.ts';
 
 export type AddressKind =
   /** A public contract, or an account that has sent a transaction. It can never become a private contract. */

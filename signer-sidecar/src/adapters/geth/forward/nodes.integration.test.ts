@@ -23,7 +23,8 @@ import {
 import { readTlsFiles } from '../../../base/tls-files.ts';
 import { type RunningGateway, startGateway } from '../../../programs/gateway.ts';
 import { EmbeddedStore } from '../../store/embedded.ts';
-import { Upstream, UpstreamRpcError } from '../upstream.ts';
+import { UpstreamRpcError } from '../node-errors.ts';
+import { Upstream } from '../upstream.ts';
 import { Nodes } from './nodes.ts';
 
 const log = pino({ level: 'silent' });

@@ -2,18 +2,19 @@
  * The pod's geth, and the organization's other nodes through their gateways. A request goes to the first node in order
  * that responds, so it survives a node that is down, hangs or lags.
  */
-
 import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
-import { RpcError, upstreamUnavailable } from '../../../base/errors.ts';
+import { type RpcError, upstreamUnavailable } from '../../../base/errors.ts';
 import { InFlightMap } from '../../../base/in-flight-map.ts';
 import { type RpcCall, type RpcResponse, success } from '../../../base/jsonrpc.ts';
 import type { TlsFiles } from '../../../base/tls-files.ts';
+import { type CallForwarder, type ChainClient, getHead, getTransaction, type UpstreamResponse } from '../chain.ts';
+import { isUnavailable } from '../node-errors.ts';
 import { MAX_RESPONSE_BYTES } from '../response-budget.ts';
-import { type CallForwarder, type ChainClient, Upstream, type UpstreamResponse, unsure } from '../upstream.ts';
+import { Upstream, unsure } from '../upstream.ts';
 import { bestHead, type Head, inOrder, isBehind, type NodeView } from './order.ts';
 
 const POLL_MS = 2_000;
@@ -91,9 +92,7 @@ export class KnownNode implements NodeView {
 
   async pollHead(): Promise<void> {
     try {
-      const head = this.#admitted((upstream) => upstream.call('eth_getBlockByNumber', ['latest', false]));
-      const block = await withTimeout(head, POLL_TIMEOUT_MS);
-      const { number, timestamp } = block as { number: string; timestamp: string };
+      const { number, timestamp } = await withTimeout(this.#admitted(getHead), POLL_TIMEOUT_MS);
       this.head = { number: Number(number), time: Number(timestamp) };
       this.#misses = 0;
       this.up = true;
@@ -302,12 +301,7 @@ async function resolveResend(
 export async function hashIfKnown(upstream: ChainClient, raw: unknown): Promise<string | undefined> {
   if (typeof raw !== 'string') return undefined;
   const hash = `0x${Buffer.from(keccak256(Buffer.from(raw.slice(2), 'hex'))).toString('hex')}`;
-  return (await upstream.call('eth_getTransactionByHash', [hash])) === null ? undefined : hash;
-}
-
-/** Whether the node failed to respond. An error response from the node does not count. */
-export function isUnavailable(error: unknown): boolean {
-  return error instanceof RpcError && error.data.reason === 'node_unavailable';
+  return (await getTransaction(upstream, hash)) === null ? undefined : hash;
 }
 
 function innermost(error: unknown): string {

@@ -2,8 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 import { privateStateUnavailable, RpcError } from '../../../base/errors.ts';
+import { getBlockNumber } from '../chain.ts';
+import { isUnavailable } from '../node-errors.ts';
 import type { Upstream } from '../upstream.ts';
-import { isUnavailable, type KnownNode, type Nodes } from './nodes.ts';
+import type { KnownNode, Nodes } from './nodes.ts';
 import { bestHead, inOrder, isBehind } from './order.ts';
 
 /** Maximum wait for a node's head. A node that hangs must not delay requests that other nodes can serve. */
@@ -68,7 +70,7 @@ export class Parties {
   async #catchUp(node: KnownNode): Promise<void> {
     const first = this.#nodes.first();
     if (first === undefined || first === node || !first.up) return;
-    const targetBlock = Number(await first.request((upstream) => upstream.call('eth_blockNumber', [])).catch(() => 0));
+    const targetBlock = await first.request(getBlockNumber).catch(() => 0);
     for (let tries = 0; tries < CATCH_UP_TRIES && node.up && (node.head?.number ?? 0) < targetBlock; tries += 1) {
       if (tries > 0) await sleep(CATCH_UP_MS);
       await this.#poll(node);

@@ -7,9 +7,12 @@ import { randomBytes } from 'node:crypto';
 import { codes, payloadUnreadable, toRpcError } from '../../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../../base/jsonrpc.ts';
 import type { TesseraClient } from '../../tessera/client.ts';
+import type { UpstreamResponse } from '../chain.ts';
+import { UpstreamRpcError } from '../node-errors.ts';
 import { publicCallOf } from '../private-guard.ts';
-import { Upstream, type UpstreamResponse, UpstreamRpcError } from '../upstream.ts';
-import { type Call, isPrivateV } from './private-reads.ts';
+import { isPrivateV } from '../rpc-types.ts';
+import { Upstream } from '../upstream.ts';
+import type { Call } from './private-reads.ts';
 
 /** geth looks up the payload of every transaction to this address, whether or not the chain enables privacy marker transactions. */
 const PRIVACY_MARKER = '7a'.padStart(40, '0');

@@ -73,8 +73,3 @@ function logs(filter: unknown): Dependence {
 function addressesIn(values: unknown[]): string[] {
   return values.flatMap((value) => (typeof value === 'string' && ADDRESS.test(value) ? [value.toLowerCase()] : []));
 }
-
-/** GoQuorum marks a private transaction with v 37 or 38. `v` is a JSON-RPC quantity. */
-export function isPrivateV(v: unknown): boolean {
-  return v === '0x25' || v === '0x26';
-}

@@ -1,7 +1,8 @@
 import { encodeRlp, keccak256 } from 'ethers';
 import { expect, test } from 'vitest';
 import { payloadsUnavailable, upstreamUnavailable } from '../../../base/errors.ts';
-import { type Upstream, UpstreamRpcError } from '../upstream.ts';
+import { UpstreamRpcError } from '../node-errors.ts';
+import type { Upstream } from '../upstream.ts';
 import { hashIfKnown, KnownNode, type Nodes } from './nodes.ts';
 import { PrivateRoute } from './private-route.ts';
 

@@ -2,7 +2,6 @@
  * Payloads go to the node's own Tessera or, if there is none (a validator, a signer without a node), through the
  * gateway of one of the organization's nodes that has Tessera.
  */
-
 import {
   invalidParams,
   methodNotExposed,
@@ -20,10 +19,12 @@ import {
   readPrivateArgs,
 } from '../../../base/private-args.ts';
 import type { PayloadStore, StoredPayload, TesseraClient } from '../../tessera/client.ts';
+import type { ChainClient, UpstreamResponse } from '../chain.ts';
+import { isUnavailable, UpstreamRpcError } from '../node-errors.ts';
 import { ENHANCEMENTS_DISABLED, outcomeOf } from '../outcome.ts';
 import { privateDigest } from '../private-guard.ts';
-import { type ChainClient, type UpstreamResponse, UpstreamRpcError, unsure } from '../upstream.ts';
-import { hashIfKnown, isUnavailable, type KnownNode, type Nodes } from './nodes.ts';
+import { unsure } from '../upstream.ts';
+import { hashIfKnown, type KnownNode, type Nodes } from './nodes.ts';
 import { inOrder } from './order.ts';
 
 const MAX_PAYLOAD_BASE64 = 4 * Math.ceil(MAX_PRIVATE_DATA_BYTES / 3);

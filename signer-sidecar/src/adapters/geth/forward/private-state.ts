@@ -3,14 +3,15 @@
  * every private contract as empty. So a read that may depend on private state is answered by a node that holds it, or
  * fails with a retryable error (ADR 0028).
  */
-
 import { privateRefused, privateStatesDiffer, type RpcError } from '../../../base/errors.ts';
 import { failure, type RpcCall, type RpcResponse, success } from '../../../base/jsonrpc.ts';
-import { type CallForwarder, type ChainClient, type UpstreamResponse, UpstreamRpcError } from '../upstream.ts';
+import type { CallForwarder, ChainClient, UpstreamResponse } from '../chain.ts';
+import { UpstreamRpcError } from '../node-errors.ts';
+import { isPrivateV } from '../rpc-types.ts';
 import { type AddressKind, addressKind } from './address-kind.ts';
 import type { NodeLink, Nodes } from './nodes.ts';
 import { isPrivateStateUnavailable, Parties } from './parties.ts';
-import { type Call, type Dependence, dependenceOf, isPrivateV } from './private-reads.ts';
+import { type Call, type Dependence, dependenceOf } from './private-reads.ts';
 
 const MAX_KNOWN_ADDRESSES = 10_000;
 /** Maximum addresses to classify per log filter. A filter with more counts as private. */

@@ -6,9 +6,11 @@ import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-co
 import { codes, tooManyTraces, traceOfPrivate, traceTimeout, traceTooLarge } from '../../../base/errors.ts';
 import { InFlight } from '../../../base/limits.ts';
 import { TRACE_METHOD } from '../../../base/methods.ts';
-import { isPrivateV } from '../forward/private-reads.ts';
+import { getTransaction } from '../chain.ts';
+import { isBatchTooLarge, UpstreamRpcError } from '../node-errors.ts';
 import { MAX_RESPONSE_BYTES, type ResponseBudget } from '../response-budget.ts';
-import { isBatchTooLarge, Upstream, UpstreamRpcError } from '../upstream.ts';
+import { isPrivateV, PRIVACY_MARKER } from '../rpc-types.ts';
+import { Upstream } from '../upstream.ts';
 import { parseTrace, type TraceRequest } from './options.ts';
 import { type Step, traceSize } from './step-size.ts';
 
@@ -19,8 +21,6 @@ const MAX_ESTIMATED_BYTES = 2 * MAX_RESPONSE_BYTES;
 const MAX_TRACES = 256;
 /** A trace that misses its deadline keeps its slot for up to this long, because the node is still working on it. */
 const NODE_TIMEOUT_MS = 300_000;
-/** A public transaction to this address runs a private one (QuorumPrivacyPrecompileContractAddress in common/quorum.go). */
-const PRIVACY_MARKER = `0x${'7a'.padStart(40, '0')}`;
 
 export class Tracing {
   /** A dedicated connection pool, so that a slow trace does not mark the node as down. */
@@ -102,10 +102,7 @@ export class Tracing {
 
   /** Also refuses an unknown transaction, because it could arrive before the next call and be private. */
   async #refusePrivate(hash: string): Promise<void> {
-    const found = (await this.#node.call('eth_getTransactionByHash', [hash])) as {
-      v: string;
-      to: string | null;
-    } | null;
+    const found = await getTransaction(this.#node, hash);
     if (found === null) {
       throw new UpstreamRpcError(TRACE_METHOD, {
         code: codes.server,

@@ -1,0 +1,151 @@
+/**
+ * The node's typed methods. Features call these, and never `call` or `batch`. Each throws
+ * UpstreamRpcError for geth's error, and RpcError if no node responds.
+ */
+import { hex } from '@quorum-operator/common/base/hex.ts';
+import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
+import { isBatchTooLarge } from './node-errors.ts';
+import type { RpcBlock, RpcHeader, RpcPeer, RpcReceipt, RpcTransaction } from './rpc-types.ts';
+
+/**
+ * geth's response to one call. An error is `unsure` if an earlier node got the call and did not respond, because that
+ * node may have executed it.
+ */
+export type UpstreamResponse =
+  | { result: unknown }
+  | { error: { code: number; message: string; data?: unknown }; unsure?: true };
+
+export interface ChainClient {
+  /** @throws UpstreamRpcError if geth returns an error, RpcError if it does not respond */
+  call(method: string, params: unknown[]): Promise<unknown>;
+  /** Returns a result or error per call, in order. Throws RpcError (see `isBatchTooLarge`). */
+  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]>;
+  /** See `oneNode`. Absent if there is only one node. */
+  pinned?(): ChainClient;
+  /** Reads all receipts of the transaction's block. Never rejects: undefined means fetch them one by one. */
+  blockReceipts?(transactionHash: string): Promise<RpcReceipt[] | undefined>;
+  /** Reads the receipts of a block whose transactions the node no longer indexes. Never rejects. */
+  unindexedReceipts?(block: { hash: string; number: string }): Promise<RpcReceipt[] | undefined>;
+}
+
+export interface CallForwarder {
+  /** Returns the response text. Throws RpcError if the node does not respond. */
+  pass(call: RpcCall): Promise<string>;
+  passBatch(calls: RpcCall[]): Promise<RpcResponse[]>;
+}
+
+type Call = Parameters<ChainClient['batch']>[0][number];
+
+export async function batchWithSplitting(chain: ChainClient, calls: Call[]): Promise<UpstreamResponse[]> {
+  try {
+    return await chain.batch(calls);
+  } catch (error) {
+    if (!isBatchTooLarge(error) || calls.length === 1) throw error;
+    const half = calls.length >> 1;
+    return [
+      ...(await batchWithSplitting(chain, calls.slice(0, half))),
+      ...(await batchWithSplitting(chain, calls.slice(half))),
+    ];
+  }
+}
+
+/** Calls `method` once per parameter list, in as few batches as the node accepts. A failed call gives an Error. */
+export async function batchOf<Result>(
+  chain: ChainClient,
+  method: string,
+  paramsOfCalls: unknown[][],
+): Promise<(Result | Error)[]> {
+  const calls = paramsOfCalls.map((params) => ({ method, params }));
+  return (calls.length === 0 ? [] : await batchWithSplitting(chain, calls)).map((response) =>
+    'error' in response ? new Error(`${method}: ${response.error.message}`) : (response.result as Result),
+  );
+}
+
+export function orThrow<Result>(result: Result | Error): Result {
+  if (result instanceof Error) throw result;
+  return result;
+}
+
+export type BlockTag = number | 'latest' | 'pending';
+
+const tagOf = (block: BlockTag): string => (typeof block === 'number' ? hex(block) : block);
+
+/** Binds calls whose results must be consistent to one node, since another node may lag. */
+export const oneNode = (chain: ChainClient): ChainClient => chain.pinned?.() ?? chain;
+
+export async function getBlockNumber(chain: ChainClient): Promise<number> {
+  return Number((await chain.call('eth_blockNumber', [])) ?? Number.NaN);
+}
+
+export function getHead(chain: ChainClient): Promise<RpcHeader> {
+  return chain.call('eth_getBlockByNumber', ['latest', false]) as Promise<RpcHeader>;
+}
+
+/** The node must have the block. */
+export function getBlock(chain: ChainClient, number: number): Promise<RpcBlock> {
+  return chain.call('eth_getBlockByNumber', [hex(number), true]) as Promise<RpcBlock>;
+}
+
+export async function getBlocks(chain: ChainClient, numbers: readonly number[]): Promise<RpcBlock[]> {
+  const params = numbers.map((number) => [hex(number), true]);
+  return (await batchOf<RpcBlock>(chain, 'eth_getBlockByNumber', params)).map(orThrow);
+}
+
+/** Searches the blocks and the pool. */
+export function getTransaction(chain: ChainClient, hash: unknown): Promise<RpcTransaction | null> {
+  return chain.call('eth_getTransactionByHash', [hash]) as Promise<RpcTransaction | null>;
+}
+
+export function getTransactions(
+  chain: ChainClient,
+  transactions: readonly { hash: string }[],
+): Promise<(RpcTransaction | null | Error)[]> {
+  const params = transactions.map(({ hash }) => [hash]);
+  return batchOf(chain, 'eth_getTransactionByHash', params);
+}
+
+/** Returns the account's transaction count, which is its first nonce that the block leaves unused. */
+export async function getNonce(chain: ChainClient, address: string, block: BlockTag = 'latest'): Promise<number> {
+  return Number(BigInt((await chain.call('eth_getTransactionCount', [address, tagOf(block)])) as string));
+}
+
+/** Returns the lowest nonce that is unused on the chain and in the node's pool. */
+export async function chainNonce(chain: ChainClient, address: string): Promise<number> {
+  return Math.max(...(await Promise.all([getNonce(chain, address, 'pending'), getNonce(chain, address)])));
+}
+
+/** Returns wei. */
+export async function getBalance(chain: ChainClient, address: string, block: BlockTag = 'latest'): Promise<bigint> {
+  return BigInt((await chain.call('eth_getBalance', [address, tagOf(block)])) as string);
+}
+
+/** Returns the node's suggestion in wei. */
+export async function getGasPrice(chain: ChainClient): Promise<bigint> {
+  return BigInt((await chain.call('eth_gasPrice', [])) as string);
+}
+
+/** Returns hex with 0x. */
+export async function callContract(chain: ChainClient, call: object, block: BlockTag = 'latest'): Promise<string> {
+  return String(await chain.call('eth_call', [call, tagOf(block)]));
+}
+
+export function callContracts(
+  chain: ChainClient,
+  calls: readonly [call: object, block: number][],
+): Promise<(string | Error)[]> {
+  const params = calls.map(([call, block]) => [call, hex(block)]);
+  return batchOf(chain, 'eth_call', params);
+}
+
+/** Without `block`, estimates on the pending state. */
+export async function estimateGas(chain: ChainClient, call: unknown, block?: 'latest'): Promise<bigint> {
+  return BigInt((await chain.call('eth_estimateGas', block === undefined ? [call] : [call, block])) as string);
+}
+
+export function getPeers(chain: ChainClient): Promise<RpcPeer[]> {
+  return chain.call('admin_peers', []) as Promise<RpcPeer[]>;
+}
+
+export async function getEnode(chain: ChainClient): Promise<string | undefined> {
+  return ((await chain.call('admin_nodeInfo', [])) as RpcPeer).enode;
+}

@@ -1,0 +1,31 @@
+/** Classifies the errors that a node returns for reads and simulations. outcome.ts does so for sends. */
+import { RpcError } from '../../base/errors.ts';
+import { adviceOn } from './node-advice.ts';
+
+/** An error that geth returned for `method`. The client receives its code and message unchanged. */
+export class UpstreamRpcError extends RpcError {
+  override name = 'UpstreamRpcError';
+  readonly upstream: { code: number; message: string; data?: unknown };
+
+  constructor(method: string, upstream: { code: number; message: string; data?: unknown }) {
+    super(upstream.code, upstream.message, adviceOn(method, upstream));
+    this.upstream = upstream;
+  }
+}
+
+export function isBatchTooLarge(error: unknown): boolean {
+  return error instanceof RpcError && (error.data.reason === 'too_large' || error.data.reason === 'answer_too_large');
+}
+
+/** Whether the node failed to respond. An error response from the node does not count. */
+export function isUnavailable(error: unknown): boolean {
+  return error instanceof RpcError && error.data.reason === 'node_unavailable';
+}
+
+export function isStatePruned(error: unknown): boolean {
+  return error instanceof Error && /missing trie node|historical state/i.test(error.message);
+}
+
+export function isFailedEstimate(error: unknown): boolean {
+  return error instanceof UpstreamRpcError && error.data.method === 'eth_estimateGas';
+}
