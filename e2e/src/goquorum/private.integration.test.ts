@@ -237,11 +237,11 @@ describe.skipIf(binary === undefined)('private payloads with real GoQuorum (GOQU
     expect([status, gasUsed]).toEqual(['0x1', '0x0']);
     expect(BigInt((await callGateway('eth_call', [{ to: contractAddress }, 'latest'])).result)).toBe(42n);
     // A private outcome is stored after the transaction is marked as mined.
-    await until(async () => (await transactionById(store, result))?.transaction.receipt !== undefined);
+    await until(async () => (await transactionById(store, result))?.receipt !== undefined);
     const view = (await transactionById(store, result))!;
-    expect(view.owner.subject).toBe('alice');
-    expect(view.transaction).toMatchObject({ private: true, receipt: { status: 'success', gasUsed: 0 } });
-    expect(view.transaction.history.map(({ state }) => state)).toEqual(['accepted', 'signed', 'sent', 'mined']);
+    expect(view.user.subject).toBe('alice');
+    expect(view).toMatchObject({ private: true, receipt: { status: 'success', gasUsed: 0 } });
+    expect(view.history.map(({ state }) => state)).toEqual(['accepted', 'signed', 'sent', 'mined']);
   });
 
   test('a repeated Idempotency-Key returns the same transaction, or a conflict for another payload', async () => {

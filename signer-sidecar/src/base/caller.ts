@@ -14,6 +14,8 @@ export interface Caller {
   /** Requests with the same key are executed only once. */
   idempotencyKey?: string | undefined;
   access?: AccessProof | undefined;
+  /** Set while an approved request is signed: the user whose session unlocks the account instead of the requester's. */
+  approver?: Caller | undefined;
   /** The request's position among the transactions of one batch or WebSocket. */
   turn?: Turn | undefined;
   /** The client's address, taken from the socket. */

@@ -1,3 +1,4 @@
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Scopes } from './scopes.ts';
 
 /** `issuer` and `subject` together identify a user for limits, idempotency keys and auditing. */
@@ -27,3 +28,5 @@ export interface Identity {
 export function identityKey(identity: Pick<Identity, 'issuer' | 'subject'>): string {
   return JSON.stringify([identity.issuer, identity.subject]);
 }
+
+export const isSameUser = (one: AuditActor, other: AuditActor): boolean => identityKey(one) === identityKey(other);

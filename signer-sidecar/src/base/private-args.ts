@@ -148,3 +148,7 @@ export interface PrivateSend {
   /** Set by POST /v1/transfers. The payload is not stored, so nothing else identifies a token transfer. */
   transfer?: true;
 }
+
+export function readPrivateSend(column: unknown): PrivateSend | undefined {
+  return typeof column === 'string' ? (JSON.parse(column) as PrivateSend) : undefined;
+}

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { ADMIN_SCOPE } from '../features/users/route-shared.ts';
 import type { Caller } from './caller.ts';
-import { databaseError, invalidParams, type RpcError } from './errors.ts';
+import { invalidParams, type RpcError } from './errors.ts';
+import { ADMIN_SCOPE } from './scopes.ts';
 
 const DEFAULT_PAGE = 50;
 const MAX_PAGE = 200;
@@ -47,10 +47,6 @@ export function nextPage(items: readonly { id: string }[], limit: number): strin
   return items.length > limit ? items[limit - 1]!.id : undefined;
 }
 
-export async function withDatabaseErrors<T>(work: () => Promise<T>): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    throw databaseError(error);
-  }
-}
+export const userSchema = z.strictObject({ issuer: z.string(), subject: z.string() }).meta({ id: 'Actor' });
+
+export const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'must be an address: 0x and 40 hex digits');

@@ -86,3 +86,12 @@ export function scopesOf(claims: Record<string, unknown>): Scopes {
 export function scopeFor(method: string): string {
   return `rpc://${method}`;
 }
+
+/** Scope for administration. Routes that need the organization key also require an administrator's session. */
+export const ADMIN_SCOPE = 'signer:admin';
+
+/** Scope that reads all users' payments. Not `payments:read`, which existing tokens may have for another API. */
+export const PAYMENTS_SCOPE = 'signer:payments:read';
+
+/** This scope permits nothing else. */
+export const AUDIT_SCOPE = 'audit:read';

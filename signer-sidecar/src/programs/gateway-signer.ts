@@ -20,12 +20,9 @@ import { ChainComparison } from '../features/database/compare.ts';
 import { ReplicationWatch } from '../features/database/replication.ts';
 import { SignerDatabase } from '../features/database/signer-database.ts';
 import { ControlsWatch } from '../features/freezes/controls.ts';
-import { ledgerRoutes } from '../features/ledger/routes.ts';
 import { PolicyEngine } from '../features/policies/engine.ts';
 import { PolicyFile } from '../features/policies/file.ts';
 import type { RepairOptions } from '../features/repair/repair.ts';
-import { reportRoutes } from '../features/reports/routes.ts';
-import { ticketRoutes } from '../features/tickets/routes.ts';
 import { Tickets } from '../features/tickets/tickets.ts';
 import { KeyOpening } from '../features/unsealing/opening.ts';
 import type { DisabledUsers } from '../features/users/disabled-users.ts';
@@ -119,6 +116,12 @@ export async function startSigner(
   const keyOpening = createKeyOpening(parts, signer);
   const tickets = new Tickets(store, organization);
   tickets.start();
+  const routes = signerRoutes({
+    context: signer.context,
+    tickets,
+    users: credentials?.services,
+    reportKey: service?.key,
+  });
   const written = overrides.chained && { log: overrides.chained, folder: tmpdir() };
   return {
     signer,
@@ -129,7 +132,7 @@ export async function startSigner(
     store,
     tickets,
     disabled: credentials?.disabled,
-    routes: restRoutes(parts, signer, credentials, tickets),
+    routes: routes.map((route) => credentials?.guard(route) ?? route),
     selfTests: (all) =>
       runSelfTests(
         { organization, queries: store, chain: forwarding.nodes, key: service?.key, audit: audit(), written },
@@ -234,23 +237,6 @@ function createKeyOpening(
     registry: metrics.registry,
     log,
   });
-}
-
-function restRoutes(
-  { config, store, service }: SignerParts,
-  { context }: Signer,
-  credentials: Credentials | undefined,
-  tickets: Tickets,
-): RestRoute[] {
-  const { organization } = config.node;
-  const reports = service === undefined ? [] : reportRoutes(context, organization, service.key);
-  const more = [
-    ...(credentials?.routes ?? []),
-    ...ticketRoutes(tickets),
-    ...reports,
-    ...ledgerRoutes(store, organization),
-  ];
-  return signerRoutes(context, more).map((route) => credentials?.guard(route) ?? route);
 }
 
 function statusReader(

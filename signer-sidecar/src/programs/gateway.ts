@@ -1,5 +1,4 @@
 /** The `door` subcommand. */
-
 import { hostname } from 'node:os';
 import { GATEWAY } from '@quorum-operator/common/base/names.ts';
 import { type GatewayConfig, readGatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
@@ -12,6 +11,7 @@ import { openForwarding } from '../adapters/geth/forward/open.ts';
 import { bytesReadBy, GethProgress } from '../adapters/geth/progress.ts';
 import { StatusPoller } from '../adapters/geth/status-poller.ts';
 import { limitModuleLogs } from '../adapters/hsm/module-logs.ts';
+import { cached } from '../base/cached.ts';
 import { createLogger } from '../base/log.ts';
 import { Metrics } from '../base/metrics.ts';
 import { readTlsFiles, TlsWatcher } from '../base/tls-files.ts';
@@ -20,7 +20,7 @@ import { CANARY } from '../server/evidence/canary.ts';
 import { type DrainTimes, defaultDrainTimes } from '../server/gateway/drain.ts';
 import { FollowedIssuers } from '../server/gateway/followed-issuers.ts';
 import type { Gateway } from '../server/gateway/gateway.ts';
-import { cached, nodeListens, nodeResponds, ProbeServer, warmUp } from '../server/ops/probes.ts';
+import { nodeListens, nodeResponds, ProbeServer, warmUp } from '../server/ops/probes.ts';
 import { createOpsListener, createUserListener } from './gateway-listeners.ts';
 import { type SignerOverrides, startSigner } from './gateway-signer.ts';
 

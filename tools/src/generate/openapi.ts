@@ -2,10 +2,6 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ledgerRoutes } from '@quorum-operator/signer-sidecar/features/ledger/routes.ts';
-import { reportRoutes } from '@quorum-operator/signer-sidecar/features/reports/routes.ts';
-import { ticketRoutes } from '@quorum-operator/signer-sidecar/features/tickets/routes.ts';
-import { credentialRoutes } from '@quorum-operator/signer-sidecar/features/users/routes.ts';
 import { openApiDocument } from '@quorum-operator/signer-sidecar/server/signer/openapi.ts';
 import { signerRoutes } from '@quorum-operator/signer-sidecar/server/signer/routes.ts';
 
@@ -17,13 +13,8 @@ export const OPENAPI_FILE = join(
 /** Routes describe themselves, so their dependencies can be empty. */
 export function openApiText(): string {
   const nothing = {} as never;
-  const more = [
-    ...credentialRoutes(nothing),
-    ...ticketRoutes(nothing),
-    ...reportRoutes(nothing, '', nothing),
-    ...ledgerRoutes(nothing, ''),
-  ];
-  return `${JSON.stringify(openApiDocument(signerRoutes(nothing, more)), null, 2)}\n`;
+  const routes = signerRoutes({ context: nothing, tickets: nothing, users: nothing, reportKey: nothing });
+  return `${JSON.stringify(openApiDocument(routes), null, 2)}\n`;
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) writeFileSync(OPENAPI_FILE, openApiText());

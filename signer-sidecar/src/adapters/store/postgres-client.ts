@@ -1,7 +1,7 @@
 import pg from 'pg';
-import { SERVER } from '../../features/nonces/failover-rows.ts';
 import { isLoginRefusal, SilenceError } from './postgres-errors.ts';
 import type { PostgresLogin } from './postgres-login.ts';
+import { SERVER } from './writable.ts';
 
 /** Number of watchdog ticks after which a query times out. */
 export const WATCHDOG_TICKS = 10;

@@ -30,7 +30,7 @@ export class PostgresLogin {
       user,
       ...(passwordFile === undefined ? {} : { password: this.#password(passwordFile) }),
       ssl: { host, secureContext: this.#secureContext(), rejectUnauthorized: true },
-      // Without the suffix, the name marks an older gateway (freezes.ts).
+      // Without the suffix, the name marks an older gateway (older-gateways.ts).
       application_name: 'quorum-operator-signer/2',
       keepAlive: true,
       keepAliveInitialDelayMillis: 10_000,

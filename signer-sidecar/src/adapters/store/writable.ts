@@ -17,3 +17,6 @@ export async function assertWritable(queries: Queries, wasFull: boolean): Promis
   END $$`);
   if (wasFull) await queries.query(FILL);
 }
+
+/** Identifies the running server. A promoted replica has its own start time. */
+export const SERVER = 'extract(epoch FROM pg_postmaster_start_time())::text';

@@ -13,7 +13,6 @@ export interface ApprovalRule {
   readonly expiresAfterMinutes: number;
 }
 
-/** POST /v1/transfers turns this error into an approval request. */
 export const approvalRequired = (approval: ApprovalRule): RpcError =>
   forbidden(
     'approval_required',
@@ -30,19 +29,7 @@ export const accountFrozen = (account: string, since: string): RpcError =>
     { since },
   );
 
-const OLDER_GATEWAY = {
-  freeze: [
-    'the account was not frozen: an older gateway shares the database and would keep signing',
-    'Finish the upgrade of the nodes, then freeze again. To stop signing now, disable the users (POST /v1/users/{id}/disable).',
-  ],
-  replace: [
-    'the transaction was not replaced: an older gateway shares the database and could let its payment be made twice',
-    'Finish the upgrade of the nodes, then repeat the request.',
-  ],
-} as const;
-
-export const olderGateway = (feature: keyof typeof OLDER_GATEWAY = 'freeze'): RpcError =>
-  conflict('older_gateway', OLDER_GATEWAY[feature][0], OLDER_GATEWAY[feature][1]);
+export const olderGateway = (problem: string, action: string): RpcError => conflict('older_gateway', problem, action);
 
 export const notReplaceable = (why: string, action: string): RpcError =>
   conflict('not_replaceable', `the transaction was not replaced: ${why}`, action);

@@ -135,3 +135,20 @@ export async function bindAccounts(store: Store, accounts: Accounts, chain: Gate
   }
   await accounts.readLineages(store);
 }
+
+export function isNamed(account: Account, nameOrAddress: string | undefined): boolean {
+  return account.name === nameOrAddress || account.address === nameOrAddress?.toLowerCase();
+}
+
+/** @throws RpcError that lists the accounts */
+export function namedAccount(list: readonly Account[], nameOrAddress: string | undefined): Account {
+  if (nameOrAddress === undefined && list.length === 1) return list[0]!;
+  const found = list.find((account) => isNamed(account, nameOrAddress));
+  if (found !== undefined) return found;
+  const names = list.map(({ name }) => name).join(', ');
+  throw invalidParams(`account: ${nameOrAddress === undefined ? 'is required' : 'is not an account of this signer'}`, {
+    field: 'account',
+    accounts: list.map(({ name, address: own }) => ({ name, address: own })),
+    action: `Use one of ${names} (GET /v1/accounts lists them).`,
+  });
+}

@@ -2,21 +2,33 @@
  * Anchors audit checkpoints: periodically sends a transaction with the latest checkpoint's hash, which even the
  * database's owner cannot remove. The account signs only while a user's session is open, so an anchor waits for one.
  */
-
 import { type Anchor, anchorData } from '@quorum-operator/common/formats/audit/anchor-data.ts';
 import { sha256 } from '@quorum-operator/common/formats/audit/chain.ts';
+import type { Logger } from 'pino';
+import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
+import { unsignedTransaction } from '../accounts/sign.ts';
 import { auditEntry, ownOrigin, transactionPurpose } from '../audit/entry.ts';
-import type { StoredTransaction } from '../nonces/nonces.ts';
-import type { SignerContext } from '../sending/context.ts';
+import { prepareFor, type SimulationContext } from '../gas/simulate.ts';
+import { approved } from '../policies/authorizer.ts';
+import type { Signatures } from '../signing/signatures.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
-import { prepareFor } from '../transactions/request.ts';
+import type { StoredTransaction } from '../transactions/rows.ts';
+import type { Sender } from '../transactions/sender.ts';
 
 /** Gas of a zero-value transfer plus 72 bytes of data at up to 40 each (EIP-7623; less where that is not in force). */
 const GAS = 21_000n + 40n * 72n;
+
+export interface AnchorContext extends SimulationContext {
+  readonly node: string;
+  readonly store: Store;
+  readonly log: Logger;
+  readonly hsm: HsmClient;
+  readonly signatures: Signatures;
+  readonly sender: Sender;
+}
 
 export interface AnchorOptions {
   /** The account that signs and pays for anchors. */
@@ -27,11 +39,11 @@ export interface AnchorOptions {
 }
 
 export class Anchorer {
-  readonly #context: SignerContext;
+  readonly #context: AnchorContext;
   readonly #options: AnchorOptions;
   readonly #repeater = new Repeater();
 
-  constructor(context: SignerContext, options: AnchorOptions) {
+  constructor(context: AnchorContext, options: AnchorOptions) {
     this.#context = context;
     this.#options = options;
   }
@@ -69,17 +81,18 @@ export class Anchorer {
     const request: TransactionRequest = { from: account.address, to: account.address, value: 0n, data, gas: GAS };
     const { body } = await prepareFor(this.#context, request);
     const origin = ownOrigin(node, 'anchor', 'schedule of anchors');
-    const stored = await allocator.allocate(account.address, {
+    const allocated = await allocator.allocate(account.address, {
       ...origin.who,
       requestHash: sha256(data),
       prepare: (nonce) => {
         const unsigned = unsignedTransaction(body, nonce);
         return {
           entry: auditEntry(origin, account, unsigned.digest, transactionPurpose(body, nonce)),
-          sign: () => this.#context.timed('transaction', () => signUnsigned(this.#context.hsm, account, unsigned)),
+          sign: () => this.#context.signatures.allocated(account, unsigned),
         };
       },
     });
+    const stored = approved(allocated);
     // If the node does not accept it now, the repair loop resends it like any other transaction.
     await sender.send(account.address, stored);
     return stored;

@@ -1,37 +1,30 @@
 /** Approves, rejects and withdraws transfers that wait for approval. See docs/adr/0045-token-rules-and-approvals.md. */
-
 import type { ApprovalAction, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Caller } from '../../base/caller.ts';
-import {
-  approvalClosed,
-  approvalRequired,
-  notApprover,
-  notRequester,
-  ownRequest,
-  RpcError,
-  requesterDisabled,
-} from '../../base/errors.ts';
+import { approvalClosed, notApprover, notRequester, ownRequest, RpcError } from '../../base/errors.ts';
+import { isSameUser } from '../../base/identity.ts';
 import { auditedChange } from '../audit/audited-change.ts';
-import type { LockedAccount } from '../nonces/locked.ts';
-import type { StoredTransaction } from '../nonces/nonces.ts';
-import { checkTransfer } from '../payments/check.ts';
-import { withPayingKey } from '../payments/paying-key.ts';
-import { awaitTransfer } from '../payments/response.ts';
-import type { Authorizer } from '../policies/authorizer.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { sendRequest } from '../sending/send.ts';
-import { authenticate } from '../signing/authorization.ts';
-import { requestOf, type Transfer, transferIntent } from '../transfers/request.ts';
+import type { Sent } from '../payments/response.ts';
+import { type Transfer, transferIntent } from '../payments/transfer.ts';
+import type { NeedsApproval } from '../policies/authorizer.ts';
+import type { ApprovalContext } from './context.ts';
 import { nextStepOf } from './progress.ts';
-import { approvalEntry, approvalRuleOf, participantOf } from './request.ts';
-import { type Approval, approvalById, closeApproval, lockApproval, putVote, setRequirement } from './rows.ts';
+import { approvalEntry, participantOf } from './request.ts';
+import {
+  type Approval,
+  approvalById,
+  closeApproval,
+  lockApproval,
+  putVote,
+  type Requirement,
+  setRequirement,
+} from './rows.ts';
 import {
   type CurrentApproval,
   countedVotes,
   findApproval,
   hasAnyRole,
   isFullyApproved,
-  isSameUser,
   requestedTransfer,
 } from './state.ts';
 import { type ApprovalResponse, approvalResponse } from './views.ts';
@@ -41,7 +34,7 @@ import { type ApprovalResponse, approvalResponse } from './views.ts';
  * approval stays recorded, and repeating the call tries again.
  */
 export async function approve(
-  context: SignerContext,
+  context: ApprovalContext,
   id: string,
   caller: Caller,
   wait: number,
@@ -51,19 +44,22 @@ export async function approve(
   if (approval.state !== 'pending' || !isFullyApproved(approval)) {
     return approvalResponse(context, approval, options);
   }
+  let rule: Requirement;
   try {
-    const { transfer, stored } = await sign(context, approval, caller);
-    return await awaitTransfer(context, transfer, stored, { ...options, approvalId: id });
+    const { transfer, sent } = await sign(context, approval, caller);
+    if (!('needsApproval' in sent))
+      return await context.payments.awaitTransfer(transfer, sent, { ...options, approvalId: id });
+    rule = sent.needsApproval;
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
-    const rule = approvalRuleOf(error);
-    if (rule !== undefined) await auditedChange(context, (queries) => setRequirement(queries, id, rule));
     const latest = await findApproval(context, id);
-    if (rule === undefined && latest.state === 'pending') throw withNextStep(error, latest);
+    if (latest.state === 'pending') throw withNextStep(error, latest);
     // Another approver's request may have signed it meanwhile, and so have spent the funds or the limit.
-    if (rule === undefined && (latest.state !== 'signed' || 'transaction' in error.data)) throw error;
+    if (latest.state !== 'signed' || 'transaction' in error.data) throw error;
     return approvalResponse(context, latest, options);
   }
+  await auditedChange(context, (queries) => setRequirement(queries, id, rule));
+  return approvalResponse(context, await findApproval(context, id), options);
 }
 
 /** A refusal's own advice is for the sender of a new transfer. */
@@ -74,17 +70,17 @@ function withNextStep(error: RpcError, approval: CurrentApproval): RpcError {
   return new RpcError(code, message, { ...data, action }, { httpStatus });
 }
 
-async function vote(context: SignerContext, found: CurrentApproval, caller: Caller): Promise<Approval> {
+async function vote(context: ApprovalContext, found: CurrentApproval, caller: Caller): Promise<Approval> {
   const { id, required } = found;
   const transfer = requestedTransfer(context, found);
   const voter = participantOf(caller);
   await refuseIf(context, 'approve', found, caller, approverProblem(found, caller));
   context.assertUsable();
-  const rules = await authenticate(context, caller, transfer.account, transferIntent(transfer));
-  const rechecks = await Promise.all(context.authorizers.map((authorizer) => authorizer.recheckOf?.(caller)));
+  const rules = await context.authorization.authenticate(caller, transfer.account, transferIntent(transfer));
+  const rechecks = await context.authorization.rechecksOf(caller);
   return auditedChange(context, async (queries, record) => {
     // A vote with a session that was just revoked would outlast the revocation.
-    for (const recheck of rechecks) await recheck?.(queries);
+    for (const recheck of rechecks) await recheck(queries);
     const locked = await lockApproval(queries, id);
     if (locked.state !== 'pending') return locked;
     await setRequirement(queries, id, required);
@@ -100,15 +96,12 @@ async function vote(context: SignerContext, found: CurrentApproval, caller: Call
 
 /** The requester's policies and limits apply, and the approver's session signs. */
 function sign(
-  context: SignerContext,
+  context: ApprovalContext,
   approval: Approval,
   approver: Caller,
-): Promise<{ transfer: Transfer; stored: StoredTransaction }> {
-  const { id, requester, required } = approval;
+): Promise<{ transfer: Transfer; sent: Sent | NeedsApproval }> {
+  const { id, requester } = approval;
   const approvers = countedVotes(approval);
-  const authorizers = context.authorizers.map(
-    (authorizer): Authorizer => ({ authorize: (_, ...request) => authorizer.authorize(approver, ...request) }),
-  );
   const { kind, scopes, expiresAt } = approver.identity;
   const caller: Caller = {
     identity: { kind, scopes, expiresAt, ...requester },
@@ -116,29 +109,17 @@ function sign(
     // Makes concurrent and repeated attempts one transaction. A client's key cannot contain a space.
     idempotencyKey: `approval ${id}`,
     stopWaiting: approver.stopWaiting,
+    approver,
   };
-  const whileLocked = async ({ queries }: LockedAccount): Promise<void> => {
-    const locked = await lockApproval(queries, id);
-    if (locked.state !== 'pending') throw approvalClosed(id, locked.state);
-    if (!locked.requesterEnabled) throw requesterDisabled();
-    const counted = countedVotes(locked);
-    if (approvers.every((one) => counted.some((other) => isSameUser(one, other)))) return;
-    throw approvalRequired({ ...required, expiresAfterMinutes: 0 });
-  };
-  return withPayingKey(context, requestedTransfer(context, approval), caller, async (transfer) => {
-    const stored = await sendRequest({ ...context, authorizers }, requestOf(transfer), transfer.account, caller, {
-      intent: { ...transferIntent(transfer), approval: { id, approvers } },
-      checkFunds: true,
-      before: () => checkTransfer(context, transfer),
-      whileLocked,
-    });
-    return { transfer, stored };
-  });
+  return context.payments.withPayingKey(requestedTransfer(context, approval), caller, async (transfer) => ({
+    transfer,
+    sent: await context.payments.send(transfer, caller, { id, approvers }),
+  }));
 }
 
 /** Rejects or withdraws a pending request. Repeating the call changes nothing. */
 export async function close(
-  context: SignerContext,
+  context: ApprovalContext,
   action: 'reject' | 'withdraw',
   id: string,
   caller: Caller,
@@ -174,7 +155,7 @@ function approverProblem(approval: CurrentApproval, caller: Caller): RpcError | 
 }
 
 async function refuseIf(
-  context: SignerContext,
+  context: ApprovalContext,
   action: ApprovalAction,
   approval: Approval,
   caller: Caller,
@@ -187,6 +168,6 @@ async function refuseIf(
   throw problem;
 }
 
-function verdictOf({ policies }: SignerContext, result: Verdict['result'], rules: readonly string[]): Verdict {
+function verdictOf({ policies }: ApprovalContext, result: Verdict['result'], rules: readonly string[]): Verdict {
   return { policyVersion: policies?.engine.snapshot()?.hash, result, rules: [...rules] };
 }

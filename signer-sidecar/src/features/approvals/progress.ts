@@ -1,10 +1,9 @@
 /** Explains what a pending request waits for. Nothing is stored, because limits, funds and freezes change at any time. */
 import { z } from 'zod';
 import { databaseError, type RpcError, requesterDisabled } from '../../base/errors.ts';
-import { unlockedAccount } from '../balances/remaining-limits.ts';
-import { simulateTransfer } from '../payments/check.ts';
-import { payingKey } from '../payments/paying-key.ts';
-import type { SignerContext } from '../sending/context.ts';
+import { unlockedAccount } from '../nonces/locked.ts';
+import { checkReference } from './admission.ts';
+import type { ApprovalContext } from './context.ts';
 import { type CurrentApproval, countedVotes, isFullyApproved, requestedTransfer } from './state.ts';
 
 export const progressSchema = z.strictObject({
@@ -29,7 +28,7 @@ type Progress = z.output<typeof progressSchema>;
  * @param simulate also runs the checks that need a node
  */
 export async function obstacleOf(
-  context: SignerContext,
+  context: ApprovalContext,
   approval: CurrentApproval,
   simulate: boolean,
 ): Promise<RpcError | undefined> {
@@ -45,15 +44,15 @@ export async function obstacleOf(
   }
 }
 
-async function simulateSigning(context: SignerContext, approval: CurrentApproval): Promise<void> {
+async function simulateSigning(context: ApprovalContext, approval: CurrentApproval): Promise<void> {
   const { chain, policies } = context;
   const transfer = requestedTransfer(context, approval);
   // A read must not wait for a block.
-  const account = await payingKey(context, transfer, AbortSignal.abort());
-  const priced = await simulateTransfer(context, { ...transfer, account });
+  const account = await context.payments.payingKey(transfer, AbortSignal.abort());
+  const priced = await context.payments.simulate({ ...transfer, account });
   const intent = { ...priced, approval: { id: approval.id, approvers: countedVotes(approval) } };
   const unlocked = unlockedAccount(context, account);
-  await unlocked.checkReference(intent);
+  await checkReference(unlocked, intent);
   if (!intent.cost) return;
   await unlocked.funds.check(chain, { native: intent.cost });
   await policies?.choose(unlocked, { identity: approval.requester }, account, intent);

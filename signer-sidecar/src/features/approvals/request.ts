@@ -3,15 +3,14 @@ import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { ApprovalAction, AuditEntry, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Caller } from '../../base/caller.ts';
-import { type ApprovalRule, idempotencyConflict, RpcError, tooManyApprovals } from '../../base/errors.ts';
+import { type ApprovalRule, idempotencyConflict, tooManyApprovals } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { lockedChange } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
-import { simulateTransfer } from '../payments/check.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { auditingRefusals, authenticate } from '../signing/authorization.ts';
+import { lockedChange } from '../nonces/locked.ts';
+import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import { isKeyInUse } from '../transactions/idempotency.ts';
-import { type Transfer, transferIntent } from '../transfers/request.ts';
+import { checkReference } from './admission.ts';
+import type { ApprovalContext } from './context.ts';
 import {
   type Approval,
   approvalById,
@@ -24,12 +23,6 @@ import {
 
 const MAX_PENDING_PER_USER = 1_000;
 
-export function approvalRuleOf(error: unknown): ApprovalRule | undefined {
-  return error instanceof RpcError && error.data.reason === 'approval_required'
-    ? (error.data.approval as ApprovalRule)
-    : undefined;
-}
-
 export function participantOf({ identity: { issuer, subject, roles = [] } }: Caller): Participant {
   return { issuer, subject, roles };
 }
@@ -40,17 +33,17 @@ export function participantOf({ identity: { issuer, subject, roles = [] } }: Cal
  * @throws RpcError with nothing stored
  */
 export function requestApproval(
-  context: SignerContext,
+  context: ApprovalContext,
   transfer: Transfer,
   caller: Caller,
   rule: ApprovalRule,
 ): Promise<Approval> {
   const { account, ...fields } = transfer;
   const { identity, idempotencyKey } = caller;
-  return auditingRefusals(context, caller, account, transferIntent(transfer), async () => {
-    const rules = await authenticate(context, caller, account, transferIntent(transfer));
+  return context.authorization.auditingRefusals(caller, account, transferIntent(transfer), async () => {
+    const rules = await context.authorization.authenticate(caller, account, transferIntent(transfer));
     await context.freezes.check(account);
-    const intent = await simulateTransfer(context, transfer);
+    const intent = await context.payments.simulate(transfer);
     return lockedChange(context, account, async (locked, record) => {
       const { queries } = locked;
       if (idempotencyKey !== undefined) {
@@ -58,7 +51,7 @@ export function requestApproval(
         if (concurrent !== undefined) return sameTransfer(context, concurrent, transfer);
         if (await isKeyInUse(queries, identity, idempotencyKey)) throw idempotencyConflict();
       }
-      await locked.checkReference(intent);
+      await checkReference(locked, intent);
       await locked.funds.check(context.chain, { native: intent.cost });
       const granted = await context.policies!.choose(locked, caller, account, intent);
       if ((await countPending(queries, identity)) >= MAX_PENDING_PER_USER) throw tooManyApprovals(MAX_PENDING_PER_USER);
@@ -75,7 +68,7 @@ export function requestApproval(
 }
 
 /** Returns the approval request of a repeated transfer. Throws RpcError if their key is all that they share. */
-export function sameTransfer({ accounts }: SignerContext, approval: Approval, transfer: Transfer): Approval {
+export function sameTransfer({ accounts }: ApprovalContext, approval: Approval, transfer: Transfer): Approval {
   const text = ({ operation, token, recipient, amount, reference, privacy }: Omit<Transfer, 'account'>): string =>
     canonicalJson({ operation, token, recipient, amount: String(amount), reference, privacy });
   const isSameAccount = accounts.lineage(transfer.account).some(({ address }) => address === approval.address);
@@ -84,7 +77,7 @@ export function sameTransfer({ accounts }: SignerContext, approval: Approval, tr
 }
 
 export function approvalEntry(
-  { units }: SignerContext,
+  { units }: ApprovalContext,
   action: ApprovalAction,
   { id, operation, token, recipient, amount, reference, privacy, requester: { issuer, subject } }: NewApproval,
   account: Account,

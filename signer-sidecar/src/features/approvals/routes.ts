@@ -1,25 +1,17 @@
 import { z } from 'zod';
-import { noSuchApproval } from '../../base/errors.ts';
+import { noSuchApproval, throwDatabaseError } from '../../base/errors.ts';
 import { parseQuery } from '../../base/rest-input.ts';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
-import {
-  isAdministrator,
-  nextPage,
-  pageQuery,
-  reasonBody,
-  unknownCursor,
-  withDatabaseErrors,
-} from '../../base/rest-shared.ts';
+import { isAdministrator, nextPage, pageQuery, reasonBody, unknownCursor } from '../../base/rest-shared.ts';
+import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { mayLearnState, mayNotListAll, readsAllPayments, restrictedSchema, wantsAll } from '../payments/access.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { waitSeconds } from '../transfers/request.ts';
-import { transferResponses, transferResult } from '../transfers/routes.ts';
-import { PAYMENTS_SCOPE } from '../users/route-shared.ts';
+import { waitSeconds } from '../payments/payment-fields.ts';
 import { approve, close } from './approvals.ts';
+import type { ApprovalContext } from './context.ts';
 import { participantOf } from './request.ts';
 import { APPROVAL_STATES, approvalById } from './rows.ts';
 import { findApproval, mayView, visibleApprovals } from './state.ts';
-import { approvalSchema, approvalView, approvalViews } from './views.ts';
+import { approvalSchema, approvalView, approvalViews, transferResponses, transferResult } from './views.ts';
 
 const READ_SCOPE = 'rpc://eth_getTransactionByHash';
 const WRITE_SCOPE = 'rpc://eth_sendTransaction';
@@ -41,7 +33,7 @@ function idOf(request: RestRequest): string {
   return parsed.data.id.toLowerCase();
 }
 
-export function approvalRoutes(context: SignerContext): RestRoute[] {
+export function approvalRoutes(context: ApprovalContext): RestRoute[] {
   return [
     route({
       method: 'GET',
@@ -63,9 +55,9 @@ export function approvalRoutes(context: SignerContext): RestRoute[] {
         if (isAll && !readsAllPayments(caller)) throw mayNotListAll();
         const addresses = context.accounts.known().map(({ address }) => address);
         const page = { addresses, viewer: isAll ? undefined : participantOf(caller), state, before, limit: limit + 1 };
-        if (before !== undefined && !(await withDatabaseErrors(() => approvalById(context.store, before))))
+        if (before !== undefined && !(await approvalById(context.store, before).catch(throwDatabaseError)))
           throw unknownCursor();
-        const approvals = await withDatabaseErrors(() => visibleApprovals(context, page));
+        const approvals = await visibleApprovals(context, page).catch(throwDatabaseError);
         return {
           status: 200,
           body: {
@@ -100,7 +92,7 @@ export function approvalRoutes(context: SignerContext): RestRoute[] {
         return { status: 200, body: { id, state, transactionId: transaction?.id, restricted: true } };
       },
     }),
-    route<z.output<typeof approveBody>>({
+    route({
       method: 'POST',
       path: '/v1/approvals/{id}/approve',
       scope: WRITE_SCOPE,
@@ -119,8 +111,8 @@ export function approvalRoutes(context: SignerContext): RestRoute[] {
   ];
 }
 
-function closeRoute(context: SignerContext, action: 'reject' | 'withdraw', summary: string): RestRoute {
-  return route<z.output<typeof reasonBody>>({
+function closeRoute(context: ApprovalContext, action: 'reject' | 'withdraw', summary: string): RestRoute {
+  return route({
     method: 'POST',
     path: `/v1/approvals/{id}/${action}`,
     scope: WRITE_SCOPE,

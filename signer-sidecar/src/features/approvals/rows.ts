@@ -3,7 +3,9 @@ import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts'
 import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateArgs, PrivateSend } from '../../base/private-args.ts';
-import { readPrivateSend } from '../transactions/rows.ts';
+import { readPrivateSend } from '../../base/private-args.ts';
+import { mayBeMined } from '../transactions/rows.ts';
+import { MINT } from '../upgrades/older-rows.ts';
 
 export const APPROVAL_STATES = ['pending', 'signed', 'rejected', 'withdrawn', 'expired'] as const;
 export type ApprovalState = (typeof APPROVAL_STATES)[number];
@@ -50,16 +52,6 @@ export interface Approval extends NewApproval {
   readonly reason: string | undefined;
 }
 
-/**
- * SQL: transaction `t` is in a block or may get there. A node may still have an abandoned transaction until a block
- * decides its nonce, unless the next transaction takes that nonce.
- * @param nonce SQL for the next transaction's nonce. Null stands for the account's next nonce.
- */
-export const mayBeMined = (nonce = 'NULL'): string => `(t.status IN ('signed', 'sent', 'mined') OR (
-  t.status = 'failed' AND t.followed AND t.created_at > now() - interval '7 days'
-  AND t.nonce < coalesce(${nonce}, (SELECT next FROM nonces n WHERE n.address = t.address))
-  AND NOT EXISTS (SELECT 1 FROM transactions m WHERE m.address = t.address AND m.nonce = t.nonce AND m.status = 'mined')))`;
-
 const SIGNED = `FROM payments p JOIN transactions t ON t.id = p.transaction_id WHERE p.approval_id = a.id AND ${mayBeMined()}`;
 
 /** SQL for approval request `a`. */
@@ -68,12 +60,6 @@ export const IS_PENDING: string = `(a.closed IS NULL AND a.expires_at > clock_ti
 
 const isEnabled = (userId: string): string =>
   `(${userId} IS NULL OR EXISTS (SELECT 1 FROM users u WHERE u.id = ${userId} AND u.state <> 'disabled'))`;
-
-/**
- * The prefix of a mint's `approvals.token`. An older gateway would ignore a new column and sign the request as a transfer.
- * It cannot build a transaction for a token that is not an address.
- */
-const MINT = 'mint:';
 
 const USER_ID = '(SELECT id FROM users WHERE organization = $1 AND issuer = $2 AND subject = $3)';
 

@@ -1,13 +1,12 @@
 /** Applies the current policies to stored approval requests: what each needs, and who may see and decide it. */
-import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import { noSuchApproval, type RpcError, throwDatabaseError } from '../../base/errors.ts';
-import { identityKey } from '../../base/identity.ts';
+import { isSameUser } from '../../base/identity.ts';
 import { candidateKeys } from '../payments/paying-key.ts';
+import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import { policiesOf } from '../policies/check.ts';
 import { DaySpending } from '../policies/spending.ts';
 import { ruledTransfer } from '../policies/token-rules.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { type Transfer, transferIntent } from '../transfers/request.ts';
+import type { ApprovalContext } from './context.ts';
 import { currentRequirement } from './requirement.ts';
 import {
   type Approval,
@@ -26,8 +25,6 @@ export interface CurrentApproval extends Approval {
   /** Set if the policies or their limits would refuse to sign a pending request. */
   readonly refusal?: RpcError | undefined;
 }
-
-export const isSameUser = (one: AuditActor, other: AuditActor): boolean => identityKey(one) === identityKey(other);
 
 export function hasAnyRole(user: Pick<Participant, 'roles'>, roles: readonly string[]): boolean {
   return user.roles.some((role) => roles.includes(role));
@@ -50,7 +47,7 @@ export function mayView(approval: CurrentApproval, viewer: Participant): boolean
  * Returns the transfer that an approval request asks for, in any state of the request.
  * @throws RpcError if the request belongs to another signer that shares the database
  */
-export function requestedTransfer(context: SignerContext, approval: Approval): Transfer {
+export function requestedTransfer(context: ApprovalContext, approval: Approval): Transfer {
   const stored = context.accounts.known().find(({ address }) => address === approval.address);
   if (stored === undefined) throw noSuchApproval();
   const { operation, token, recipient, amount, reference, privacy } = approval;
@@ -62,7 +59,7 @@ export function requestedTransfer(context: SignerContext, approval: Approval): T
 }
 
 /** @throws RpcError not_found */
-export async function findApproval(context: SignerContext, id: string): Promise<CurrentApproval> {
+export async function findApproval(context: ApprovalContext, id: string): Promise<CurrentApproval> {
   const approval = await approvalById(context.store, id).catch(throwDatabaseError);
   if (approval === undefined || !(await context.accounts.find(context.store, approval.address))) throw noSuchApproval();
   // For the audit entry of a decision.
@@ -71,7 +68,7 @@ export async function findApproval(context: SignerContext, id: string): Promise<
 }
 
 /** Returns a page of the requests that the viewer may see, newest first. */
-export async function visibleApprovals(context: SignerContext, page: ApprovalPage): Promise<CurrentApproval[]> {
+export async function visibleApprovals(context: ApprovalContext, page: ApprovalPage): Promise<CurrentApproval[]> {
   const { viewer, limit } = page;
   // The database can select by the stored roles only, which misses the requests that a policy change gave to the viewer.
   const scan = { ...page, limit: SCAN_ROWS, viewer: viewer && !isApprover(context, viewer) ? viewer : undefined };
@@ -90,14 +87,14 @@ export async function visibleApprovals(context: SignerContext, page: ApprovalPag
   }
 }
 
-function isApprover({ policies }: SignerContext, user: Participant): boolean {
+function isApprover({ policies }: ApprovalContext, user: Participant): boolean {
   const tokens = policies?.engine.snapshot()?.policies.flatMap((policy) => [...(policy.tokens?.values() ?? [])]) ?? [];
   return tokens.flatMap((rules) => [rules, rules.mint]).some((rules) => hasAnyRole(user, rules?.approval?.roles ?? []));
 }
 
 /** @param totals daily totals by account, so that a list reads each total once */
 export async function underCurrentPolicies(
-  context: SignerContext,
+  context: ApprovalContext,
   approval: Approval,
   totals: Map<string, DaySpending> = new Map(),
 ): Promise<CurrentApproval> {
@@ -122,7 +119,7 @@ export async function underCurrentPolicies(
  * stored rule. It applies while no policy asks for approvals, for example outside the policy's hours.
  */
 function declaredRequirement(
-  { policies }: SignerContext,
+  { policies }: ApprovalContext,
   { requester, required }: Approval,
   transfer: Transfer,
 ): Requirement {

@@ -1,15 +1,18 @@
 import { z } from 'zod';
 import { approvalClosed, type RpcError } from '../../base/errors.ts';
+import type { RestResponse } from '../../base/rest-route.ts';
+import { userSchema } from '../../base/rest-shared.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
-import { reviewFields, withReview } from '../payments/readable.ts';
+import { review, reviewFields, withReview } from '../payments/readable.ts';
 import {
-  awaitTransfer,
   type ResponseOptions,
+  type TransferFields,
   type TransferResponse,
   transferFields,
   transferResponse,
 } from '../payments/response.ts';
-import type { SignerContext } from '../sending/context.ts';
+import type { ReviewedTransfer } from '../payments/warnings.ts';
+import type { ApprovalContext } from './context.ts';
 import { obstacleOf, progressOf, progressSchema } from './progress.ts';
 import { APPROVAL_STATES, type Approval } from './rows.ts';
 import {
@@ -19,8 +22,6 @@ import {
   requestedTransfer,
   underCurrentPolicies,
 } from './state.ts';
-
-export const userSchema = z.strictObject({ issuer: z.string(), subject: z.string() }).meta({ id: 'Actor' });
 
 export const approvalSchema = z
   .strictObject({
@@ -63,13 +64,13 @@ export const awaitingApproval = z
 
 export type ApprovalResponse = TransferResponse | z.output<typeof awaitingApproval>;
 
-export async function approvalView(context: SignerContext, approval: CurrentApproval): Promise<ApprovalView> {
+export async function approvalView(context: ApprovalContext, approval: CurrentApproval): Promise<ApprovalView> {
   return withReview(context, viewOf(approval, await obstacleOf(context, approval, true)), approval.unit);
 }
 
 /** Simulates only the requests that have all their approvals, and none after a node has failed, so that a list stays fast. */
 export async function approvalViews(
-  context: SignerContext,
+  context: ApprovalContext,
   approvals: readonly CurrentApproval[],
 ): Promise<ApprovalView[]> {
   const views: ApprovalView[] = [];
@@ -110,13 +111,14 @@ function viewOf(approval: CurrentApproval, obstacle: RpcError | undefined): Appr
 
 /** @throws RpcError if the request can no longer be signed, or its transaction moved nothing */
 export async function approvalResponse(
-  context: SignerContext,
+  context: ApprovalContext,
   approval: Approval,
   options: ResponseOptions,
 ): Promise<ApprovalResponse> {
   const { id, state, transaction } = approval;
   const transfer = requestedTransfer(context, approval);
-  if (transaction !== undefined) return awaitTransfer(context, transfer, transaction, { ...options, approvalId: id });
+  if (transaction !== undefined)
+    return context.payments.awaitTransfer(transfer, transaction, { ...options, approvalId: id });
   if (state !== 'pending') throw approvalClosed(id, state);
   return {
     id,
@@ -124,4 +126,30 @@ export async function approvalResponse(
     ...transferFields(transfer),
     approval: await approvalView(context, await underCurrentPolicies(context, approval)),
   };
+}
+
+const headers = { Location: 'The path of the transaction or approval request. Absent for a dry run.' };
+
+export const transferResponses = {
+  200: { description: 'The transaction was mined and the funds were transferred.', body: transferResponse, headers },
+  202: {
+    description: 'The transaction was signed and sent but is not mined yet, or the transfer waits for approval.',
+    body: z.union([transferResponse, awaitingApproval]),
+    headers,
+  },
+};
+
+export async function transferResult(
+  context: ApprovalContext,
+  response: ApprovalResponse | ({ dryRun: true } & TransferFields),
+  amountUnits?: ReviewedTransfer['amountUnits'],
+): Promise<RestResponse> {
+  const body = {
+    ...response,
+    ...(await review(context, { ...response, recipient: response.receiver, amountUnits })),
+    unit: undefined,
+  };
+  if ('dryRun' in response) return { status: 200, body };
+  const location = `/v1/${response.state === 'awaiting_approval' ? 'approvals' : 'transactions'}/${response.id}`;
+  return { status: response.state === 'mined' ? 200 : 202, body, headers: { location } };
 }

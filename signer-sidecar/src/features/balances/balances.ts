@@ -1,16 +1,22 @@
 /** Reads funds and limits with the code that checks a transfer, so that both agree. */
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import { z } from 'zod';
+import type { ChainClient } from '../../adapters/geth/chain.ts';
+import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
+import type { TokenUnits } from '../../adapters/geth/token-units.ts';
+import type { Store } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import { policiesNotLoaded, RpcError } from '../../base/errors.ts';
-import type { Account } from '../accounts/accounts.ts';
+import type { Account, Accounts } from '../accounts/accounts.ts';
+import type { ChainFactsCache } from '../gas/chain-facts.ts';
 import type { LockedAccount } from '../nonces/locked.ts';
+import { unlockedAccount } from '../nonces/locked.ts';
 import { textOf, unitFields, unitView } from '../payments/readable.ts';
+import { transferIntent } from '../payments/transfer.ts';
+import type { PolicyAuthorizer } from '../policies/authorizer.ts';
 import { policiesOf } from '../policies/check.ts';
 import type { Limit } from '../policies/limits.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { transferIntent } from '../transfers/request.ts';
-import { remainingLimit, remainingLimits, unlockedAccount } from './remaining-limits.ts';
+import { remainingLimit, remainingLimits } from './remaining-limits.ts';
 
 /** Per account. The calls share their connections to the node with signing. */
 const TOKENS_AT_ONCE = 8;
@@ -38,8 +44,18 @@ export const balanceSchema = z
   .meta({ id: 'Balance' });
 type Balance = z.output<typeof balanceSchema>;
 
+export interface BalanceContext {
+  readonly store: Store;
+  readonly chain: ChainClient;
+  readonly state: PrivateState | undefined;
+  readonly facts: ChainFactsCache;
+  readonly accounts: Accounts;
+  readonly units: TokenUnits;
+  readonly policies: PolicyAuthorizer | undefined;
+}
+
 /** Returns the tokens of all policies, because a retired account can hold tokens although no policy names it. */
-export function policyTokens({ policies }: SignerContext): string[] {
+export function policyTokens({ policies }: BalanceContext): string[] {
   if (policies === undefined) return [];
   const snapshot = policies.engine.snapshot();
   if (snapshot === undefined) throw policiesNotLoaded();
@@ -51,7 +67,7 @@ export function policyTokens({ policies }: SignerContext): string[] {
  * @throws if the database is unavailable. A failure of a node or a contract becomes that balance's `error`.
  */
 export async function balancesOf(
-  context: SignerContext,
+  context: BalanceContext,
   caller: Caller,
   account: Account,
   tokens: readonly (string | undefined)[],
@@ -70,7 +86,7 @@ export async function balancesOf(
 }
 
 async function fundsOf(
-  { chain, state, units }: SignerContext,
+  { chain, state, units }: BalanceContext,
   { funds }: LockedAccount,
   token: string | undefined,
 ): Promise<Partial<Balance>> {
@@ -89,7 +105,7 @@ async function fundsOf(
 }
 
 function callerLimits(
-  { policies }: SignerContext,
+  { policies }: BalanceContext,
   caller: Caller,
   account: Account,
   token: string | undefined,

@@ -1,10 +1,9 @@
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import { z } from 'zod';
-import type { Account } from '../accounts/accounts.ts';
-import { LockedAccount } from '../nonces/locked.ts';
+import type { TokenUnits } from '../../adapters/geth/token-units.ts';
+import type { LockedAccount } from '../nonces/locked.ts';
 import { textOf } from '../payments/readable.ts';
 import { isBudget, type Limit } from '../policies/limits.ts';
-import type { SignerContext } from '../sending/context.ts';
 
 export const remainingLimit = z
   .strictObject({
@@ -19,13 +18,8 @@ export const remainingLimit = z
   .meta({ id: 'Limit' });
 export type RemainingLimit = z.output<typeof remainingLimit>;
 
-/** Returns the checks of a transfer without the account's lock, for reading only. */
-export function unlockedAccount({ store }: SignerContext, account: Account): LockedAccount {
-  return new LockedAccount({ query: (...query) => store.query(...query), apart: store }, account.address);
-}
-
 export async function remainingLimits(
-  { units }: SignerContext,
+  { units }: { units: TokenUnits },
   { spending }: LockedAccount,
   limits: readonly Limit[],
 ): Promise<RemainingLimit[]> {

@@ -2,6 +2,8 @@
  * Compares a restored database with the chain. The database does not know the references and idempotency keys of
  * payments that were made after its backup, and would pay them again, so an account with such transactions is frozen.
  */
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import type { Logger } from 'pino';
 import {
   type ChainClient,
   chainNonce,
@@ -14,12 +16,11 @@ import {
 } from '../../adapters/geth/chain.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
-import { bindAccounts } from '../accounts/accounts.ts';
+import { type Accounts, bindAccounts } from '../accounts/accounts.ts';
 import { expireApprovals } from '../approvals/rows.ts';
-import { auditedChange } from '../audit/audited-change.ts';
+import { type AuditedStore, auditedChange } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST, ownOrigin } from '../audit/entry.ts';
 import { insertFreeze } from '../freezes/rows.ts';
-import type { SignerContext } from '../sending/context.ts';
 import { type MissingNonces, recordMissing, recordsBetween, unsettledAccounts } from './missing-rows.ts';
 import { markCompared } from './rows.ts';
 import type { SignerDatabase } from './signer-database.ts';
@@ -29,15 +30,23 @@ const HASHES_AT_ONCE = 50;
 
 type Behind = MissingNonces & { readonly keyId: string };
 
+export interface ComparisonContext extends AuditedStore {
+  readonly node: string;
+  readonly chainConfig: GatewayConfig['chain'];
+  readonly chain: ChainClient;
+  readonly accounts: Accounts;
+  readonly log: Logger;
+}
+
 export class ChainComparison {
   readonly #database: SignerDatabase;
-  readonly #context: SignerContext;
+  readonly #context: ComparisonContext;
   readonly #repeater = new Repeater();
   /** The database that waits, and since when, as Unix time in seconds. */
   #waiting: { id: string; since: number } | undefined;
   #lastError: string | undefined;
 
-  constructor(database: SignerDatabase, context: SignerContext) {
+  constructor(database: SignerDatabase, context: ComparisonContext) {
     this.#database = database;
     this.#context = { ...context, store: database.beforeComparison };
   }

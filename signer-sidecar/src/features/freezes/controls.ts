@@ -2,7 +2,8 @@ import type { ControlsObservation } from '@quorum-operator/common/contracts/stat
 import { Gauge, type Registry } from 'prom-client';
 import type { Store } from '../../adapters/store/store.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { hasOlderGateway, readFreezes } from './rows.ts';
+import { hasOlderGateway } from '../upgrades/older-gateways.ts';
+import { readFreezes } from './rows.ts';
 
 const POLL_MS = 3_000;
 

@@ -36,6 +36,11 @@ export class Freezes {
     if (freeze !== undefined) throw accountFrozen(name, freeze.since);
   }
 
+  /** Returns the freezes by address, or undefined if the database is unavailable. */
+  async list(): Promise<Map<string, Freeze> | undefined> {
+    return this.#store.ready() ? readFreezes(this.#store).catch(() => undefined) : undefined;
+  }
+
   #hasLease(address: string): boolean {
     return performance.now() - this.#latest.at < LEASE_MS && !this.#latest.frozen.has(address);
   }

@@ -69,22 +69,3 @@ export async function awaitAccountLock(store: Store, address: string): Promise<v
     if (locked.length === 0) await store.query('SELECT 1 FROM accounts WHERE address = $1 FOR UPDATE', [key]);
   }
 }
-
-/**
- * Whether a gateway that knows no freeze and no token rules uses the database. Release 0.1.0 does not register in
- * `gateways`, but queries every two seconds under its application name, which a pooler may hide.
- * @param migration also counts gateways that lack this migration, from 30 on
- */
-export async function hasOlderGateway(store: Store, migration?: number): Promise<boolean> {
-  if (store.kind === 'embedded') return false;
-  const [row] = await store.query<{ older: boolean }>(
-    `SELECT EXISTS (SELECT 1 FROM gateways
-         WHERE seen_at > now() - interval '1 minute' AND (controls_seen_at IS DISTINCT FROM seen_at
-           OR CASE WHEN migration_seen_at = seen_at THEN migration ELSE 0 END < $1::integer))
-       OR EXISTS (SELECT 1 FROM pg_stat_activity
-         WHERE datname = current_database() AND application_name = 'quorum-operator-signer'
-           AND (state <> 'idle' OR state_change > now() - interval '10 seconds') IS NOT FALSE) AS older`,
-    [migration ?? 0],
-  );
-  return row!.older;
-}

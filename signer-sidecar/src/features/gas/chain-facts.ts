@@ -1,5 +1,6 @@
 /** Caches the chain's current fees and gas limit, so that the node is queried at most once a second. */
 import { type ChainClient, getGasPrice, getHead } from '../../adapters/geth/chain.ts';
+import { cached } from '../../base/cached.ts';
 
 export interface ChainFacts {
   /** The price to offer, in wei. */
@@ -18,8 +19,6 @@ export interface PriceSettings {
   readonly isValidator?: boolean | undefined;
 }
 
-const TTL_MS = 1_000;
-
 /**
  * A node accepts any price from its own clients, but other nodes drop a transaction below their minimum.
  * @param suggested the result of eth_gasPrice, which follows past blocks and so can be below a new minimum
@@ -32,30 +31,13 @@ export function pricesOf(
 }
 
 export class ChainFactsCache {
-  readonly #chain: ChainClient;
-  readonly #settings: () => PriceSettings;
-  #cached: { at: number; facts: Promise<ChainFacts> } | undefined;
+  readonly get: () => Promise<ChainFacts>;
 
   constructor(chain: ChainClient, settings: () => PriceSettings = () => ({})) {
-    this.#chain = chain;
-    this.#settings = settings;
-  }
-
-  get(): Promise<ChainFacts> {
-    const now = performance.now();
-    if (this.#cached === undefined || now - this.#cached.at > TTL_MS) {
-      const facts = this.#fetch();
-      this.#cached = { at: now, facts };
-      facts.catch(() => {
-        this.#cached = undefined;
-      });
-    }
-    return this.#cached.facts;
-  }
-
-  async #fetch(): Promise<ChainFacts> {
-    const [price, { gasLimit, baseFeePerGas }] = await Promise.all([getGasPrice(this.#chain), getHead(this.#chain)]);
-    const facts: ChainFacts = { ...pricesOf(price, this.#settings()), blockGasLimit: BigInt(gasLimit) };
-    return baseFeePerGas === undefined ? facts : { ...facts, baseFee: BigInt(baseFeePerGas), minGasPrice: 0n };
+    this.get = cached(async () => {
+      const [price, { gasLimit, baseFeePerGas }] = await Promise.all([getGasPrice(chain), getHead(chain)]);
+      const facts: ChainFacts = { ...pricesOf(price, settings()), blockGasLimit: BigInt(gasLimit) };
+      return baseFeePerGas === undefined ? facts : { ...facts, baseFee: BigInt(baseFeePerGas), minGasPrice: 0n };
+    });
   }
 }

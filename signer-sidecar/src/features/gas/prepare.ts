@@ -8,7 +8,6 @@ import { gasPriceNotZero } from '../../adapters/geth/outcome.ts';
 import { invalidParams, type RpcError, transactionRejected } from '../../base/errors.ts';
 import type { TransactionBody } from '../../base/intent.ts';
 import { intrinsicGas } from '../accounts/encode.ts';
-import { PLAIN_GAS } from '../replacements/replacement-rule.ts';
 import { asFreeLegacy, type TransactionRequest } from '../transactions/fields.ts';
 import type { ChainFacts } from './chain-facts.ts';
 import { withoutPool } from './payee-gas.ts';
@@ -16,6 +15,9 @@ import { COSTLIEST_DIGEST, privateGas } from './private-gas.ts';
 
 /** An estimate is exact only for its state, which other transactions can change before the block. */
 const GAS_MARGIN_PERCENT = 25n;
+
+/** The gas of a transaction that has no data and runs no code. */
+export const PLAIN_GAS = 21_000;
 
 export interface PrepareOptions {
   /** State for the estimate. Default: the pending state. */

@@ -12,7 +12,6 @@ const MAX_FREE_HEADROOM = 10_000_000n;
 /** A wait ends when none of the sender's transactions has been mined for this long. */
 const STALL_TIMEOUT_MS = 20_000;
 const POLL_MS = 200;
-const NONCE_TTL_MS = 1_000;
 
 /**
  * The gas limit for a transaction whose estimate may not include the effects of earlier ones. Unused gas returns to the block, but
@@ -24,25 +23,6 @@ export function withHeadroom(gas: bigint, isFree: boolean, { blockGasLimit }: Ch
 }
 
 const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
-
-/** Reads each account's mined nonce at most once a second. An outdated value is too low, which only adds headroom. */
-export class MinedNonces {
-  readonly #chain: ChainClient;
-  readonly #cached = new Map<string, { at: number; nonce: Promise<number> }>();
-
-  constructor(chain: ChainClient) {
-    this.#chain = chain;
-  }
-
-  get(address: string): Promise<number> {
-    const cached = this.#cached.get(address);
-    if (cached !== undefined && performance.now() - cached.at <= NONCE_TTL_MS) return cached.nonce;
-    const nonce = getNonce(this.#chain, address);
-    this.#cached.set(address, { at: performance.now(), nonce });
-    nonce.catch(() => this.#cached.delete(address));
-    return nonce;
-  }
-}
 
 export interface Backlog {
   address: string;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Caller } from '../../base/caller.ts';
-import type { SignerContext } from '../sending/context.ts';
+import { Authorization } from '../signing/authorization.ts';
 import { parseTypedData } from './messages.ts';
 import { signTypedData } from './sign-message.ts';
 
@@ -42,8 +42,8 @@ describe('typed data', () => {
     const context = {
       chainConfig: { chainId: CHAIN_ID },
       accounts: { get: () => ({ address }) },
-      authorizers: [{ authorize: () => Promise.reject(refused) }],
-    } as unknown as SignerContext;
+      authorization: new Authorization({ authorizers: [{ authorize: () => Promise.reject(refused) }] } as never),
+    } as never;
     const caller = { rules: [] } as unknown as Caller;
     await expect(signTypedData(context, [address, { ...typed, message: {} }], caller)).rejects.toBe(refused);
   });

@@ -1,18 +1,27 @@
 import type { Purpose } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { Intent } from '../../base/intent.ts';
-import type { Account } from '../accounts/accounts.ts';
+import type { Account, Accounts } from '../accounts/accounts.ts';
 import { signatureHex, signDigest } from '../accounts/sign.ts';
 import { auditEntry, typedDataPurpose } from '../audit/entry.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { auditingRefusals, authorize } from '../signing/authorization.ts';
-import { signStandalone } from '../signing/signatures.ts';
+import { approved } from '../policies/authorizer.ts';
+import type { Authorization } from '../signing/authorization.ts';
+import type { Signatures } from '../signing/signatures.ts';
 import { typedDataDigest } from './eip712.ts';
 import { parseMessage, parseTypedData, personalDigest } from './messages.ts';
 
+export interface MessageContext {
+  readonly chainConfig: { chainId: number };
+  readonly accounts: Accounts;
+  readonly authorization: Authorization;
+  readonly signatures: Signatures;
+  readonly assertUsable: () => void;
+}
+
 /** eth_sign and personal_sign (EIP-191). Returns r, s and v: 65 bytes, hex with 0x. */
 export async function signMessage(
-  context: SignerContext,
+  context: MessageContext,
   method: 'eth_sign' | 'personal_sign',
   params: unknown,
   caller: Caller,
@@ -24,7 +33,7 @@ export async function signMessage(
 }
 
 /** eth_signTypedData_v4 (EIP-712). Returns r, s and v: 65 bytes, hex with 0x. */
-export async function signTypedData(context: SignerContext, params: unknown, caller: Caller): Promise<string> {
+export async function signTypedData(context: MessageContext, params: unknown, caller: Caller): Promise<string> {
   const { address, typed } = parseTypedData(params, context.chainConfig.chainId);
   const { primaryType, domain } = typed;
   const account = context.accounts.get(address, 'address');
@@ -40,19 +49,19 @@ export async function signTypedData(context: SignerContext, params: unknown, cal
 
 /** @param digestOf called only for an authorized request, because hashing typed data can be expensive */
 function signed(
-  context: SignerContext,
+  context: MessageContext,
   caller: Caller,
   account: Account,
   intent: Exclude<Intent, { kind: 'transaction' }>,
   purpose: Purpose,
   digestOf: () => Uint8Array,
 ): Promise<string> {
-  return auditingRefusals(context, caller, account, intent, async () => {
-    const origin = await authorize(context, caller, account, intent);
+  return context.authorization.auditingRefusals(caller, account, intent, async () => {
+    const origin = approved(await context.authorization.authorize(caller, account, intent));
     const digest = digestOf();
     context.assertUsable();
     const entry = auditEntry(origin, account, digest, purpose);
-    const sign = () => signDigest(context.hsm, account, digest);
-    return signatureHex(await signStandalone(context, account, entry, intent.kind, sign));
+    const sign = (hsm: HsmClient) => signDigest(hsm, account, digest);
+    return signatureHex(await context.signatures.standalone(account, entry, intent.kind, sign));
   });
 }

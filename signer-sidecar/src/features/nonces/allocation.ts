@@ -1,11 +1,19 @@
 /** One request's part in a batch of the NonceAllocator, as steps that the request awaits in order. */
-
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { SignedTransaction } from '../accounts/sign.ts';
-import type { NonceAllocator, NonceRequest, StoredTransaction } from './nonces.ts';
+import type { NeedsApproval } from '../policies/authorizer.ts';
+import type { StoredTransaction } from '../transactions/rows.ts';
+import type { LockedAccount } from './locked.ts';
+import type { NonceRequest } from './nonce-batch.ts';
+import type { NonceAllocator } from './nonces.ts';
 
-/** A nonce and the rules that admitted the request, or the transaction that already has its idempotency key. */
-type Reserved = { nonce: number; rules: readonly string[] } | { earlier: StoredTransaction };
+/** A nonce that is the request's if it passes the checks under the account's lock. `id` is that of its transaction. */
+export interface Reserved {
+  readonly nonce: number;
+  readonly locked: LockedAccount;
+  readonly id: string;
+}
+
 type Sign = () => Promise<SignedTransaction>;
 
 /**
@@ -17,27 +25,40 @@ type Sign = () => Promise<SignedTransaction>;
  */
 export class Allocation implements Disposable {
   readonly #reserved = Promise.withResolvers<Reserved>();
-  readonly #entry = Promise.withResolvers<AuditEntry | undefined>();
+  readonly #entry = Promise.withResolvers<AuditEntry | NeedsApproval | undefined>();
   readonly #audited = Promise.withResolvers<void>();
   readonly #sign = Promise.withResolvers<Sign | undefined>();
   readonly #signed = Promise.withResolvers<void>();
-  readonly #stored: Promise<StoredTransaction>;
+  readonly #stored: Promise<StoredTransaction | NeedsApproval>;
 
   /** Queues the request for the account's next batch. */
   constructor(allocator: NonceAllocator, address: string, request: Omit<NonceRequest, 'prepare'>) {
     this.#stored = allocator.allocate(address, {
       ...request,
-      prepare: async (nonce, rules) => {
-        this.#reserved.resolve({ nonce, rules });
-        return { entry: (await this.#entry.promise) ?? abandoned(), sign: () => this.#callHsm() };
+      prepare: async (nonce, locked, id) => {
+        this.#reserved.resolve({ nonce, locked, id });
+        const entry = (await this.#entry.promise) ?? abandoned();
+        return 'needsApproval' in entry ? entry : { entry, sign: () => this.#callHsm() };
       },
     });
     // The current step reports a failure. An abandoned allocation has no current step.
     this.#stored.catch(() => undefined);
   }
 
-  nonce(): Promise<Reserved> {
-    return Promise.race([this.#reserved.promise, this.#stored.then((earlier) => ({ earlier }))]);
+  /** Resolves to the result of an earlier request instead, if that has the same idempotency key. */
+  nonce(): Promise<Reserved | StoredTransaction | NeedsApproval> {
+    return Promise.race([this.#reserved.promise, this.#stored]);
+  }
+
+  /** Awaits the checks under the account's lock. A request that does not pass them leaves the batch, and takes no nonce. */
+  async check<Admitted extends object>(checks: Promise<Admitted | NeedsApproval>): Promise<Admitted | NeedsApproval> {
+    // Without an audit entry, nothing is stored.
+    const ended = this.#stored as Promise<NeedsApproval>;
+    const result = await Promise.race([checks.catch(this.#entry.reject), ended]);
+    if (result === undefined) return ended;
+    if (!('needsApproval' in result)) return result;
+    this.#entry.resolve(result);
+    return ended;
   }
 
   /** Resolves when the entry is committed. */
@@ -54,7 +75,7 @@ export class Allocation implements Disposable {
 
   /** Resolves when the signed transaction and the account's next nonce are committed. */
   store(): Promise<StoredTransaction> {
-    return this.#stored;
+    return this.#stored as Promise<StoredTransaction>;
   }
 
   /** Fails the steps that were not called, so that the batch releases the lock. */

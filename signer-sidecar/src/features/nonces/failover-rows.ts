@@ -1,10 +1,9 @@
 import { NEWEST_MIGRATION } from '../../adapters/store/migrate.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { SERVER } from '../../adapters/store/writable.ts';
 import { addSpending } from '../policies/spending-rows.ts';
-import { countKnown, insertTransactions, lockNonce, type NewTransaction } from '../transactions/rows.ts';
-
-/** Identifies the running server. A promoted replica has its own start time. */
-export const SERVER = 'extract(epoch FROM pg_postmaster_start_time())::text';
+import { insertTransactions, type NewTransaction } from '../transactions/rows.ts';
+import { countKnown, lockNonce } from './rows.ts';
 
 /** Number of an account's latest nonces that are searched for lost ones. */
 const LATEST_NONCES = 50_000;

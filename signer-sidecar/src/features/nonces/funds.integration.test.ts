@@ -3,8 +3,9 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { insertTransactions, lockNonce, markMined } from '../transactions/rows.ts';
+import { insertTransactions, markMined } from '../transactions/rows.ts';
 import { Funds } from './funds.ts';
+import { lockNonce } from './rows.ts';
 
 const address = `0x${'a1'.repeat(20)}`;
 const token = `0x${'70'.repeat(20)}`;

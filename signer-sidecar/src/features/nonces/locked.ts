@@ -1,58 +1,34 @@
-/** Checks of daily limits, funds and references. They run under the account's lock, so that all gateways decide consistently. */
-
-import type { Transaction } from '../../adapters/store/store.ts';
-import { referenceConflict } from '../../base/errors.ts';
-import type { TransactionIntent } from '../../base/intent.ts';
-import { approvalById } from '../approvals/rows.ts';
-import { transactionById } from '../payments/history-rows.ts';
-import { approvalWithReference, paymentWithReference, unsavedWithReference } from '../payments/references.ts';
-import { matchingTerms } from '../policies/disclosure.ts';
+/** Checks of daily limits and funds. They run under the account's lock, so that all gateways decide consistently. */
+import { type ChainClient, chainNonce } from '../../adapters/geth/chain.ts';
+import type { Store, Transaction } from '../../adapters/store/store.ts';
+import type { Account } from '../accounts/accounts.ts';
+import { lockLineage } from '../accounts/lineages.ts';
+import { type AuditedStore, auditedChange, type RecordEntry } from '../audit/audited-change.ts';
 import { DaySpending } from '../policies/spending.ts';
 import type { TransactionRecord } from '../transactions/rows.ts';
 import { Funds } from './funds.ts';
+import { lockNonce } from './rows.ts';
 
 /** An account within the database transaction that holds its lock. Runs queries only on demand. */
 export class LockedAccount {
   readonly queries: Transaction;
   readonly spending: DaySpending;
   readonly funds: Funds;
-  readonly #address: string;
-  readonly #records = new Map<string, TransactionRecord>();
+  readonly address: string;
+  /** The records of the batch's admitted transactions, by id. */
+  readonly records = new Map<string, TransactionRecord>();
 
   /** @param address the account, whose row in `nonces` is locked */
   constructor(queries: Transaction, address: string) {
     this.queries = queries;
-    this.#address = address;
+    this.address = address;
     this.spending = new DaySpending(queries, address);
     this.funds = new Funds(queries, address);
   }
 
-  /** @throws RpcError if another payment or approval request of the account has the transfer's reference */
-  async checkReference(intent: TransactionIntent, nonce?: number): Promise<void> {
-    const { reference, approval } = intent;
-    if (reference === undefined) return;
-    const unsaved = [...this.#records].map(([id, { payment }]) => ({ id, reference: payment?.reference }));
-    const transactionId =
-      (await unsavedWithReference(this.queries, unsaved, reference)) ??
-      (await paymentWithReference(this.queries, this.#address, reference, nonce));
-    if (transactionId !== undefined) {
-      const holder =
-        this.#records.get(transactionId)?.payment ?? (await transactionById(this.queries, transactionId))!.transaction;
-      throw referenceConflict({ transactionId }, matchingTerms(intent, holder));
-    }
-    const approvalId = await approvalWithReference(this.queries, this.#address, reference, approval?.id);
-    if (approvalId === undefined) return;
-    const holder = (await approvalById(this.queries, approvalId))!;
-    throw referenceConflict({ approvalId }, matchingTerms(intent, { ...holder, amount: String(holder.amount) }));
-  }
-
   /** Sets what is stored with transaction `id` if it is signed. */
   record(id: string, record: Omit<TransactionRecord, 'charges'>): void {
-    this.#records.set(id, { ...record, charges: this.spending.chargesOf(id) });
-  }
-
-  recordOf(id: string): TransactionRecord | undefined {
-    return this.#records.get(id);
+    this.records.set(id, { ...record, charges: this.spending.chargesOf(id) });
   }
 
   /** `signed` maps the ids of the signed transactions to their nonces. */
@@ -62,10 +38,22 @@ export class LockedAccount {
   }
 }
 
-/**
- * Admits or refuses one request while its account is locked.
- * @param id the transaction's id
- * @returns the rules that allowed the request, for the audit entry
- * @throws RpcError, in which case nothing is signed and no nonce is used for this request
- */
-export type Admission = (account: LockedAccount, id: string, nonce: number) => Promise<readonly string[]>;
+/** Like `auditedChange`, under the account's lock. Allocates no nonce. */
+export async function lockedChange<T>(
+  context: AuditedStore & { chain: ChainClient },
+  { address }: Account,
+  work: (locked: LockedAccount, record: RecordEntry) => Promise<T>,
+): Promise<T> {
+  // This may be the account's first use, so seed its nonce row from the chain.
+  const seed = await chainNonce(context.chain, address);
+  return auditedChange(context, async (queries, record) => {
+    await lockNonce(queries, address, seed);
+    await lockLineage(queries, address);
+    return work(new LockedAccount(queries, address), record);
+  });
+}
+
+/** Returns the checks of a transfer without the account's lock, for reading only. */
+export function unlockedAccount({ store }: { store: Store }, account: Account): LockedAccount {
+  return new LockedAccount({ query: (...query) => store.query(...query), apart: store }, account.address);
+}

@@ -3,9 +3,11 @@ import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts'
 import type { Queries } from '../../adapters/store/store.ts';
 import { databaseUnavailable, outcomeUnknown, RpcError, transactionRejected } from '../../base/errors.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
+import { readPrivateSend } from '../../base/private-args.ts';
 import type { SignedTransaction } from '../accounts/sign.ts';
-import { readPrivateSend } from '../transactions/rows.ts';
-import type { Admission, LockedAccount } from './locked.ts';
+import type { NeedsApproval } from '../policies/authorizer.ts';
+import type { StoredTransaction } from '../transactions/rows.ts';
+import type { LockedAccount } from './locked.ts';
 
 export interface NonceRequest {
   issuer: string;
@@ -17,10 +19,12 @@ export interface NonceRequest {
   nonce?: number | undefined;
   /** Arguments of a private transaction. They are stored, because resending needs them. */
   privateSend?: PrivateSend | undefined;
-  /** Called under the account's lock, before `prepare`. A refusal fails only this request. */
-  admit?: Admission | undefined;
-  /** @param rules the rules returned by `admit` */
-  prepare(nonce: number, rules: readonly string[]): PreparedTransaction | Promise<PreparedTransaction>;
+  /** Called under the account's lock. An RpcError fails only this request. `id` is that of the new transaction. */
+  prepare(
+    nonce: number,
+    locked: LockedAccount,
+    id: string,
+  ): PreparedTransaction | Promise<PreparedTransaction | NeedsApproval>;
 }
 
 /** A transaction whose nonce is known: its audit entry is written before `sign` is called. */
@@ -29,25 +33,15 @@ export interface PreparedTransaction {
   sign(): Promise<SignedTransaction>;
 }
 
-export interface StoredTransaction {
-  id: string;
-  nonce: number;
-  raw: string;
-  hash: string;
-  privateSend?: PrivateSend | undefined;
-  /** False if an earlier request with the same idempotency key created the transaction. */
-  fresh: boolean;
-}
-
 export interface QueuedRequest {
   id: string;
   acceptedAt: string;
   request: NonceRequest;
-  resolve(stored: StoredTransaction): void;
+  resolve(result: StoredTransaction | NeedsApproval): void;
   reject(error: unknown): void;
 }
 
-export type Decision = { stored: StoredTransaction } | { error: unknown };
+export type Decision = { stored: StoredTransaction } | NeedsApproval | { error: unknown };
 
 interface AtNonce<Transaction> {
   waiting: QueuedRequest;
@@ -71,8 +65,9 @@ export async function prepareInOrder(
       continue;
     }
     try {
-      const rules = (await waiting.request.admit?.(account, waiting.id, nonce)) ?? [];
-      prepared.push({ waiting, nonce, transaction: await waiting.request.prepare(nonce, rules) });
+      const transaction = await waiting.request.prepare(nonce, account, waiting.id);
+      if ('needsApproval' in transaction) decisions.set(waiting, transaction);
+      else prepared.push({ waiting, nonce, transaction });
     } catch (error) {
       if (!(error instanceof RpcError)) throw error; // the database transaction is broken, so the whole batch fails
       decisions.set(waiting, { error });

@@ -19,7 +19,8 @@ import { auditEntry, transactionPurpose } from '../audit/entry.ts';
 import { AuditLog } from '../audit/log.ts';
 import { LedgerStore, OtherChainError } from '../ledger/store.ts';
 import { Allocation } from './allocation.ts';
-import { NonceAllocator, type NonceRequest } from './nonces.ts';
+import type { NonceRequest } from './nonce-batch.ts';
+import { NonceAllocator } from './nonces.ts';
 
 const log = pino({ level: 'silent' });
 const chainConfig = { chainId: 83210, genesisSha256: 'a', configHash: 'b' };
@@ -136,8 +137,8 @@ function behaviour(open: () => Store): void {
       const nonceAllocator = allocator();
       {
         using allocation = new Allocation(nonceAllocator, hsm.account.address, request(hsm));
-        expect(await allocation.nonce()).toEqual({ nonce: 0, rules: [] });
-        if (step === 'audit') await allocation.audit((await request(hsm).prepare(0, [])).entry);
+        expect(await allocation.nonce()).toMatchObject({ nonce: 0 });
+        if (step === 'audit') await allocation.audit((await request(hsm).prepare(0)).entry);
       }
       expect((await nonceAllocator.allocate(hsm.account.address, request(hsm))).nonce).toBe(0);
     },

@@ -7,13 +7,15 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { type ChainClient, chainNonce } from '../../adapters/geth/chain.ts';
+import { type ChainClient, chainNonce, getNonce } from '../../adapters/geth/chain.ts';
 import { CommitUnknownError, type Store, type Transaction } from '../../adapters/store/store.ts';
+import { cached } from '../../base/cached.ts';
 import { databaseError, databaseUnavailable, outcomeUnknown, throwDatabaseError } from '../../base/errors.ts';
 import { lockLineage } from '../accounts/lineages.ts';
 import type { SignedTransaction } from '../accounts/sign.ts';
 import type { AuditLog } from '../audit/log.ts';
-import { countKnown, insertTransactions, type NewTransaction, setNextNonce } from '../transactions/rows.ts';
+import type { NeedsApproval } from '../policies/authorizer.ts';
+import { insertTransactions, type NewTransaction, type StoredTransaction } from '../transactions/rows.ts';
 import { claimKeys, releaseKeys } from './claim-keys.ts';
 import type { FailoverRecovery } from './failover.ts';
 import { lockNonceOnServer } from './failover-rows.ts';
@@ -26,14 +28,11 @@ import {
   prepareInOrder,
   type QueuedRequest,
   repeated,
-  type StoredTransaction,
   signInOrder,
 } from './nonce-batch.ts';
-
-export type { NonceRequest, StoredTransaction } from './nonce-batch.ts';
+import { countKnown, readNextNonce, setNextNonce } from './rows.ts';
 
 const MAX_BATCH = 64;
-const FLOOR_TTL_MS = 1_000;
 const COMMIT_LOOKUP_MS = 8_000;
 /** After a failover, a batch waits this long for the other gateways. */
 const RECOVERY_WAIT_MS = 3_000;
@@ -44,7 +43,8 @@ interface Queue {
   running: boolean;
   /** Result of the request that was queued last. */
   last?: Promise<unknown>;
-  floor?: { at: number; value: Promise<number> } | undefined;
+  floor?: (() => Promise<number>) | undefined;
+  readonly mined: () => Promise<number>;
 }
 
 interface Lock {
@@ -96,9 +96,9 @@ export class NonceAllocator {
    * @returns after COMMIT, in nonce order
    * @throws RpcError. Nothing was stored, unless the reason is `outcome_unknown`.
    */
-  allocate(address: string, request: NonceRequest): Promise<StoredTransaction> {
+  allocate(address: string, request: NonceRequest): Promise<StoredTransaction | NeedsApproval> {
     const queue = this.#queue(address);
-    const stored = new Promise<StoredTransaction>((resolve, reject) => {
+    const stored = new Promise<StoredTransaction | NeedsApproval>((resolve, reject) => {
       queue.waiting.push({ id: randomUUID(), acceptedAt: new Date().toISOString(), request, resolve, reject });
       if (!queue.running) void this.#run(address, queue);
     });
@@ -109,21 +109,25 @@ export class NonceAllocator {
   /** The account's next nonce after the requests that are queued now. Takes no lock. */
   async nextNonce(address: string): Promise<number> {
     await this.#queue(address).last?.catch(() => undefined);
-    const [row] = await this.#store
-      .query<{ next: string | number }>('SELECT next FROM nonces WHERE address = $1', [address])
-      .catch(throwDatabaseError);
-    return Math.max(Number(row?.next ?? 0), await chainNonce(this.#chain, address));
+    const next = await readNextNonce(this.#store, address).catch(throwDatabaseError);
+    return Math.max(next ?? 0, await chainNonce(this.#chain, address));
   }
 
-  /** Drops the cached chain nonce after another sender has used the account. */
-  forgetFloor(address: string): void {
+  /** Reads the account's mined nonce at most once a second. An outdated value is too low. */
+  minedNonce(address: string): Promise<number> {
+    return this.#queue(address).mined();
+  }
+
+  /** Reports a nonce that another sender has taken, and drops the cached chain nonce. */
+  lostNonce(address: string): void {
+    this.#onForeign(address, 1);
     this.#queue(address).floor = undefined;
   }
 
   #queue(address: string): Queue {
     const known = this.#queues.get(address);
     if (known !== undefined) return known;
-    const queue: Queue = { waiting: [], running: false };
+    const queue: Queue = { waiting: [], running: false, mined: cached(() => getNonce(this.#chain, address)) };
     this.#queues.set(address, queue);
     return queue;
   }
@@ -143,15 +147,8 @@ export class NonceAllocator {
 
   /** Returns the lowest unused nonce according to the node, cached briefly. */
   #floor(address: string, queue: Queue): Promise<number> {
-    const now = performance.now();
-    if (queue.floor === undefined || now - queue.floor.at > FLOOR_TTL_MS) {
-      const value = chainNonce(this.#chain, address);
-      queue.floor = { at: now, value };
-      value.catch(() => {
-        queue.floor = undefined;
-      });
-    }
-    return queue.floor.value;
+    queue.floor ??= cached(() => chainNonce(this.#chain, address));
+    return queue.floor();
   }
 
   async #settle(address: string, batch: QueuedRequest[]): Promise<void> {
@@ -174,8 +171,8 @@ export class NonceAllocator {
       const decision = decisions.get(waiting) ?? {
         error: databaseUnavailable(new Error('the nonce allocation returned no result')),
       };
-      if ('stored' in decision) waiting.resolve(decision.stored);
-      else waiting.reject(decision.error);
+      if ('error' in decision) waiting.reject(decision.error);
+      else waiting.resolve('stored' in decision ? decision.stored : decision);
     }
   }
 
@@ -200,7 +197,7 @@ export class NonceAllocator {
         await sleep(RETRY_MS);
       }
       await this.#recovery?.check();
-      this.forgetFloor(address);
+      this.#queue(address).floor = undefined;
     }
   }
 
@@ -219,7 +216,7 @@ export class NonceAllocator {
     await releaseKeys(queries, fresh, decisions);
     const rows = signed.map(({ waiting, nonce, transaction }) => ({
       ...this.#row(address, waiting, nonce, transaction),
-      ...account.recordOf(waiting.id),
+      ...account.records.get(waiting.id),
     }));
     await insertTransactions(queries, rows);
     await account.save(new Map(signed.map(({ waiting, nonce }) => [waiting.id, nonce])));

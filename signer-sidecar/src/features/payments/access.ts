@@ -2,12 +2,12 @@
 import { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { RpcError } from '../../base/errors.ts';
+import { isSameUser } from '../../base/identity.ts';
 import { isAdministrator } from '../../base/rest-shared.ts';
-import { isSameUser } from '../approvals/state.ts';
+import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { mayUseAccount } from '../policies/check.ts';
-import type { SignerContext } from '../sending/context.ts';
 import { notAdministrator } from '../users/refusals.ts';
-import { PAYMENTS_SCOPE } from '../users/route-shared.ts';
+import type { OutcomeContext, ViewContext } from './context.ts';
 import { type TransactionView, transactionById } from './history-rows.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from './outcomes.ts';
 
@@ -37,7 +37,7 @@ export function mayNotListAll(): RpcError {
 
 /** Whether the caller can get a `reference_conflict` that names this payment or request. */
 export function mayLearnState(
-  { accounts, policies }: SignerContext,
+  { accounts, policies }: ViewContext,
   caller: Caller,
   { address, reference }: { address: string; reference?: string | undefined },
 ): boolean {
@@ -50,7 +50,7 @@ export function mayLearnState(
 
 /** @param requested the id or hash in the request. A hash is public, so it never reveals another user's payment. */
 export function transactionAccess(
-  context: SignerContext,
+  context: ViewContext,
   caller: Caller,
   { id, from, user, approvers = [], token, amount, reference }: TransactionView,
   requested: string,
@@ -65,7 +65,10 @@ export function transactionAccess(
     : 'none';
 }
 
-export async function restrictedTransaction(context: SignerContext, transaction: TransactionView): Promise<Restricted> {
+export async function restrictedTransaction(
+  context: OutcomeContext,
+  transaction: TransactionView,
+): Promise<Restricted> {
   const { id, state, token, receipt } = transaction;
   const outcome = (await transferOutcomes(context, [transaction])).get(id)?.outcome;
   // The view has no receipt, which is the only proof for the native coin.
@@ -74,7 +77,7 @@ export async function restrictedTransaction(context: SignerContext, transaction:
 }
 
 /** Rethrows an error, and adds to a `reference_conflict` the state of the payment or request that it names. */
-export async function rethrowWithHolder(context: SignerContext, error: unknown): Promise<never> {
+export async function rethrowWithHolder(context: OutcomeContext, error: unknown): Promise<never> {
   if (!(error instanceof RpcError) || error.data.reason !== 'reference_conflict') throw error;
   // The refusal stands even if the state cannot be read.
   const holder = await holderOf(context, error).catch(() => undefined);
@@ -88,10 +91,10 @@ export async function rethrowWithHolder(context: SignerContext, error: unknown):
 }
 
 async function holderOf(
-  context: SignerContext,
+  context: OutcomeContext,
   { data: { transactionId } }: RpcError,
 ): Promise<Pick<Restricted, 'state' | 'outcome'> | undefined> {
   if (typeof transactionId !== 'string') return { state: 'pending' };
   const found = await transactionById(context.store, transactionId);
-  return found && restrictedTransaction(context, found.transaction);
+  return found && restrictedTransaction(context, found);
 }

@@ -1,14 +1,14 @@
 import { COIN, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { readUnit } from '../../adapters/geth/token-units.ts';
 import { invalidParams } from '../../base/errors.ts';
-import type { SignerContext } from '../sending/context.ts';
 import { noDecimals, parseQuantity } from './amount.ts';
+import type { OutcomeContext } from './context.ts';
 
 type AmountFilters = Partial<Record<'amount' | 'minAmount' | 'maxAmount', string | undefined>>;
 
 /** Converts the amount filters of a payment list to base units. `token` is an address or `native`. */
 export async function amountFilters(
-  context: SignerContext,
+  context: OutcomeContext,
   filters: AmountFilters & { token?: string | undefined; amountUnits?: 'base' | 'token' | undefined },
 ): Promise<AmountFilters> {
   const unit = filters.amountUnits === 'token' ? await unitOf(context, filters.token) : undefined;
@@ -16,7 +16,7 @@ export async function amountFilters(
   return { amount: parse('amount'), minAmount: parse('minAmount'), maxAmount: parse('maxAmount') };
 }
 
-async function unitOf({ chain, state }: SignerContext, token: string | undefined): Promise<Unit> {
+async function unitOf({ chain, state }: OutcomeContext, token: string | undefined): Promise<Unit> {
   if (token === undefined) {
     throw invalidParams('token: is required for amounts in token units', {
       field: 'token',

@@ -7,29 +7,31 @@ import { revertOf, revertText } from '../../adapters/geth/revert.ts';
 import { invalidParams, throwDatabaseError, wouldRevert } from '../../base/errors.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import { costOf, prepare } from '../gas/prepare.ts';
+import { refuseLeak } from '../gas/simulate.ts';
 import { Funds } from '../nonces/funds.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { refuseLeak } from '../transactions/request.ts';
-import { chainOf, requestOf, type Transfer, transferIntent } from '../transfers/request.ts';
+import type { PaymentContext } from './context.ts';
 import { transactionById } from './history-rows.ts';
 import { storeOutcome } from './outcome-rows.ts';
 import { currentOutcome } from './outcomes.ts';
 import { paymentWithReference } from './references.ts';
+import { chainOf, requestOf, type Transfer, transferIntent } from './transfer.ts';
 
 /** Refuses a transfer that would fail, before gas is estimated. Funds are checked again under the account's lock. */
-export async function checkTransfer(context: SignerContext, transfer: Transfer): Promise<void> {
+export async function checkTransfer(context: PaymentContext, transfer: Transfer): Promise<void> {
   await freeUnpaidReference(context, transfer).catch(throwDatabaseError);
   await checkExecution({ ...context, chain: chainOf(context, transfer.privacy) }, transfer).catch((error) =>
     rethrowWithEvmVersion(context.chain, error),
   );
 }
 
+export type PricedIntent = TransactionIntent & { cost: bigint };
+
 /** Checks a transfer that is not signed now, and returns its intent with the cost, for the caller to check. Stores no private payload. */
 export async function simulateTransfer(
-  context: SignerContext,
+  context: PaymentContext,
   transfer: Transfer,
   block?: 'latest',
-): Promise<TransactionIntent & { cost: bigint }> {
+): Promise<PricedIntent> {
   const { facts, chain, chainConfig } = context;
   const request = requestOf(transfer);
   await refuseLeak(context, request);
@@ -39,12 +41,12 @@ export async function simulateTransfer(
 }
 
 /** Frees the reference from each payment that provably moved nothing. */
-async function freeUnpaidReference(context: SignerContext, { account, reference }: Transfer): Promise<void> {
+async function freeUnpaidReference(context: PaymentContext, { account, reference }: Transfer): Promise<void> {
   if (reference === undefined) return;
   const { store } = context;
   for (;;) {
     const id = await paymentWithReference(store, account.address, reference);
-    const holder = id === undefined ? undefined : (await transactionById(store, id))?.transaction;
+    const holder = id === undefined ? undefined : await transactionById(store, id);
     if (holder === undefined) return;
     const outcome = (await currentOutcome(context, holder))?.outcome;
     if (outcome !== 'reverted' && outcome !== 'not_moved') return;
@@ -52,7 +54,7 @@ async function freeUnpaidReference(context: SignerContext, { account, reference 
   }
 }
 
-async function checkExecution({ chain, state, store, units }: SignerContext, transfer: Transfer): Promise<void> {
+async function checkExecution({ chain, state, store, units }: PaymentContext, transfer: Transfer): Promise<void> {
   const { account, token, amount } = transfer;
   const request = requestOf(transfer);
   if (request.private !== undefined && (await state?.kindOf(token!)) === 'public') {

@@ -3,8 +3,8 @@ import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts'
 import { keccak256, Transaction } from 'ethers';
 import { z } from 'zod';
 import { getTransactions } from '../../adapters/geth/chain.ts';
-import { PLAIN_GAS } from '../replacements/replacement-rule.ts';
-import type { SignerContext } from '../sending/context.ts';
+import { PLAIN_GAS } from '../gas/prepare.ts';
+import type { OutcomeContext } from './context.ts';
 import { signedBytes, type TransactionView } from './history-rows.ts';
 import { textOf } from './readable.ts';
 import { briefly } from './receipt.ts';
@@ -25,7 +25,7 @@ type Offer = { readonly gasPrice: bigint | string | null; readonly value: bigint
  * Reads gas prices from the stored bytes, and asks a node only for transactions whose bytes the signer lacks.
  * @returns `feeFields` by transaction id
  */
-export async function feesOf({ store, chain }: SignerContext, views: readonly Mined[]): Promise<Map<string, Fees>> {
+export async function feesOf({ store, chain }: OutcomeContext, views: readonly Mined[]): Promise<Map<string, Fees>> {
   const mined = views.filter(
     ({ receipt, cancellation, replacedBy }) => receipt ?? (replacedBy && cancellation === replacedBy),
   );

@@ -1,15 +1,13 @@
 import { z } from 'zod';
 import { receiptOf } from '../../adapters/geth/receipts.ts';
 import { revertText, whyReverted } from '../../adapters/geth/revert.ts';
-import { noSuchTransaction, privateStateUnavailable } from '../../base/errors.ts';
+import { noSuchTransaction, privateStateUnavailable, throwDatabaseError } from '../../base/errors.ts';
 import { parseQuery, timeParameter as time } from '../../base/rest-input.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
-import { isAdministrator, nextPage, pageQuery, unknownCursor, withDatabaseErrors } from '../../base/rest-shared.ts';
-import { userSchema } from '../approvals/views.ts';
-import type { SignerContext } from '../sending/context.ts';
+import { address, isAdministrator, nextPage, pageQuery, unknownCursor, userSchema } from '../../base/rest-shared.ts';
+import { ADMIN_SCOPE, PAYMENTS_SCOPE } from '../../base/scopes.ts';
+import { namedAccount } from '../accounts/accounts.ts';
 import { checkNow } from '../transactions/private-outcomes.ts';
-import { address, namedAccount, reference } from '../transfers/request.ts';
-import { ADMIN_SCOPE, PAYMENTS_SCOPE } from '../users/route-shared.ts';
 import {
   mayNotListAll,
   readsAllPayments,
@@ -19,12 +17,15 @@ import {
   wantsAll,
 } from './access.ts';
 import { amountFilters } from './amount-filters.ts';
+import type { OutcomeContext, ViewContext } from './context.ts';
 import { feeFields, feesOf } from './fees.ts';
 import { listTransactions, type TransactionView, transactionById } from './history-rows.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from './outcomes.ts';
-import { paymentFields } from './payment-fields.ts';
+import { paymentFields, reference } from './payment-fields.ts';
 import { amountFields, movedFields, withAmountText } from './readable.ts';
 import { settlementSchema } from './settlement-routes.ts';
+
+type HistoryContext = OutcomeContext & ViewContext;
 
 const states = ['accepted', 'signed', 'sent', 'mined', 'replaced', 'failed'] as const;
 
@@ -149,7 +150,7 @@ const listResponse = z
   })
   .meta({ id: 'Transactions' });
 
-export function transactionRoutes(context: SignerContext): RestRoute[] {
+export function transactionRoutes(context: HistoryContext): RestRoute[] {
   return [
     route({
       method: 'GET',
@@ -164,7 +165,7 @@ export function transactionRoutes(context: SignerContext): RestRoute[] {
           body: z.union([transactionResponse, restrictedSchema]),
         },
       },
-      handle: (request) => getTransaction(context, request),
+      handle: (request) => getTransaction(context, request).catch(throwDatabaseError),
     }),
     route({
       method: 'GET',
@@ -174,33 +175,31 @@ export function transactionRoutes(context: SignerContext): RestRoute[] {
       summary: "Lists the caller's transactions, newest first.",
       query: listQuery,
       responses: { 200: { description: 'One page of transactions.', body: listResponse } },
-      handle: (request) => transactionListRoute(context, request),
+      handle: (request) => transactionListRoute(context, request).catch(throwDatabaseError),
     }),
   ];
 }
 
-async function getTransaction(context: SignerContext, { params, caller }: RestRequest): Promise<RestResponse> {
-  const found = await withDatabaseErrors(() => transactionById(context.store, params.id!));
+async function getTransaction(context: HistoryContext, { params, caller }: RestRequest): Promise<RestResponse> {
+  const found = await transactionById(context.store, params.id!);
   // Another user's transaction is indistinguishable from one that does not exist.
-  const access = found === undefined ? 'none' : transactionAccess(context, caller, found.transaction, params.id!);
+  const access = found === undefined ? 'none' : transactionAccess(context, caller, found, params.id!);
   if (found === undefined || access === 'none') throw noSuchTransaction();
   const { store, state } = context;
-  let { transaction } = found;
+  let transaction = found;
   if (transaction.private && transaction.state === 'mined') {
-    const { unchecked, cause } = await withDatabaseErrors(() => checkNow(store, state, [transaction]));
+    const { unchecked, cause } = await checkNow(store, state, [transaction]);
     if (unchecked.length > 0) throw privateStateUnavailable(unchecked[0]!.tessera, cause);
-    transaction = (await withDatabaseErrors(() => transactionById(store, transaction.id)))!.transaction;
+    transaction = (await transactionById(store, transaction.id))!;
   }
   if (access === 'state') {
-    return { status: 200, body: await withDatabaseErrors(() => restrictedTransaction(context, transaction)) };
+    return { status: 200, body: await restrictedTransaction(context, transaction) };
   }
   return { status: 200, body: (await responsesOf(context, [await withRevert(context, transaction)]))[0] };
 }
 
-async function responsesOf(context: SignerContext, views: readonly TransactionView[]): Promise<object[]> {
-  const [outcomes, fees] = await withDatabaseErrors(() =>
-    Promise.all([transferOutcomes(context, views), feesOf(context, views)]),
-  );
+async function responsesOf(context: HistoryContext, views: readonly TransactionView[]): Promise<object[]> {
+  const [outcomes, fees] = await Promise.all([transferOutcomes(context, views), feesOf(context, views)]);
   return Promise.all(
     views.map(({ inDoubt: _, ...view }) =>
       withAmountText(context.units, { ...view, ...outcomes.get(view.id), ...fees.get(view.id) }),
@@ -210,7 +209,7 @@ async function responsesOf(context: SignerContext, views: readonly TransactionVi
 
 /** Adds the revert reason, determined on demand. Omits it if the node is unavailable. */
 async function withRevert(
-  { chain }: SignerContext,
+  { chain }: HistoryContext,
   transaction: TransactionView,
 ): Promise<TransactionView & { revert?: object }> {
   const { hash, receipt } = transaction;
@@ -225,7 +224,7 @@ async function withRevert(
   }
 }
 
-async function transactionListRoute(context: SignerContext, { query, caller }: RestRequest): Promise<RestResponse> {
+async function transactionListRoute(context: HistoryContext, { query, caller }: RestRequest): Promise<RestResponse> {
   const { state, limit, before, all, ...filters } = parseQuery(listQuery, query);
   // An administrator's report must not silently shrink to the caller's own payments.
   if (all === 'true' && !readsAllPayments(caller) && Object.keys(filters).length > 0) throw mayNotListAll();
@@ -234,12 +233,11 @@ async function transactionListRoute(context: SignerContext, { query, caller }: R
   const account = filters.account && namedAccount(context.accounts.known(), filters.account).address;
   const amounts = await amountFilters(context, filters);
   const page = { ...filters, ...amounts, account, payments, limit: limit + 1, before, state };
-  if (before !== undefined && !(await withDatabaseErrors(() => transactionById(context.store, before))))
-    throw unknownCursor();
-  const read = () => withDatabaseErrors(() => listTransactions(context.store, owner, page));
+  if (before !== undefined && !(await transactionById(context.store, before))) throw unknownCursor();
+  const read = () => listTransactions(context.store, owner, page);
   let transactions = await read();
   if (transactions.some((one) => one.private && one.state === 'mined')) {
-    const { unchecked } = await withDatabaseErrors(() => checkNow(context.store, context.state, transactions));
+    const { unchecked } = await checkNow(context.store, context.state, transactions);
     const isUnchecked = new Set(unchecked.map(({ id }) => id));
     transactions = (await read()).map(({ receipt, ...rest }) =>
       receipt === undefined || isUnchecked.has(rest.id) ? rest : { ...rest, receipt },

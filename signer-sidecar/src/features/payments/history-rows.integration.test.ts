@@ -3,7 +3,8 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { endTransaction, insertTransactions, markMined, markSent } from '../transactions/rows.ts';
+import { markSent } from '../repair/rows.ts';
+import { endTransaction, insertTransactions, markMined } from '../transactions/rows.ts';
 import { listTransactions, transactionById } from './history-rows.ts';
 import { insertSignedTransfer } from './signed-transfer-rows.ts';
 
@@ -34,7 +35,7 @@ async function insert(
   nonce += 1;
   return { id, hash };
 }
-const stateOf = async (id: string) => (await transactionById(store, id))?.transaction;
+const stateOf = (id: string) => transactionById(store, id);
 
 test('shows each state with its time, and the receipt once mined', async () => {
   const { id, hash } = await insert();
@@ -68,8 +69,8 @@ test('returns the owner and private flag, and hides fillers and unknown ids', as
   const privateSend = { args: { privateFor: [] }, manager: 't' };
   const { id } = await insert('bob', { privateSend });
   expect(await transactionById(store, id)).toMatchObject({
-    owner: { issuer: 'i', subject: 'bob' },
-    transaction: { private: true },
+    user: { issuer: 'i', subject: 'bob' },
+    private: true,
   });
   const filler = await insert('', { purpose: 'filler' });
   for (const unknown of [filler.id, randomUUID(), `0x${'ff'.repeat(32)}`, "'; DROP TABLE transactions", '']) {
@@ -84,7 +85,7 @@ test('prefers the live transaction when deterministic signatures give two the sa
   const { id, hash } = await insert('alice');
   expect(hash).toBe(refused.hash);
   await markMined(store, [{ id, blockNumber: 7, receiptStatus: 1, gasUsed: 21_000 }]);
-  expect(await transactionById(store, hash)).toMatchObject({ owner: alice, transaction: { id, state: 'mined' } });
+  expect(await transactionById(store, hash)).toMatchObject({ user: alice, id, state: 'mined' });
 });
 
 test("pages through a user's own transactions, newest first", async () => {

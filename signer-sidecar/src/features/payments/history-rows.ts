@@ -1,11 +1,11 @@
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
-import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { AuditActor, Payment } from '@quorum-operator/common/formats/audit/entry.ts';
 import { keccak256 } from 'ethers';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
+import { readPrivateSend } from '../../base/private-args.ts';
 import { inLineage } from '../accounts/lineages.ts';
-import { readPrivateSend, STATUS } from '../transactions/rows.ts';
-import { hasReference } from './references.ts';
+import { STATUS } from '../transactions/rows.ts';
 
 /**
  * - `accepted`: the request was received. It is stored in the same commit as `signed`, so it cannot be lost in between.
@@ -29,7 +29,7 @@ export interface TransactionView extends Payment {
   /** The node whose gateway signed. */
   node: string;
   private: boolean;
-  user: Owner;
+  user: AuditActor;
   policyVersion?: string | undefined;
   /** Set for `mined`. Absent for a private transaction until a node with its private state has reported the outcome. */
   receipt?: { blockNumber: number; status: 'success' | 'reverted'; gasUsed: number };
@@ -49,16 +49,15 @@ export interface TransactionView extends Payment {
   unit?: Unit;
 }
 
-export interface Owner {
-  issuer: string;
-  subject: string;
-}
-
 /** Amounts are decimal strings, and times RFC 3339. `user` and `approver` are subjects. `token` may be `native`. */
 type Filters = Partial<Record<keyof typeof FILTERS, string | undefined>>;
 
 /** A payment in doubt is stored as mined (migration 0030). */
 const STATE = `CASE WHEN replaced_by IS NULL THEN ${STATUS} ELSE 'replaced' END`;
+
+/** SQL: the `reference` of a payment or approval request looks the same as the text `value` (migration 0024). */
+export const hasReference = (value: string): string =>
+  `reference = ANY ((SELECT reference_spellings(${value}))::text[])`;
 
 /** SQL conditions, in which `?` is the filter's value. */
 const FILTERS = {
@@ -116,10 +115,7 @@ function selectViews(condition: string, order: string): string {
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
 /** `id` may also be the hash, or an earlier one. Returns undefined for an unknown transaction or a filler. */
-export async function transactionById(
-  queries: Queries,
-  id: string,
-): Promise<{ owner: Owner; transaction: TransactionView } | undefined> {
+export async function transactionById(queries: Queries, id: string): Promise<TransactionView | undefined> {
   const isHash = /^0x[0-9a-f]{64}$/i.test(id);
   if (!isHash && !UUID.test(id)) return undefined;
   const find = async (condition: string): Promise<Record<string, unknown> | undefined> => {
@@ -130,14 +126,13 @@ export async function transactionById(
   const row = isHash
     ? ((await find('hash = $1')) ?? (await find('earlier_hashes @> ARRAY[$1::text]')))
     : await find('id = $1');
-  if (row === undefined) return undefined;
-  return { owner: { issuer: String(row.issuer), subject: String(row.subject) }, transaction: viewOf(row) };
+  return row && viewOf(row);
 }
 
 /** Newest first. Transactions of one commit share a timestamp and are ordered by nonce. */
 export async function listTransactions(
   queries: Queries,
-  owner: Owner | undefined,
+  owner: AuditActor | undefined,
   { limit, payments, ...filters }: Page,
 ): Promise<TransactionView[]> {
   const parameters: unknown[] = [limit];

@@ -1,5 +1,6 @@
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { setUnpaidFlag } from '../upgrades/older-rows.ts';
 
 export interface Settlement {
   readonly by: AuditActor;
@@ -61,10 +62,6 @@ export async function storeOutcome(
     [id, outcome, received ?? null, by?.issuer ?? null, by?.subject ?? null, reason],
   );
   if (written.length === 0) return false;
-  // Release 0.3.0 reads only this flag.
-  await queries.query('UPDATE payments SET unpaid = $2 WHERE transaction_id = $1 AND unpaid <> $2', [
-    id,
-    outcome !== 'moved',
-  ]);
+  await setUnpaidFlag(queries, id, outcome !== 'moved');
   return true;
 }

@@ -1,10 +1,10 @@
 /** Gathers the evidence for proof.ts. Responses, lists, references and settlements all get a payment's outcome here. */
-import { Transaction, ZeroAddress } from 'ethers';
+import { ZeroAddress } from 'ethers';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
-import { tokenCall } from '../../adapters/geth/erc20.ts';
 import { fullReceipts, type Receipt } from '../../adapters/geth/receipts.ts';
-import type { SignerContext } from '../sending/context.ts';
+import { decodePayment } from '../upgrades/older-rows.ts';
 import { readBlockEvidence } from './block-evidence.ts';
+import type { OutcomeContext } from './context.ts';
 import { type SignedBytes, signedBytes, type TransactionView } from './history-rows.ts';
 import { type FinalOutcome, storedOutcomes, storeOutcome } from './outcome-rows.ts';
 import { type Claim, debitedBy, provenByBalances, provenByReceipt } from './proof.ts';
@@ -35,7 +35,7 @@ const UNCONFIRMED: TransferOutcome = { outcome: 'unconfirmed' };
  * @throws if the database is unavailable
  */
 export function transferOutcomes(
-  context: SignerContext,
+  context: OutcomeContext,
   views: readonly TransactionView[],
 ): Promise<Map<string, TransferOutcome>> {
   const isNative = ({ token, amount }: TransactionView): boolean => token === undefined && amount !== undefined;
@@ -50,14 +50,14 @@ export function transferOutcomes(
  * @returns undefined if the transaction is no payment
  */
 export async function currentOutcome(
-  context: SignerContext,
+  context: OutcomeContext,
   view: TransactionView,
 ): Promise<TransferOutcome | undefined> {
   return (await outcomesOf(context, [view])).get(view.id);
 }
 
 async function outcomesOf(
-  context: SignerContext,
+  context: OutcomeContext,
   views: readonly TransactionView[],
 ): Promise<Map<string, TransferOutcome>> {
   const ids = views.map(({ id }) => id);
@@ -86,7 +86,7 @@ async function outcomesOf(
 }
 
 /** Returns the nodes whose receipt counts. A node that is no party reports every private transaction as a success. */
-export function partyOf({ chain, state }: SignerContext, tessera: string | undefined): ChainClient | undefined {
+export function partyOf({ chain, state }: OutcomeContext, tessera: string | undefined): ChainClient | undefined {
   if (tessera === undefined) return chain;
   return state?.tesseras().includes(tessera) ? state.of(tessera) : undefined;
 }
@@ -96,7 +96,7 @@ export function partyOf({ chain, state }: SignerContext, tessera: string | undef
  * @param deadline in milliseconds of performance.now()
  */
 export async function outcomeOfReceipt(
-  context: SignerContext,
+  context: OutcomeContext,
   payment: SentPayment,
   receipt: Receipt,
   deadline: number = performance.now() + EVIDENCE_MS,
@@ -128,8 +128,10 @@ function recordable<Outcome extends TransferOutcome>({ isPrivate }: Claim, outco
 }
 
 function paymentOf(view: TransactionView, bytes: SignedBytes | undefined): SentPayment | undefined {
-  const fields = (view.token ?? view.amount) === undefined ? bytes && decode(bytes) : view;
-  if (fields === undefined || bytes === undefined) return undefined;
+  if (bytes === undefined) return undefined;
+  const isRecorded = (view.token ?? view.amount) !== undefined;
+  const fields = isRecorded ? view : bytes.raw && decodePayment(bytes.raw, bytes.privateSend, true);
+  if (!fields) return undefined;
   const { token, recipient, amount, operation } = fields;
   return {
     id: view.id,
@@ -141,15 +143,4 @@ function paymentOf(view: TransactionView, bytes: SignedBytes | undefined): SentP
     to: recipient,
     amount: amount === undefined ? undefined : BigInt(amount),
   };
-}
-
-/** Reads a token call that an earlier release stored without a payment. */
-function decode({ raw, privateSend }: SignedBytes): Partial<TransactionView> | undefined {
-  if (raw === undefined) return undefined;
-  const { to, data } = Transaction.from(raw);
-  if (to === null) return undefined;
-  const token = to.toLowerCase();
-  if (privateSend !== undefined) return privateSend.transfer && { token };
-  const call = tokenCall(data);
-  return call && { ...call, token, amount: String(call.amount) };
 }

@@ -5,10 +5,10 @@ import type { Account } from '../accounts/accounts.ts';
 import { dependsOnState } from '../gas/simulate.ts';
 import { awaitMined } from '../gas/unmined.ts';
 import { Funds } from '../nonces/funds.ts';
-import type { SignerContext } from '../sending/context.ts';
 import { useOfKey } from '../transactions/idempotency.ts';
-import type { Transfer } from '../transfers/request.ts';
 import { simulateTransfer } from './check.ts';
+import type { PaymentContext, ViewContext } from './context.ts';
+import type { Transfer } from './transfer.ts';
 
 /** Refusals, with nothing signed, that show that another key has become the right one. */
 const OUTDATED_CHOICE = new Set(['insufficient_funds', 'idempotency_conflict', 'retired_account', 'unknown_account']);
@@ -19,7 +19,7 @@ const MAX_ATTEMPTS = 3;
  * lock, so it is made again if the funds, or a concurrent copy of the request, went to another key meanwhile.
  */
 export async function withPayingKey<T>(
-  context: SignerContext,
+  context: PaymentContext,
   transfer: Transfer,
   caller: Caller,
   pay: (transfer: Transfer) => Promise<T>,
@@ -45,7 +45,7 @@ export async function withPayingKey<T>(
 
 /** Returns the keys that may pay the transfer, newest first, or else the key that it names. Needs no node. */
 export function candidateKeys(
-  { accounts, policies }: SignerContext,
+  { accounts, policies }: ViewContext,
   { account, operation, recipient }: Pick<Transfer, 'account' | 'operation' | 'recipient'>,
 ): Account[] {
   // A transfer between the account's own keys moves its funds, and means exactly the key that it names.
@@ -60,7 +60,7 @@ export function candidateKeys(
  * Returns the newest key that can pay the transfer, so that an old key's balance stays still once its successor has
  * funds. If no key can pay, returns the one whose refusal explains the most.
  */
-export async function payingKey(context: SignerContext, transfer: Transfer, stop?: AbortSignal): Promise<Account> {
+export async function payingKey(context: PaymentContext, transfer: Transfer, stop?: AbortSignal): Promise<Account> {
   const keys = candidateKeys(context, transfer);
   if (keys.length === 1) return keys[0]!;
   const { key, shortfall } = await closestKey(context, transfer, keys);
@@ -72,7 +72,7 @@ export async function payingKey(context: SignerContext, transfer: Transfer, stop
 }
 
 async function closestKey(
-  context: SignerContext,
+  context: PaymentContext,
   transfer: Transfer,
   keys: readonly Account[],
 ): Promise<{ key: Account; shortfall?: bigint }> {
@@ -86,7 +86,7 @@ async function closestKey(
 }
 
 /** @returns the base units that the key lacks, 0 if it cannot pay for another reason, or undefined if it can pay */
-async function shortfallOf(context: SignerContext, transfer: Transfer): Promise<bigint | undefined> {
+async function shortfallOf(context: PaymentContext, transfer: Transfer): Promise<bigint | undefined> {
   try {
     const { cost } = await simulateTransfer(context, transfer);
     await new Funds(context.store, transfer.account.address).check(context.chain, { native: cost });
@@ -101,7 +101,7 @@ async function shortfallOf(context: SignerContext, transfer: Transfer): Promise<
 }
 
 async function awaitSigned(
-  { chain, allocator }: SignerContext,
+  { chain, allocator }: PaymentContext,
   { address }: Account,
   stop?: AbortSignal,
 ): Promise<void> {

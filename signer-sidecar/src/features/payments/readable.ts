@@ -2,7 +2,7 @@
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { z } from 'zod';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
-import type { SignerContext } from '../sending/context.ts';
+import type { ViewContext } from './context.ts';
 import { type ReviewedTransfer, type Warning, warningsField, warningsOf } from './warnings.ts';
 
 export const textOf = (field: string): z.ZodString =>
@@ -57,7 +57,7 @@ export async function withAmountText<Item extends Amounts>(
 
 /** Returns `reviewFields` and `receivedText`. Never rejects. */
 export async function review(
-  { units, accounts }: SignerContext,
+  { units, accounts }: ViewContext,
   transfer: ReviewedTransfer & Amounts,
 ): Promise<Readable & { warnings: Warning[] }> {
   const unit = transfer.unit ?? (await units.read(transfer.token));
@@ -66,7 +66,7 @@ export async function review(
 }
 
 export async function withReview<View extends ReviewedTransfer>(
-  context: SignerContext,
+  context: ViewContext,
   view: View,
   unit?: Unit,
 ): Promise<View> {

@@ -30,10 +30,10 @@ export async function waitForOutcome(
     if (poll % POLLS_PER_DATABASE_CHECK === POLLS_PER_DATABASE_CHECK - 1) {
       const found = await before(deadline, transactionById(store, id)).catch(() => undefined);
       // The transaction may have been repriced.
-      hash = found?.transaction.hash ?? hash;
-      const state = found?.transaction.state;
+      hash = found?.hash ?? hash;
+      const state = found?.state;
       if (found !== undefined && (state === 'failed' || state === 'replaced')) {
-        return { kind: 'ended', transaction: found.transaction };
+        return { kind: 'ended', transaction: found };
       }
     }
     const left = deadline - performance.now();

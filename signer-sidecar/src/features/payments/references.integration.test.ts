@@ -1,7 +1,8 @@
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { hasReference, unsavedWithReference } from './references.ts';
+import { hasReference } from './history-rows.ts';
+import { unsavedWithReference } from './references.ts';
 
 const store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
 beforeAll(() => store.whenReady());

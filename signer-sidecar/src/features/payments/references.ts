@@ -1,12 +1,13 @@
 /** A reference belongs to the one payment of an account that has paid, or may still pay. */
-
+import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { referenceConflict } from '../../base/errors.ts';
+import type { Intent } from '../../base/intent.ts';
 import { inLineage } from '../accounts/lineages.ts';
-import { IS_PENDING, mayBeMined } from '../approvals/rows.ts';
-
-/** SQL: the `reference` of a payment or approval request looks the same as the text `value` (migration 0024). */
-export const hasReference = (value: string): string =>
-  `reference = ANY ((SELECT reference_spellings(${value}))::text[])`;
+import type { LockedAccount } from '../nonces/locked.ts';
+import { FULL_DISCLOSURE, paymentOf } from '../policies/disclosure.ts';
+import { mayBeMined } from '../transactions/rows.ts';
+import { hasReference, transactionById } from './history-rows.ts';
 
 /**
  * Returns the ID of the payment that holds the reference, other than `except`. Ignores `unpaid`, which release 0.3.0 set without proof.
@@ -31,20 +32,21 @@ export async function paymentWithReference(
   return row?.id;
 }
 
-/** Returns the ID of the pending approval request with this reference, other than `except`. */
-export async function approvalWithReference(
-  queries: Queries,
-  address: string,
+/** @throws RpcError if another payment of the account has the reference, even one of the same batch */
+export async function refusePaidReference(
+  locked: LockedAccount,
+  intent: Intent,
   reference: string,
-  except: string | undefined,
-): Promise<string | undefined> {
-  const [row] = await queries.query<{ id: string }>(
-    `SELECT id FROM approvals a
-     WHERE ${hasReference('$2')} AND ${inLineage('a.address', '$1')} AND id IS DISTINCT FROM $3::uuid AND ${IS_PENDING} LIMIT 1`,
-    [address, reference, except ?? null],
-    'approvals-reference',
-  );
-  return row?.id;
+  nonce?: number,
+): Promise<void> {
+  const { queries, address, records } = locked;
+  const unsaved = [...records].map(([id, { payment }]) => ({ id, reference: payment?.reference }));
+  const transactionId =
+    (await unsavedWithReference(queries, unsaved, reference)) ??
+    (await paymentWithReference(queries, address, reference, nonce));
+  if (transactionId === undefined) return;
+  const holder = records.get(transactionId)?.payment ?? (await transactionById(queries, transactionId))!;
+  throw referenceConflict({ transactionId }, matchingTerms(intent, holder));
 }
 
 /** Returns the ID of the payment with this reference, among payments that are not stored yet. */
@@ -61,4 +63,18 @@ export async function unsavedWithReference(
     'unsaved-reference',
   );
   return row?.id;
+}
+
+/** Compares a request with a recorded payment. A private payment's recipient and amount may be unrecorded. */
+export function matchingTerms(
+  intent: Intent,
+  { recipient, token, amount, operation }: Payment,
+): Record<string, boolean | undefined> {
+  const asked = paymentOf(intent, FULL_DISCLOSURE) ?? {};
+  return {
+    recipient: recipient === undefined ? undefined : recipient === asked.recipient,
+    token: token === asked.token,
+    amount: amount === undefined ? undefined : amount === asked.amount,
+    operation: operation === asked.operation,
+  };
 }

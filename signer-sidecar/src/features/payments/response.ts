@@ -11,10 +11,8 @@ import {
   transactionRejected,
   unconfirmed,
 } from '../../base/errors.ts';
-import type { StoredTransaction } from '../nonces/nonces.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { markMined } from '../transactions/rows.ts';
-import { requestOf, type Transfer } from '../transfers/request.ts';
+import { markMined, type StoredTransaction } from '../transactions/rows.ts';
+import type { PaymentContext } from './context.ts';
 import { feeFields, feesOf } from './fees.ts';
 import { type TransactionView, transactionById } from './history-rows.ts';
 import { storedOutcomes } from './outcome-rows.ts';
@@ -22,6 +20,7 @@ import { currentOutcome, outcomeOfReceipt, partyOf, type SentPayment, type Trans
 import { paymentFields } from './payment-fields.ts';
 import { movedFields, reviewFields } from './readable.ts';
 import { briefly, waitForOutcome } from './receipt.ts';
+import { requestOf, type Transfer } from './transfer.ts';
 
 /** Each request that waits for a receipt holds an in-flight slot. Requests beyond this limit return immediately. */
 const MAX_WAITING = 64;
@@ -54,7 +53,7 @@ export type TransferResponse = z.output<typeof transferResponse> & { unit?: Unit
 
 let waiting = 0;
 
-type Sent = Pick<StoredTransaction, 'id' | 'hash' | 'privateSend'> & { readonly fresh?: boolean };
+export type Sent = Pick<StoredTransaction, 'id' | 'hash' | 'privateSend'> & { readonly fresh?: boolean };
 
 interface Finished extends TransferOutcome {
   /** Absent for a private transfer that no party has reported. */
@@ -75,13 +74,13 @@ export interface ResponseOptions {
  * unconfirmed one
  */
 export async function awaitTransfer(
-  context: SignerContext,
+  context: PaymentContext,
   transfer: Transfer,
   sent: Sent,
   { wait, stopWaiting, approvalId }: ResponseOptions,
 ): Promise<TransferResponse> {
   const { id } = sent;
-  const view = sent.fresh ? undefined : (await briefly(transactionById(context.store, id)))?.transaction;
+  const view = sent.fresh ? undefined : await briefly(transactionById(context.store, id));
   const response: TransferResponse = { id, hash: sent.hash, state: 'sent', ...transferFields(transfer), approvalId };
   const payment = sentPayment(transfer, sent);
   const party = partyOf(context, payment.tessera);
@@ -108,27 +107,14 @@ export async function awaitTransfer(
   throw reverted(revertText(revert), { revert, transaction });
 }
 
-export function transferFields({
-  account,
-  recipient,
-  token,
-  amount,
-  reference,
-  operation,
-  privacy,
-}: Transfer): Pick<
+export type TransferFields = Pick<
   TransferResponse,
   'account' | 'receiver' | 'token' | 'amount' | 'reference' | keyof typeof paymentFields
-> {
-  return {
-    account: account.address,
-    receiver: recipient,
-    token,
-    amount: amount.toString(),
-    reference,
-    operation,
-    ...privacy,
-  };
+>;
+
+export function transferFields(transfer: Transfer): TransferFields {
+  const { account, recipient: receiver, token, amount, reference, operation, privacy } = transfer;
+  return { account: account.address, receiver, token, amount: String(amount), reference, operation, ...privacy };
 }
 
 function sentPayment(
@@ -150,7 +136,7 @@ function sentPayment(
 
 /** Returns the outcome of a repeated transfer without waiting for a block. Without a receipt, the record may know it. */
 async function finishedEarlier(
-  context: SignerContext,
+  context: PaymentContext,
   payment: SentPayment,
   view: TransactionView | undefined,
 ): Promise<Finished | undefined> {
@@ -174,7 +160,7 @@ async function finishedEarlier(
 
 /** Stores the receipt before the client learns of it, so that the transaction's state does not go back. */
 async function recordMined(
-  context: SignerContext,
+  context: PaymentContext,
   { id }: SentPayment,
   { hash, blockNumber, ok, gasUsed }: Receipt,
 ): Promise<Partial<TransferResponse>> {
@@ -187,7 +173,7 @@ async function recordMined(
 }
 
 async function awaitOutcome(
-  context: SignerContext,
+  context: PaymentContext,
   payment: SentPayment,
   seconds: number,
   stopWaiting: AbortSignal | undefined,

@@ -1,13 +1,19 @@
 import type { Caller } from '../../base/caller.ts';
 import { noSuchTransaction, notUnconfirmed } from '../../base/errors.ts';
-import { auditedChange } from '../audit/audited-change.ts';
+import type { Accounts } from '../accounts/accounts.ts';
+import { type AuditedStore, auditedChange } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { authenticate } from '../signing/authorization.ts';
+import type { Authorization } from '../signing/authorization.ts';
+import type { OutcomeContext } from './context.ts';
 import { transactionById } from './history-rows.ts';
 import { type FinalOutcome, storedOutcomes, storeOutcome } from './outcome-rows.ts';
 import { currentOutcome } from './outcomes.ts';
 import { paymentWithReference } from './references.ts';
+
+export interface SettlementContext extends OutcomeContext, AuditedStore {
+  readonly accounts: Accounts;
+  readonly authorization: Authorization;
+}
 
 const METHOD = 'POST /v1/transactions/{id}/settle';
 
@@ -18,15 +24,15 @@ const METHOD = 'POST /v1/transactions/{id}/settle';
  * @throws RpcError `not_unconfirmed` if the chain shows the outcome, or may still show it
  */
 export async function settlePayment(
-  context: SignerContext,
+  context: SettlementContext,
   idOrHash: string,
   caller: Caller,
   { paid, reason }: { paid: boolean; reason: string },
 ): Promise<FinalOutcome & { id: string; duplicate: string | undefined }> {
-  const view = (await transactionById(context.store, idOrHash))?.transaction;
+  const view = await transactionById(context.store, idOrHash);
   const account = context.accounts.known().find(({ address }) => address === view?.from);
   if (view === undefined || account === undefined) throw noSuchTransaction();
-  const rules = await authenticate(context, caller, account, { kind: 'message', method: METHOD });
+  const rules = await context.authorization.authenticate(caller, account, { kind: 'message', method: METHOD });
   const current = await currentOutcome(context, view);
   if (current === undefined) throw noSuchTransaction();
   if (current.outcome !== 'unconfirmed' && current.settlement === undefined) {

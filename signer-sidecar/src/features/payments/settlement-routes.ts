@@ -1,10 +1,9 @@
 import { z } from 'zod';
+import { throwDatabaseError } from '../../base/errors.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
-import { reasonBody, withDatabaseErrors } from '../../base/rest-shared.ts';
-import { userSchema } from '../approvals/views.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { ADMIN_SCOPE } from '../users/route-shared.ts';
-import { settlePayment } from './settle.ts';
+import { reasonBody, userSchema } from '../../base/rest-shared.ts';
+import { ADMIN_SCOPE } from '../../base/scopes.ts';
+import { type SettlementContext, settlePayment } from './settle.ts';
 
 export const settlementSchema = z
   .strictObject({ by: userSchema, at: z.iso.datetime(), reason: z.string() })
@@ -27,9 +26,9 @@ const settled = z.strictObject({
   ),
 });
 
-export function settlementRoutes(context: SignerContext): RestRoute[] {
+export function settlementRoutes(context: SettlementContext): RestRoute[] {
   return [
-    route<z.output<typeof settleBody>>({
+    route({
       method: 'POST',
       path: '/v1/transactions/{id}/settle',
       scope: ADMIN_SCOPE,
@@ -40,8 +39,8 @@ export function settlementRoutes(context: SignerContext): RestRoute[] {
       body: settleBody,
       responses: { 200: { description: 'The settled payment.', body: settled } },
       async handle({ params, caller, body }) {
-        const { duplicate, ...payment } = await withDatabaseErrors(() =>
-          settlePayment(context, params.id!, caller, body),
+        const { duplicate, ...payment } = await settlePayment(context, params.id!, caller, body).catch(
+          throwDatabaseError,
         );
         const message = `Payment ${duplicate} has the same reference, so the invoice may be paid twice. Check it, and ask the recipient for a refund.`;
         const warnings =

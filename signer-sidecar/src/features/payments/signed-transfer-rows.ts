@@ -1,7 +1,8 @@
 /** Transfers that eth_signTransaction signed. Their holder may send them at any time, or never. */
 import type { MinedTransaction } from '../../adapters/geth/receipts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { insertPayments, type NewTransaction, readPrivateSend } from '../transactions/rows.ts';
+import { readPrivateSend } from '../../base/private-args.ts';
+import { insertPayments, type NewTransaction } from '../transactions/rows.ts';
 
 export type SignedTransfer = Omit<NewTransaction, 'purpose' | 'requestHash' | 'raw'>;
 export type OpenTransfer = Pick<SignedTransfer, 'id' | 'hash' | 'privateSend'>;

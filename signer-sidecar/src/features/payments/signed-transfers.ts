@@ -1,13 +1,13 @@
 /** Follows the transfers of eth_signTransaction on the chain. The gateway never sends them. */
 import { getNonce, oneNode } from '../../adapters/geth/chain.ts';
 import { receiptsOf } from '../../adapters/geth/receipts.ts';
-import type { SignerContext } from '../sending/context.ts';
+import type { OutcomeContext } from './context.ts';
 import { hasOpenTransfers, markTransfersMined, markTransfersReplaced, openTransfers } from './signed-transfer-rows.ts';
 
 const AT_ONCE = 1_000;
 
 /** Marks the account's signed transfers whose nonce is used as mined or replaced. */
-export async function followSignedTransfers({ store, chain, state }: SignerContext, address: string): Promise<void> {
+export async function followSignedTransfers({ store, chain, state }: OutcomeContext, address: string): Promise<void> {
   if (!(await hasOpenTransfers(store, address))) return;
   // Use one node, because a lagging node would lack receipts for nonces that another reports as used.
   const node = oneNode(chain);

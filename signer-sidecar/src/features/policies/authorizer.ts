@@ -1,11 +1,10 @@
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
-import type { Queries } from '../../adapters/store/store.ts';
+import type { Transaction } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
-import { approvalRequired, databaseError, policyRefused, RpcError } from '../../base/errors.ts';
+import { type ApprovalRule, approvalRequired, databaseError, policyRefused, RpcError } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
-import type { LockedAccount } from '../nonces/locked.ts';
 import type { Permit, PolicyCaller } from './check.ts';
 import type { PolicyEngine } from './engine.ts';
 import type { PolicyHistory } from './history.ts';
@@ -16,6 +15,15 @@ import { tokenTransferOf } from './token-rules.ts';
 export interface Granted extends Permit {
   readonly policyVersion: string;
 }
+
+/** The result for a request that the policies allow only with approvals that it lacks. */
+export interface NeedsApproval {
+  readonly needsApproval: ApprovalRule;
+  readonly policyVersion?: string;
+}
+
+/** The daily totals of an account, within the database transaction that holds its lock. */
+type Totals = { readonly queries: Transaction; readonly spending: DaySpending };
 
 /** Applies the policies. Every refusal is an RpcError that names the policy, the rule and the policy version. */
 export class PolicyAuthorizer {
@@ -56,7 +64,7 @@ export class PolicyAuthorizer {
    * Returns the first permit whose budgets cover a transaction, without charging them or checking its approvals.
    * Policies are evaluated again, because the cost is now known and they may have changed.
    */
-  async choose(locked: LockedAccount, caller: PolicyCaller, account: Account, intent: Intent): Promise<Granted> {
+  async choose(locked: Totals, caller: PolicyCaller, account: Account, intent: Intent): Promise<Granted> {
     const { snapshot, verdict } = this.#check(caller, account, intent);
     await this.history.store(snapshot, locked.queries.apart);
     try {
@@ -68,33 +76,33 @@ export class PolicyAuthorizer {
   }
 
   /** Like `choose`, but requires the approvals and charges transaction `id` to the daily limits. */
-  async charge(locked: LockedAccount, id: string, caller: Caller, account: Account, intent: Intent): Promise<Granted> {
-    const granted = approved(await this.choose(locked, caller, account, intent));
-    locked.spending.charge(id, granted);
+  async charge(
+    locked: Totals,
+    id: string,
+    caller: Caller,
+    account: Account,
+    intent: Intent,
+  ): Promise<Granted | NeedsApproval> {
+    const granted = unlessUnapproved(await this.choose(locked, caller, account, intent));
+    if (!('needsApproval' in granted)) locked.spending.charge(id, granted);
     return granted;
   }
 }
 
-/** @throws RpcError approval_required */
-export function approved(granted: Granted): Granted {
-  if (granted.approval === undefined) return granted;
-  throw withVersion(approvalRequired(granted.approval), { hash: granted.policyVersion });
+export function unlessUnapproved(granted: Granted): Granted | NeedsApproval {
+  const { approval, policyVersion } = granted;
+  return approval === undefined ? granted : { needsApproval: approval, policyVersion };
+}
+
+/** Throws RpcError approval_required for a request that cannot wait. Only POST /v1/transfers can. */
+export function approved<T extends object>(result: T | NeedsApproval): T {
+  if (!('needsApproval' in result)) return result;
+  const error = approvalRequired(result.needsApproval);
+  error.data.policyVersion = result.policyVersion;
+  throw error;
 }
 
 function withVersion(error: RpcError, { hash }: Pick<PolicySnapshot, 'hash'>): RpcError {
   error.data.policyVersion = hash;
   return error;
-}
-
-export interface Authorizer {
-  /**
-   * @returns the rules that allowed the request, for the audit log
-   * @throws RpcError that names the refusing rule
-   */
-  authorize(caller: Caller, account: Account, intent: Intent): string[] | Promise<string[]>;
-  /**
-   * Returns a check of the caller's session or password for use in a database transaction. Unlike `authorize`, which
-   * uses a cache, the check sees a revocation that another gateway has just committed.
-   */
-  recheckOf?(caller: Caller): Promise<(queries: Queries) => Promise<void>>;
 }

@@ -49,17 +49,3 @@ export function paymentOf(intent: Intent, disclosure: Disclosure): Payment | und
     token: transfer.token,
   };
 }
-
-/** Compares a request with a recorded payment. A private payment's recipient and amount may be unrecorded. */
-export function matchingTerms(
-  intent: Intent,
-  { recipient, token, amount, operation }: Payment,
-): Record<string, boolean | undefined> {
-  const asked = paymentOf(intent, FULL_DISCLOSURE) ?? {};
-  return {
-    recipient: recipient === undefined ? undefined : recipient === asked.recipient,
-    token: token === asked.token,
-    amount: amount === undefined ? undefined : amount === asked.amount,
-    operation: operation === asked.operation,
-  };
-}

@@ -1,7 +1,7 @@
 import { type ChainClient, getHead } from '../../adapters/geth/chain.ts';
 import { receiptsOf } from '../../adapters/geth/receipts.ts';
 import type { Store } from '../../adapters/store/store.ts';
-import { minedBeyond, reopen } from '../transactions/rows.ts';
+import { minedBeyond, reopen } from './rows.ts';
 
 const AT_ONCE = 1_000;
 

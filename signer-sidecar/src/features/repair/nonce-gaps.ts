@@ -9,14 +9,8 @@ import { auditEntry, ownOrigin, transactionPurpose } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
 import type { ChainFacts } from '../gas/chain-facts.ts';
 import { suggestedTip } from '../gas/prepare.ts';
-import {
-  endTransaction,
-  insertTransactions,
-  lockNonce,
-  missingNonces,
-  nonceAfterUsed,
-  setNextNonce,
-} from '../transactions/rows.ts';
+import { lockNonce, missingNonces, nonceAfterUsed, setNextNonce } from '../nonces/rows.ts';
+import { endTransaction, insertTransactions } from '../transactions/rows.ts';
 
 export interface FillerTools {
   store: Store;

@@ -11,17 +11,10 @@ import { Repeater } from '../../base/repeater.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
 import { settleLostNonce } from '../replacements/lost-nonce.ts';
 import { rowById, uncomparedBelow } from '../replacements/rows.ts';
-import {
-  endTransaction,
-  failedBelow,
-  markFollowed,
-  markMined,
-  markSent,
-  type OpenTransaction,
-  openTransactions,
-} from '../transactions/rows.ts';
+import { endTransaction, markMined, type OpenTransaction, openTransactions } from '../transactions/rows.ts';
 import { reopenLost } from './chain-rollback.ts';
 import { type FillerTools, fillGaps, releaseNonce } from './nonce-gaps.ts';
+import { failedBelow, markFollowed, markSent } from './rows.ts';
 
 const PASS_SIZE = 1_000;
 const SEND_AT_ONCE = 64;

@@ -1,29 +1,43 @@
 /** Reprices or cancels an unmined transaction. It keeps its row, and the block that uses its nonce decides (docs/adr/0064). */
 import { Transaction } from 'ethers';
-import { getNonce } from '../../adapters/geth/chain.ts';
-import { sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
+import { type ChainClient, getNonce } from '../../adapters/geth/chain.ts';
+import { type PrivateSender, sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import type { Caller } from '../../base/caller.ts';
-import { notReplaceable, olderGateway, transactionRejected } from '../../base/errors.ts';
+import { notReplaceable, transactionRejected } from '../../base/errors.ts';
 import type { TransactionBody, TransactionIntent } from '../../base/intent.ts';
+import { readPrivateSend } from '../../base/private-args.ts';
+import type { Accounts } from '../accounts/accounts.ts';
 import { type SignedTransaction, signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
 import { closeApproval } from '../approvals/rows.ts';
-import { lockedChange } from '../audit/audited-change.ts';
+import type { AuditedStore } from '../audit/audited-change.ts';
 import { auditEntry, OWN_ISSUER, transactionPurpose } from '../audit/entry.ts';
-import { hasOlderGateway } from '../freezes/rows.ts';
-import type { ChainFacts } from '../gas/chain-facts.ts';
-import { costOf, underpriced } from '../gas/prepare.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { auditingRefusals, authenticate } from '../signing/authorization.ts';
-import { signStandalone } from '../signing/signatures.ts';
-import { openTransactions, readPrivateSend } from '../transactions/rows.ts';
-import { PLAIN_GAS } from './replacement-rule.ts';
+import type { Freezes } from '../freezes/freezes.ts';
+import type { ChainFacts, ChainFactsCache } from '../gas/chain-facts.ts';
+import { costOf, PLAIN_GAS, underpriced } from '../gas/prepare.ts';
+import { lockedChange } from '../nonces/locked.ts';
+import { approved, type PolicyAuthorizer } from '../policies/authorizer.ts';
+import type { Authorization } from '../signing/authorization.ts';
+import type { Signatures } from '../signing/signatures.ts';
+import { openTransactions } from '../transactions/rows.ts';
+import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { type ReplaceableRow, reserveAtLeast, storeCancellation, storeRepriced } from './rows.ts';
 
 const METHOD = 'POST /v1/transactions/{id}/replace';
-/** An older gateway would free the reference if an earlier version of the transaction is mined. */
-const MIGRATION = 30;
 /** Number of an account's unmined transactions that are searched for `next`. */
 const SEARCHED = 1_000;
+
+export interface ReplacementContext extends AuditedStore {
+  readonly chainConfig: { chainId: number };
+  readonly chain: ChainClient;
+  readonly privates: PrivateSender | undefined;
+  readonly facts: ChainFactsCache;
+  readonly accounts: Accounts;
+  readonly policies: PolicyAuthorizer | undefined;
+  readonly freezes: Freezes;
+  readonly authorization: Authorization;
+  readonly signatures: Signatures;
+  readonly assertUsable: () => void;
+}
 
 export interface Replacement {
   readonly cancel: boolean;
@@ -42,17 +56,17 @@ export interface Replaced {
 
 /** @throws RpcError. The transaction is then unchanged, unless the database failed after the replacement was sent. */
 export async function replaceTransaction(
-  context: SignerContext,
+  context: ReplacementContext,
   row: ReplaceableRow,
   caller: Caller,
   request: Replacement,
 ): Promise<Replaced> {
-  const { store, chain, policies, hsm } = context;
+  const { store, chain, policies } = context;
   const { id, address, nonce } = row;
   const account = context.accounts.get(address);
   context.assertUsable();
-  const rules = await authenticate(context, caller, account, { kind: 'message', method: METHOD });
-  if (await hasOlderGateway(store, MIGRATION)) throw olderGateway('replace');
+  const rules = await context.authorization.authenticate(caller, account, { kind: 'message', method: METHOD });
+  await requireUpgraded(store, 'replace');
   const isOpen = row.status === 'signed' || row.status === 'sent';
   if (!isOpen || (await getNonce(chain, address)) > nonce)
     throw notReplaceable('it is no longer pending', `Read its outcome with GET /v1/transactions/${id}.`);
@@ -69,7 +83,7 @@ export async function replaceTransaction(
     : repricedBody(pending, row, chainId, gasPrice);
   const intent = replacementIntent(row, body, pending, cancel);
 
-  const signed = await auditingRefusals(context, caller, account, intent, async () => {
+  const signed = await context.authorization.auditingRefusals(caller, account, intent, async () => {
     // 2. Policy and funds. No policy stops an administrator from freeing the nonce as the signer's own filler would.
     const isFiller = cancel && request.isAdministrator && request.gasPrice === undefined;
     const granted = await lockedChange(context, account, async (locked) => {
@@ -77,7 +91,7 @@ export async function replaceTransaction(
       await locked.funds.check(chain, { native: intent.replaces!.addedCost });
       const permit = isFiller
         ? undefined
-        : await policies?.charge(locked, id, asSender(context, row, caller), account, intent);
+        : policies && approved(await policies.charge(locked, id, asSender(context, row, caller), account, intent));
       await locked.save(new Map([[id, nonce]]));
       await reserveAtLeast(locked.queries, row, costOf(body));
       return permit;
@@ -89,7 +103,7 @@ export async function replaceTransaction(
     const unsigned = unsignedTransaction(body, nonce);
     const origin = { who: caller.identity, method: METHOD, verdict };
     const entry = auditEntry(origin, account, unsigned.digest, transactionPurpose(body, nonce));
-    return signStandalone(context, account, entry, 'transaction', () => signUnsigned(hsm, account, unsigned));
+    return context.signatures.standalone(account, entry, 'transaction', (hsm) => signUnsigned(hsm, account, unsigned));
   });
 
   // 4. Send and store.
@@ -154,7 +168,11 @@ function replacementIntent(
 }
 
 /** An administrator acts under the sender's limits. The sender's JWT is gone, so its roles are those of the policy that it met. */
-function asSender({ policies }: SignerContext, { issuer, subject, policy }: ReplaceableRow, caller: Caller): Caller {
+function asSender(
+  { policies }: ReplacementContext,
+  { issuer, subject, policy }: ReplaceableRow,
+  caller: Caller,
+): Caller {
   const { identity } = caller;
   const met = policies?.engine.snapshot()?.policies.find(({ name }) => name === policy);
   if (met === undefined || (identity.issuer === issuer && identity.subject === subject)) return caller;
@@ -162,14 +180,18 @@ function asSender({ policies }: SignerContext, { issuer, subject, policy }: Repl
 }
 
 /** Stored after it is sent, so that a refusal changes nothing. After a crash in between, the repair loop finds it by its nonce. */
-async function sendRepriced(context: SignerContext, row: ReplaceableRow, signed: SignedTransaction): Promise<void> {
+async function sendRepriced(
+  context: ReplacementContext,
+  row: ReplaceableRow,
+  signed: SignedTransaction,
+): Promise<void> {
   await send(context, signed, row.privateArgs);
   await storeRepriced(context.store, row.id, signed);
 }
 
 /** Stored before it is sent, so that a repeated request never makes the cancelled payment. */
 async function sendCancellation(
-  context: SignerContext,
+  context: ReplacementContext,
   row: ReplaceableRow,
   signed: SignedTransaction,
   { identity }: Caller,
@@ -186,7 +208,7 @@ async function sendCancellation(
 }
 
 async function send(
-  { chain, privates }: SignerContext,
+  { chain, privates }: ReplacementContext,
   { raw }: SignedTransaction,
   privateArgs: string | null,
 ): Promise<void> {

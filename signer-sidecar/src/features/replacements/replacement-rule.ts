@@ -1,5 +1,6 @@
 /** The rule for a transaction whose nonce another one took, whoever signed that (docs/adr/0064). */
 import { tokenCall, tokenCallData } from '../../adapters/geth/erc20.ts';
+import { PLAIN_GAS } from '../gas/prepare.ts';
 
 /** Addresses and data are in lower case. The data of a private call is its payload's digest. */
 export interface Call {
@@ -13,9 +14,6 @@ export interface MinedCall extends Call {
   readonly reverted: boolean;
   readonly gasUsed: number;
 }
-
-/** The gas of a transaction that has no data and runs no code. */
-export const PLAIN_GAS = 21_000;
 
 /** @returns `different` only if `mined` cannot have paid the payee of `original`, in any asset or amount */
 export function compareCalls(original: Call, mined: MinedCall): 'same' | 'different' | 'uncertain' {

@@ -1,12 +1,11 @@
 import { z } from 'zod';
-import { noSuchTransaction } from '../../base/errors.ts';
-import { type RestRoute, route } from '../../base/rest-route.ts';
-import { isAdministrator, withDatabaseErrors } from '../../base/rest-shared.ts';
-import { isSameUser } from '../approvals/state.ts';
+import { noSuchTransaction, throwDatabaseError } from '../../base/errors.ts';
+import { isSameUser } from '../../base/identity.ts';
+import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
+import { isAdministrator } from '../../base/rest-shared.ts';
+import { namedAccount } from '../accounts/accounts.ts';
 import { transactionById } from '../payments/history-rows.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { namedAccount } from '../transfers/request.ts';
-import { replaceTransaction } from './replace.ts';
+import { type ReplacementContext, replaceTransaction } from './replace.ts';
 import { type ReplaceableRow, rowAtNonce, rowById } from './rows.ts';
 
 const replaceBody = z
@@ -35,9 +34,9 @@ const replacement = z
   })
   .meta({ id: 'Replacement' });
 
-export function replacementRoutes(context: SignerContext): RestRoute[] {
+export function replacementRoutes(context: ReplacementContext): RestRoute[] {
   return [
-    route<z.output<typeof replaceBody>>({
+    route({
       method: 'POST',
       path: '/v1/transactions/{id}/replace',
       scope: 'rpc://eth_sendTransaction',
@@ -52,28 +51,32 @@ export function replacementRoutes(context: SignerContext): RestRoute[] {
           body: replacement,
         },
       },
-      handle: ({ params, caller, body }) =>
-        withDatabaseErrors(async () => {
-          const row = await findRow(context, params.id!);
-          if (row === undefined || !(isAdministrator(caller) || isSameUser(row, caller.identity)))
-            throw noSuchTransaction(
-              'Only its sender or an administrator can replace a transaction that the gateway sent. Check the id and your token.',
-            );
-          const sent = await replaceTransaction(context, row, caller, {
-            cancel: body.cancel === true,
-            gasPrice: body.gasPrice === undefined ? undefined : BigInt(body.gasPrice),
-            isAdministrator: isAdministrator(caller),
-          });
-          const { id, address: account, nonce } = row;
-          return { status: 202, body: { id, account, nonce, ...sent, gasPrice: String(sent.gasPrice) } };
-        }),
+      handle: (request) => replace(context, request).catch(throwDatabaseError),
     }),
   ];
 }
 
-async function findRow({ store, accounts }: SignerContext, name: string): Promise<ReplaceableRow | undefined> {
+async function replace(
+  context: ReplacementContext,
+  { params, caller, body }: RestRequest<z.output<typeof replaceBody>>,
+): Promise<RestResponse> {
+  const row = await findRow(context, params.id!);
+  if (row === undefined || !(isAdministrator(caller) || isSameUser(row, caller.identity)))
+    throw noSuchTransaction(
+      'Only its sender or an administrator can replace a transaction that the gateway sent. Check the id and your token.',
+    );
+  const sent = await replaceTransaction(context, row, caller, {
+    cancel: body.cancel === true,
+    gasPrice: body.gasPrice === undefined ? undefined : BigInt(body.gasPrice),
+    isAdministrator: isAdministrator(caller),
+  });
+  const { id, address: account, nonce } = row;
+  return { status: 202, body: { id, account, nonce, ...sent, gasPrice: String(sent.gasPrice) } };
+}
+
+async function findRow({ store, accounts }: ReplacementContext, name: string): Promise<ReplaceableRow | undefined> {
   const [, account, nonce] = /^(.+):([0-9]{1,15})$/.exec(name) ?? [];
   if (account !== undefined) return rowAtNonce(store, namedAccount(accounts.known(), account).address, Number(nonce));
   const found = await transactionById(store, name);
-  return found && rowById(store, found.transaction.id);
+  return found && rowById(store, found.id);
 }

@@ -5,7 +5,7 @@ import { type RestRoute, route } from '../../base/rest-route.ts';
 import { signatureHex } from '../accounts/sign.ts';
 import type { CheckpointKey } from '../audit/checkpoints.ts';
 import { auditEntry } from '../audit/entry.ts';
-import type { SignerContext } from '../sending/context.ts';
+import type { AuditLog } from '../audit/log.ts';
 
 /** This scope permits nothing else. */
 const SIGN_SCOPE = 'reports:sign';
@@ -30,12 +30,12 @@ const signedResponse = z
 
 /** `key` is the service token's. A separate signing domain keeps statements from passing as anything else. */
 export function reportRoutes(
-  context: Pick<SignerContext, 'audit' | 'node' | 'chainConfig'>,
+  context: { audit: AuditLog; node: string; chainConfig: { chainId: number } },
   organization: string,
   key: CheckpointKey,
 ): RestRoute[] {
   return [
-    route<z.output<typeof signBody>>({
+    route({
       method: 'POST',
       path: '/v1/reports/sign',
       scope: SIGN_SCOPE,

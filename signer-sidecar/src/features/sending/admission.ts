@@ -1,67 +1,69 @@
 import { transferredAmount } from '../../adapters/geth/erc20.ts';
-import type { Caller } from '../../base/caller.ts';
-import type { TransactionBody, TransactionIntent } from '../../base/intent.ts';
-import type { Account } from '../accounts/accounts.ts';
+import { RpcError } from '../../base/errors.ts';
+import type { TransactionBody } from '../../base/intent.ts';
+import { checkReference, lostApproval } from '../approvals/admission.ts';
 import { costOf } from '../gas/prepare.ts';
-import { chargeFirst, type Prepared } from '../gas/simulate.ts';
+import type { Reserved } from '../nonces/allocation.ts';
 import type { Outflow } from '../nonces/funds.ts';
-import type { Admission, LockedAccount } from '../nonces/locked.ts';
-import { recordedPayment, recordedUnit } from '../signing/authorization.ts';
+import type { NeedsApproval } from '../policies/authorizer.ts';
 import type { TransactionRecord } from '../transactions/rows.ts';
-import type { SignerContext } from './context.ts';
+import type { SendContext } from './context.ts';
+import type { Prepared, SigningRequest } from './preparation.ts';
 
-export interface AdmissionOptions {
-  /** Refuses a transaction that exceeds the balance net of pending transactions, which is otherwise left to the node. */
-  checkFunds?: boolean;
-  /** Called under the account's lock. May refuse the request. */
-  whileLocked?: ((locked: LockedAccount) => Promise<void>) | undefined;
-}
-
-export interface Admitted extends TransactionRecord {
-  body: TransactionBody;
+interface Admitted extends TransactionRecord {
+  /** Has gas headroom where needed, unless a limit allows only the estimate. */
+  readonly body: TransactionBody;
+  /** The rules that allowed the request, for the audit entry. */
+  readonly rules: readonly string[];
 }
 
 /**
- * @returns `admit`, and what it last admitted. The body has gas headroom where needed, unless a limit allows
- * only the estimate.
+ * Runs the checks that need the account's lock, and charges the funds and daily limits. Only a transfer's funds are
+ * checked net of pending transactions. Those of other requests are left to the node.
+ * @throws RpcError
  */
-export function admission(
-  context: SignerContext,
-  caller: Caller,
-  account: Account,
-  intent: TransactionIntent,
+export async function admit(
+  context: SendContext,
+  { caller, account, intent, transfer }: SigningRequest,
   { body: estimated, withHeadroomAt, forEmptyPayee }: Prepared,
-  { checkFunds = false, whileLocked }: AdmissionOptions,
-): { admit: Admission; admitted(): Admitted } {
-  let admitted: Admitted = { body: estimated };
-  const charge = async (locked: LockedAccount, id: string, body: TransactionBody): Promise<readonly string[]> => {
+  { locked, id, nonce }: Reserved,
+): Promise<Admitted | NeedsApproval> {
+  await context.freezes.check(account, locked.queries);
+  const lost = intent.approval && (await lostApproval(locked.queries, intent.approval));
+  if (lost) return lost;
+  await checkReference(locked, intent, nonce);
+  return chargeFirst([withHeadroomAt(nonce), forEmptyPayee, estimated], async (body) => {
     const outflow = outflowOf(body);
-    const priced = { ...intent, cost: outflow.native };
-    if (checkFunds) await locked.funds.check(context.chain, outflow, context.units);
-    const granted = await context.policies?.charge(locked, id, caller, account, priced);
-    const payment = recordedPayment(context, caller, account, intent);
-    const record = {
-      policyVersion: granted?.policyVersion,
-      policy: granted?.policy,
-      payment,
-      unit: recordedUnit(context, payment),
-    };
+    if (transfer) await locked.funds.check(context.chain, outflow, context.units);
+    const granted = await context.policies?.charge(locked, id, caller, account, { ...intent, cost: outflow.native });
+    if (granted && 'needsApproval' in granted) return granted;
+    const { policy, policyVersion } = granted ?? {};
+    const record = { policy, policyVersion, ...context.authorization.recorded(caller, account, intent) };
     locked.funds.take(id, outflow);
     locked.record(id, record);
-    admitted = { ...record, body };
-    return granted === undefined ? [] : [granted.rule];
-  };
-  const admit: Admission = async (locked, id, nonce) => {
-    await context.freezes.check(account, locked.queries);
-    await whileLocked?.(locked);
-    await locked.checkReference(intent, nonce);
-    return chargeFirst([withHeadroomAt(nonce), forEmptyPayee, estimated], (body) => charge(locked, id, body));
-  };
-  return { admit, admitted: () => admitted };
+    return { ...record, body, rules: granted ? [granted.rule] : [] };
+  });
 }
 
 export function outflowOf(body: TransactionBody): Outflow {
   const native = costOf(body);
   const amount = body.to === undefined ? undefined : transferredAmount(body.data);
   return { native, ...(amount === undefined ? {} : { token: { address: body.to!, amount } }) };
+}
+
+/**
+ * Charges the first body that the funds and limits allow, so that extra gas never causes a refusal or a need for approval.
+ * @param bodies in descending order of gas, ending with the estimate
+ */
+export async function chargeFirst<T extends object>(
+  bodies: readonly (TransactionBody | undefined)[],
+  charge: (body: TransactionBody) => Promise<T>,
+): Promise<T> {
+  const [body, ...smaller] = bodies.filter((each) => each !== undefined);
+  const cheaper = smaller.filter((each) => costOf(each) < costOf(body!));
+  if (cheaper.length === 0) return charge(body!);
+  const result = await charge(body!).catch((error: unknown) => {
+    if (!(error instanceof RpcError)) throw error;
+  });
+  return result === undefined || 'needsApproval' in result ? chargeFirst(cheaper, charge) : result;
 }

@@ -3,10 +3,10 @@ import { refusalError } from '../../adapters/geth/outcome.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { throwDatabaseError, transactionRejected } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
-import type { StoredTransaction } from '../nonces/nonces.ts';
 import { releaseNonce } from '../repair/nonce-gaps.ts';
 import { markReplaced } from '../replacements/rows.ts';
-import type { SignerContext } from './context.ts';
+import type { StoredTransaction } from '../transactions/rows.ts';
+import type { SendContext } from './context.ts';
 import { awaitNonceOutcome } from './nonce-outcome.ts';
 
 const MAX_TRIES = 3;
@@ -16,7 +16,7 @@ const MAX_TRIES = 3;
  * @throws RpcError if the node refused the transaction permanently
  */
 export async function deliver(
-  context: SignerContext,
+  context: SendContext,
   account: Account,
   stored: StoredTransaction,
   attempt: number,
@@ -49,7 +49,7 @@ export async function deliver(
  * @throws RpcError if the database is unavailable, because the row would keep the idempotency key
  */
 async function isReplaced(
-  { store, log, chain, allocator, onForeign }: SignerContext,
+  { store, log, chain, allocator }: SendContext,
   { address }: Account,
   { id, nonce, hash }: StoredTransaction,
   reason: string,
@@ -65,8 +65,7 @@ async function isReplaced(
     return false;
   }
   log.error(fields, 'another sender used this nonce of the account');
-  onForeign(address, 1);
-  allocator.forgetFloor(address);
+  allocator.lostNonce(address);
   return store.transaction((queries) => endReplaced(queries, id, reason)).catch(throwDatabaseError);
 }
 
@@ -82,7 +81,7 @@ async function endReplaced(queries: Queries, id: string, reason: string): Promis
  * accepted that copy, and a repeated request would then be mined twice, so the repair loop determines its outcome.
  */
 async function isGivenUp(
-  { store, log, chain }: SignerContext,
+  { store, log, chain }: SendContext,
   account: Account,
   stored: StoredTransaction,
   reason: string,

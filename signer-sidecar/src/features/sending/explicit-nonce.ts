@@ -9,10 +9,11 @@ import { getNonce } from '../../adapters/geth/chain.ts';
 import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { RpcError, transactionRejected } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
+import { readPrivateSend } from '../../base/private-args.ts';
+import { readNextNonce } from '../nonces/rows.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
 import { payloadOf } from '../transactions/request.ts';
-import { readPrivateSend } from '../transactions/rows.ts';
-import type { SignerContext } from './context.ts';
+import type { SendContext } from './context.ts';
 
 /** Clients such as `forge script` send consecutive nonces concurrently, and geth queues those that arrive early. */
 const MAX_GAP = 64;
@@ -29,7 +30,7 @@ interface PendingRow {
 
 /** @param send signs and sends the request. It is called again once the earlier nonces are used. */
 export async function withExplicitNonce<Sent>(
-  context: SignerContext,
+  context: SendContext,
   request: TransactionRequest,
   identity: Identity,
   send: () => Promise<Sent>,
@@ -56,15 +57,12 @@ function isRejected(error: unknown, message: string): boolean {
 }
 
 /** Waits for as long as the account's next nonce keeps rising. */
-async function gapCloses({ store }: SignerContext, address: string, nonce: number): Promise<boolean> {
+async function gapCloses({ store }: SendContext, address: string, nonce: number): Promise<boolean> {
   let last = -1;
   for (let deadline = Number.POSITIVE_INFINITY; performance.now() < deadline; await sleep(GAP_POLL_MS)) {
-    const [row] = await store
-      .query<{ next: string | number }>('SELECT next FROM nonces WHERE address = $1', [address])
-      .catch(() => []);
-    const next = Number(row?.next);
+    const next = await readNextNonce(store, address).catch(() => undefined);
+    if (next === undefined || nonce - next > MAX_GAP) return false;
     if (next >= nonce) return true;
-    if (row === undefined || nonce - next > MAX_GAP) return false;
     if (next > last) [last, deadline] = [next, performance.now() + GAP_TIMEOUT_MS];
   }
   return false;
@@ -72,7 +70,7 @@ async function gapCloses({ store }: SignerContext, address: string, nonce: numbe
 
 /** @returns the error that geth's pool would give, or undefined if no transaction with this nonce is pending */
 async function poolError(
-  context: SignerContext,
+  context: SendContext,
   request: TransactionRequest,
   nonce: number,
   identity: Identity,
@@ -103,7 +101,7 @@ async function poolError(
 
 /** Whether every field that the request gives has the pending transaction's value. The signer chose the others. */
 async function isSame(
-  { privates }: SignerContext,
+  { privates }: SendContext,
   request: TransactionRequest,
   { issuer, subject }: Identity,
   row: PendingRow,

@@ -13,7 +13,8 @@ import { privacyUnavailable, upstreamUnavailable } from '../../base/errors.ts';
 import { Scopes } from '../../base/scopes.ts';
 import type { Signer, SignerParts } from '../../server/signer/signer.ts';
 import { signTransaction } from '../accounts/sign.ts';
-import { endTransaction, markFollowed } from '../transactions/rows.ts';
+import { markFollowed } from '../repair/rows.ts';
+import { endTransaction } from '../transactions/rows.ts';
 
 const log = pino({ level: 'silent' });
 const receiver = `0x${'33'.repeat(20)}`;

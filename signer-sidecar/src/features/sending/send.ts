@@ -1,49 +1,49 @@
 import type { Caller } from '../../base/caller.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
-import type { Account } from '../accounts/accounts.ts';
-import { signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
+import { unsignedTransaction } from '../accounts/sign.ts';
 import { auditEntry, transactionPurpose, withRules } from '../audit/entry.ts';
-import { prepareInTurn } from '../gas/simulate.ts';
 import { Allocation } from '../nonces/allocation.ts';
-import type { StoredTransaction } from '../nonces/nonces.ts';
-import { auditingRefusals, authenticate, authorize, recordedPayment } from '../signing/authorization.ts';
-import type { TransactionRequest } from '../transactions/fields.ts';
+import { requestOf, type Transfer, transferIntent } from '../payments/transfer.ts';
+import { approved, type NeedsApproval } from '../policies/authorizer.ts';
 import { accountOfKey, refuseRetired, repeated, sentEarlier } from '../transactions/idempotency.ts';
-import { hashOf, intentOf, requested } from '../transactions/request.ts';
-import { type AdmissionOptions, admission } from './admission.ts';
-import type { SignerContext } from './context.ts';
+import { hashOf, intentOf } from '../transactions/request.ts';
+import type { StoredTransaction } from '../transactions/rows.ts';
+import { withTransferFlag } from '../upgrades/older-rows.ts';
+import { admit } from './admission.ts';
+import type { SendContext } from './context.ts';
 import { deliver } from './deliver.ts';
 import { withExplicitNonce } from './explicit-nonce.ts';
+import { prepareInTurn, requested, type SigningRequest } from './preparation.ts';
 
 /**
  * @returns the transaction once it is signed and stored, whether or not a node has it yet
  * @throws RpcError. No nonce was used, unless the reason is `outcome_unknown`.
  */
 export async function sendTransaction(
-  context: SignerContext,
+  context: SendContext,
   params: unknown,
   caller: Caller,
 ): Promise<StoredTransaction> {
   const { request, account } = requested(context, params, await accountOfKey(context, caller));
-  return withExplicitNonce(context, request, caller.identity, () => sendRequest(context, request, account, caller));
+  const intent = intentOf('eth_sendTransaction', request);
+  return withExplicitNonce(context, request, caller.identity, () =>
+    context.authorization.auditingRefusals(caller, account, intent, async () =>
+      approved(await send(context, { request, account, caller, intent })),
+    ),
+  );
 }
 
-export interface SendOptions extends AdmissionOptions {
-  /** Called for a new request after authorization. May refuse it. */
-  before?: () => Promise<void>;
-  /** For a request that says more than its transaction does. */
-  intent?: TransactionIntent;
-}
-
-export function sendRequest(
-  context: SignerContext,
-  request: TransactionRequest,
-  account: Account,
+/** Like `sendTransaction`, with a transfer's checks of funds, execution and reference. */
+export function sendTransfer(
+  context: SendContext,
+  transfer: Transfer,
   caller: Caller,
-  { intent = intentOf('eth_sendTransaction', request), ...options }: SendOptions = {},
-): Promise<StoredTransaction> {
-  return auditingRefusals(context, caller, account, intent, () =>
-    send(context, request, account, caller, intent, options),
+  approval?: TransactionIntent['approval'],
+): Promise<StoredTransaction | NeedsApproval> {
+  const { account } = transfer;
+  const intent = { ...transferIntent(transfer), approval };
+  return context.authorization.auditingRefusals(caller, account, intent, () =>
+    send(context, { request: requestOf(transfer), account, caller, intent, transfer }),
   );
 }
 
@@ -51,43 +51,30 @@ export function sendRequest(
  * The whole path of a parsed request: policy, nonce, audit, sign, store, send. Steps 2 to 5 hold the account's lock, in one database
  * transaction that concurrent requests share.
  */
-async function send(
-  context: SignerContext,
-  request: TransactionRequest,
-  account: Account,
-  caller: Caller,
-  intent: TransactionIntent,
-  options: SendOptions,
-): Promise<StoredTransaction> {
-  const { allocator, hsm } = context;
+async function send(context: SendContext, signing: SigningRequest): Promise<StoredTransaction | NeedsApproval> {
+  const { allocator, authorization } = context;
+  const { request, account, caller, intent } = signing;
   const requestHash = hashOf(request, intent.reference);
 
   // A repeated request signs nothing, so policies and a freeze do not apply. A refusal would tell its sender that a paid transfer had failed.
   const earlier = await sentEarlier(context, caller, requestHash);
   if (earlier !== undefined) {
-    await authenticate(context, caller, account, intent);
+    await authorization.authenticate(caller, account, intent);
     return repeated(context, request, earlier);
   }
   if (account.retired) await refuseRetired(context, caller, account, requestHash);
 
   // 1. Policy. Daily limits, funds and references need the account's lock, so `admit` checks them in step 2.
-  const origin = await authorize(context, caller, account, intent);
-  const reauthorize = () => authorize(context, caller, account, intent);
-  const prepared = await prepareInTurn(context, request, caller, {
-    check: options.before,
-    checkFunds: options.checkFunds,
-    reauthorize,
-  });
-  const recorded = prepared.privateSend && recordedPayment(context, caller, account, intent);
-  const privateSend = prepared.privateSend && {
-    ...prepared.privateSend,
-    // An older gateway would list a mint with this flag as not_moved.
-    ...(recorded && recorded.operation !== 'mint' && { transfer: true as const }),
-  };
-  const { admit, admitted } = admission(context, caller, account, intent, prepared, options);
+  const origin = await authorization.authorize(caller, account, intent);
+  if ('needsApproval' in origin) return origin;
+  const prepared = await prepareInTurn(context, signing);
+  if ('needsApproval' in prepared) return prepared;
+  const privateSend =
+    prepared.privateSend &&
+    withTransferFlag(prepared.privateSend, authorization.recorded(caller, account, intent).payment);
   const { identity, idempotencyKey, turn } = caller;
   const { issuer, subject } = identity;
-  const terms = { issuer, subject, requestHash, idempotencyKey, nonce: request.nonce, privateSend, admit };
+  const terms = { issuer, subject, requestHash, idempotencyKey, nonce: request.nonce, privateSend };
 
   // Calls of one JSON-RPC batch get their nonces in the order of the batch.
   if (turn !== undefined) await turn.reached;
@@ -96,9 +83,12 @@ async function send(
     using allocation = new Allocation(allocator, account.address, terms);
     turn?.pass();
     const reserved = await allocation.nonce();
-    if ('earlier' in reserved) return repeated(context, request, reserved.earlier);
-    const { nonce, rules } = reserved;
-    const { body, policyVersion, payment } = admitted();
+    if ('needsApproval' in reserved) return reserved;
+    if ('hash' in reserved) return repeated(context, request, reserved);
+    const admitted = await allocation.check(admit(context, signing, prepared, reserved));
+    if ('needsApproval' in admitted) return admitted;
+    const { nonce } = reserved;
+    const { body, rules, policyVersion, payment } = admitted;
     const unsigned = unsignedTransaction(body, nonce);
 
     // 3. Audit. The entry is committed before the HSM is called (ADR 0025).
@@ -106,7 +96,7 @@ async function send(
     await allocation.audit(auditEntry(withRules(origin, rules, policyVersion), account, unsigned.digest, purpose));
 
     // 4. Sign.
-    await allocation.sign(() => context.timed('transaction', () => signUnsigned(hsm, account, unsigned)));
+    await allocation.sign(() => context.signatures.allocated(account, unsigned));
 
     // 5. Store. Only this commit uses up the nonce.
     const stored = await allocation.store();

@@ -1,25 +1,25 @@
 import { randomUUID } from 'node:crypto';
+import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { Caller } from '../../base/caller.ts';
 import { invalidParams, throwDatabaseError } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
-import { lockedChange } from '../audit/audited-change.ts';
 import { auditEntry, transactionPurpose, withRules } from '../audit/entry.ts';
 import { costOf } from '../gas/prepare.ts';
-import { chargeFirst, prepareInTurn } from '../gas/simulate.ts';
+import { lockedChange } from '../nonces/locked.ts';
 import { insertSignedTransfer } from '../payments/signed-transfer-rows.ts';
-import { approved, type Granted } from '../policies/authorizer.ts';
-import { auditingRefusals, authorize, recordedPayment, recordedUnit } from '../signing/authorization.ts';
-import { signStandalone } from '../signing/signatures.ts';
-import { intentOf, requested } from '../transactions/request.ts';
-import type { SignerContext } from './context.ts';
+import { approved, type Granted, unlessUnapproved } from '../policies/authorizer.ts';
+import { intentOf } from '../transactions/request.ts';
+import { chargeFirst } from './admission.ts';
+import type { SendContext } from './context.ts';
+import { prepareInTurn, requested } from './preparation.ts';
 
 /**
  * eth_signTransaction. Allocates no nonce, and returns the raw transaction as hex with 0x. A private transaction has
  * its payload stored in Tessera, and must be sent with eth_sendRawPrivateTransaction.
  */
-export async function signTransactionOnly(context: SignerContext, params: unknown, caller: Caller): Promise<string> {
+export async function signTransactionOnly(context: SendContext, params: unknown, caller: Caller): Promise<string> {
   const { request, account } = requested(context, params);
   const { nonce } = request;
   if (nonce === undefined) {
@@ -29,15 +29,10 @@ export async function signTransactionOnly(context: SignerContext, params: unknow
     });
   }
   const intent = intentOf('eth_signTransaction', request);
-  return auditingRefusals(context, caller, account, intent, async () => {
-    const origin = await authorize(context, caller, account, intent);
-    const reauthorize = () => authorize(context, caller, account, intent);
-    const {
-      body: estimated,
-      withHeadroomAt,
-      forEmptyPayee,
-      privateSend,
-    } = await prepareInTurn(context, request, caller, { reauthorize });
+  return context.authorization.auditingRefusals(caller, account, intent, async () => {
+    const origin = approved(await context.authorization.authorize(caller, account, intent));
+    const prepared = approved(await prepareInTurn(context, { request, account, caller, intent }));
+    const { body: estimated, withHeadroomAt, forEmptyPayee, privateSend } = prepared;
     const larger = withHeadroomAt(nonce);
     // The whole gas limit is charged to the daily limit without a refund, so headroom is added only where gas is free.
     const free = larger !== undefined && costOf(larger) === costOf(estimated) ? larger : undefined;
@@ -46,39 +41,37 @@ export async function signTransactionOnly(context: SignerContext, params: unknow
       granted: await spend(context, caller, account, { ...intent, cost: costOf(each) }),
     }));
     const unsigned = unsignedTransaction(body, nonce);
-    const payment = recordedPayment(context, caller, account, intent);
+    const { payment, unit } = context.authorization.recorded(caller, account, intent);
     const purpose = transactionPurpose(body, nonce, payment);
     const allowed = withRules(origin, granted ? [granted.rule] : [], granted?.policyVersion);
     const entry = auditEntry(allowed, account, unsigned.digest, purpose);
-    const sign = () => signUnsigned(context.hsm, account, unsigned);
-    const { raw, hash } = await signStandalone(context, account, entry, 'sign-transaction', sign);
+    const sign = (hsm: HsmClient) => signUnsigned(hsm, account, unsigned);
+    const { raw, hash } = await context.signatures.standalone(account, entry, 'sign-transaction', sign);
     if (payment === undefined) return raw;
     const { issuer, subject } = caller.identity;
-    const signer = { address: account.address, node: context.node, issuer, subject };
+    const signer = { address: account.address, node: context.audit.node, issuer, subject };
     const transfer = { id: randomUUID(), nonce, hash, privateSend, payment, policyVersion: granted?.policyVersion };
     // The bytes leave the gateway only once the payment is recorded.
-    await insertSignedTransfer(context.store, { ...signer, ...transfer, unit: recordedUnit(context, payment) }).catch(
-      throwDatabaseError,
-    );
+    await insertSignedTransfer(context.store, { ...signer, ...transfer, unit }).catch(throwDatabaseError);
     return raw;
   });
 }
 
 /** Anyone with the signed bytes can send them, so they count against the daily limits like a send, without a refund. */
 async function spend(
-  context: SignerContext,
+  context: SendContext,
   caller: Caller,
   account: Account,
   intent: Intent,
 ): Promise<Granted | undefined> {
   const { policies, freezes } = context;
   if (policies === undefined) return undefined;
-  const best = approved(await policies.screen(caller, account, intent));
+  const best = approved(unlessUnapproved(await policies.screen(caller, account, intent)));
   if (best.budgets.length === 0) return best;
   return lockedChange(context, account, async (locked) => {
     const id = randomUUID();
     await freezes.check(account, locked.queries);
-    const granted = await policies.charge(locked, id, caller, account, intent);
+    const granted = approved(await policies.charge(locked, id, caller, account, intent));
     await locked.save(new Map([[id, 0]]));
     return granted;
   });

@@ -1,6 +1,8 @@
+import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { privateDigest } from '../../adapters/geth/private-guard.ts';
 import { receiptsOf } from '../../adapters/geth/receipts.ts';
-import type { Queries } from '../../adapters/store/store.ts';
+import type { Queries, Store } from '../../adapters/store/store.ts';
+import type { PayloadStore } from '../../adapters/tessera/client.ts';
 import type { Caller } from '../../base/caller.ts';
 import {
   databaseUnavailable,
@@ -11,14 +13,25 @@ import {
   transactionCancelled,
 } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
-import type { Account } from '../accounts/accounts.ts';
+import { readPrivateSend } from '../../base/private-args.ts';
+import type { Account, Accounts } from '../accounts/accounts.ts';
 import { inLineage } from '../accounts/lineages.ts';
-import { mayBeMined } from '../approvals/rows.ts';
-import type { StoredTransaction } from '../nonces/nonces.ts';
-import type { SignerContext } from '../sending/context.ts';
 import type { TransactionRequest } from './fields.ts';
 import { payloadOf } from './request.ts';
-import { confirmStored, markMined, readPrivateSend, STATUS, type TransactionStatus } from './rows.ts';
+import {
+  confirmStored,
+  markMined,
+  mayBeMined,
+  STATUS,
+  type StoredTransaction,
+  type TransactionStatus,
+} from './rows.ts';
+
+export interface KeyContext {
+  readonly store: Store;
+  readonly chain: ChainClient;
+  readonly accounts: Accounts;
+}
 
 interface EarlierRow {
   id: string;
@@ -54,7 +67,7 @@ const EARLIER = `
  * @throws RpcError also while an abandoned transaction's outcome is undecided
  */
 export async function sentEarlier(
-  { store, chain }: SignerContext,
+  { store, chain }: KeyContext,
   { identity, idempotencyKey }: Caller,
   requestHash: string,
 ): Promise<StoredTransaction | undefined> {
@@ -91,7 +104,7 @@ export async function sentEarlier(
  * @returns undefined if the key is new, or if the signer has only ever had one account
  */
 export async function accountOfKey(
-  { store, accounts }: SignerContext,
+  { store, accounts }: KeyContext,
   { identity, idempotencyKey }: Caller,
 ): Promise<Account | undefined> {
   if (idempotencyKey === undefined || accounts.known().length === 1) return undefined;
@@ -117,7 +130,7 @@ interface KeyUse {
  * until a block decides its nonce, because a transaction of another key cannot displace it.
  */
 export async function useOfKey(
-  { store }: SignerContext,
+  { store }: KeyContext,
   { identity, idempotencyKey }: Caller,
   account: Account,
 ): Promise<KeyUse | undefined> {
@@ -139,7 +152,7 @@ export async function useOfKey(
 
 /** Refuses a request that reached a retired account through its idempotency key, but repeats no live transaction. */
 export async function refuseRetired(
-  context: SignerContext,
+  context: KeyContext,
   caller: Caller,
   account: Account,
   requestHash: string,
@@ -165,7 +178,7 @@ function storedEarlier({ id, nonce, raw, hash, private_args: args }: EarlierRow)
 
 /** A private payload is not in the request hash, so Tessera compares it with that of the repeated request. */
 export async function repeated(
-  { privates }: SignerContext,
+  { privates }: { privates: PayloadStore | undefined },
   request: TransactionRequest,
   stored: StoredTransaction,
 ): Promise<StoredTransaction> {

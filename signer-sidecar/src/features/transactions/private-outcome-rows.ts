@@ -1,6 +1,6 @@
 import type { MinedTransaction } from '../../adapters/geth/receipts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { readPrivateSend } from './rows.ts';
+import { readPrivateSend } from '../../base/private-args.ts';
 
 /** A mined private transaction whose receipt no party has reported yet. */
 export interface UncheckedTransaction {

@@ -1,12 +1,12 @@
 /** Outcomes of the signer's private transactions. Only a node with the Tessera that sent one knows whether it succeeded. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import { getTransaction } from '../../adapters/geth/chain.ts';
 import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
 import { rawReceipt, receiptsOf } from '../../adapters/geth/receipts.ts';
 import { isPrivateV } from '../../adapters/geth/rpc-types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { databaseError } from '../../base/errors.ts';
-import type { Owner, TransactionView } from '../payments/history-rows.ts';
 import {
   storePrivateOutcomes,
   tesseraOfUserTransaction,
@@ -68,7 +68,7 @@ export class OutcomeSweep {
 export async function checkNow(
   store: Queries,
   state: PrivateState | undefined,
-  transactions: readonly TransactionView[],
+  transactions: readonly { id: string; private: boolean; state: string }[],
 ): Promise<{ unchecked: UncheckedTransaction[]; cause?: unknown }> {
   if (state === undefined) return { unchecked: [] };
   const ids = transactions.filter((one) => one.private && one.state === 'mined').map(({ id }) => id);
@@ -94,7 +94,12 @@ export async function checkNow(
  * state.
  * @throws RpcError
  */
-export async function receiptFor(store: Queries, state: PrivateState, params: unknown, user: Owner): Promise<unknown> {
+export async function receiptFor(
+  store: Queries,
+  state: PrivateState,
+  params: unknown,
+  user: AuditActor,
+): Promise<unknown> {
   const args = Array.isArray(params) ? params : [];
   let tessera: string | undefined;
   try {

@@ -4,7 +4,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { listTransactions } from '../payments/history-rows.ts';
-import { endTransaction, insertTransactions, markAccepted, markFollowed, markSent, openTransactions } from './rows.ts';
+import { markFollowed, markSent } from '../repair/rows.ts';
+import { endTransaction, insertTransactions, markAccepted, openTransactions } from './rows.ts';
 
 const address = `0x${'a1'.repeat(20)}`;
 const ids = Array.from({ length: 8 }, () => randomUUID());

@@ -3,6 +3,7 @@ import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { MinedTransaction } from '../../adapters/geth/receipts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
+import { readPrivateSend } from '../../base/private-args.ts';
 import type { Charge } from '../policies/spending-rows.ts';
 
 export type TransactionStatus = 'signed' | 'sent' | 'mined' | 'failed' | 'replaced';
@@ -38,6 +39,16 @@ export interface NewTransaction extends TransactionRecord {
   privateSend?: PrivateSend | undefined;
 }
 
+export interface StoredTransaction {
+  id: string;
+  nonce: number;
+  raw: string;
+  hash: string;
+  privateSend?: PrivateSend | undefined;
+  /** False if an earlier request with the same idempotency key created the transaction. */
+  fresh: boolean;
+}
+
 export interface OpenTransaction {
   id: string;
   nonce: number;
@@ -57,30 +68,10 @@ export interface OpenTransaction {
  * `signed` or `sent`, for statements that name rows by id. Written this way, it does not match the partial index transactions_open. The
  * planner takes that index for empty and would scan all of it, with its dead entries, whose number grows with the table between vacuums.
  */
-const UNFINISHED = "status NOT IN ('mined', 'failed', 'replaced')";
+export const UNFINISHED = "status NOT IN ('mined', 'failed', 'replaced')";
 
 /** SQL: a transaction's status. Use it instead of the column wherever `signed` and `sent` differ (see `markAccepted`). */
 export const STATUS = "CASE WHEN status = 'signed' AND sent_at IS NOT NULL THEN 'sent' ELSE status END";
-
-/** Locks the account's row until the transaction ends and returns the next nonce, or `seed` for a new row. */
-export async function lockNonce(queries: Queries, address: string, seed: number): Promise<number> {
-  const read = () =>
-    queries.query<{ next: string | number }>(
-      'SELECT next FROM nonces WHERE address = $1 FOR UPDATE',
-      [address],
-      'nonces-lock',
-    );
-  let [row] = await read();
-  if (row === undefined) {
-    await queries.query('INSERT INTO nonces (address, next) VALUES ($1, $2) ON CONFLICT DO NOTHING', [address, seed]);
-    [row] = await read();
-  }
-  return Number(row!.next);
-}
-
-export async function setNextNonce(queries: Queries, address: string, next: number): Promise<void> {
-  await queries.query('UPDATE nonces SET next = $2 WHERE address = $1', [address, next], 'nonces-set');
-}
 
 /** SQL that inserts a JSON array of payments, each with its transaction's `id`. */
 export const insertPayments = (json: string): string => `
@@ -151,33 +142,6 @@ export async function markReported(queries: Queries, id: string): Promise<void> 
   ]);
 }
 
-/** Records that a node accepted resent transactions. */
-export async function markSent(queries: Queries, ids: string[]): Promise<void> {
-  await queries.query(
-    `UPDATE transactions SET status = 'sent', sent_at = now() WHERE id = ANY($1::uuid[]) AND ${UNFINISHED}`,
-    [ids],
-    'transactions-sent',
-  );
-}
-
-/**
- * Marks unfinished transactions before the repair loop sends them. A `signed` row is always written, for the reason
- * given at `confirmStored`.
- * @returns the ids that are still unfinished
- */
-export async function markFollowed(queries: Queries, ids: string[]): Promise<Set<string>> {
-  if (ids.length === 0) return new Set();
-  const rows = await queries.query<{ id: string }>(
-    `WITH marked AS (
-       UPDATE transactions SET followed = true
-       WHERE id = ANY($1::uuid[]) AND ${UNFINISHED} AND (status <> 'sent' OR NOT followed) RETURNING id)
-     SELECT id FROM marked UNION ALL
-     SELECT id FROM transactions WHERE id = ANY($1::uuid[]) AND followed AND ${UNFINISHED} AND status <> 'signed'`,
-    [ids],
-  );
-  return new Set(rows.map(({ id }) => id));
-}
-
 /**
  * Rewrites a row to confirm that it is replicated. A row can be visible although its commit never reached the
  * synchronous standby, for example after a cancelled wait. A write waits for the standby, and so for every earlier
@@ -225,36 +189,6 @@ export async function markMined(
 }
 
 /**
- * Lists transactions recorded as mined although their nonces are unused on the chain.
- * @param from the lowest unused nonce on the chain
- * @param seconds minimum time since they were mined, because another gateway's node may be a few blocks ahead
- */
-export async function minedBeyond(
-  queries: Queries,
-  address: string,
-  from: number,
-  seconds: number,
-  limit: number,
-): Promise<{ id: string; hash: string }[]> {
-  return queries.query(
-    `SELECT id, hash FROM transactions WHERE address = $1 AND nonce >= $2 AND status = 'mined'
-       AND coalesce(ended_at, created_at) < now() - make_interval(secs => $3) ORDER BY nonce LIMIT $4`,
-    [address, from, seconds, limit],
-  );
-}
-
-/** Reopens transactions whose blocks are gone. They are resent as if a pool had dropped them. */
-export async function reopen(queries: Queries, ids: string[]): Promise<void> {
-  await queries.query(
-    `WITH forgotten AS (DELETE FROM payment_outcomes WHERE transaction_id = ANY($1::uuid[]))
-     UPDATE transactions SET status = 'sent', block_number = NULL, receipt_status = NULL, private_status = NULL,
-       gas_used = NULL, ended_at = NULL, replaced_by = NULL
-     WHERE id = ANY($1::uuid[]) AND status = 'mined'`,
-    [ids],
-  );
-}
-
-/**
  * Closes a transaction that will not be mined, and frees its idempotency key.
  * @param isAlone close it only if its request was the sole sender (`followed` is false)
  */
@@ -277,25 +211,6 @@ export async function endTransaction(
     [id, status, error.slice(0, 500)],
   );
   return ended.length > 0;
-}
-
-/**
- * Lists transactions that failed in the last hour and whose nonces the chain has since used, but not for another stored
- * transaction. `followed` ones come first, because those that were refused outright are not in a block.
- */
-export async function failedBelow(
-  queries: Queries,
-  address: string,
-  latest: number,
-): Promise<{ id: string; nonce: string | number; hash: string }[]> {
-  return queries.query(
-    `SELECT id, nonce, hash FROM (
-     SELECT DISTINCT ON (nonce, hash) id, nonce, hash, followed FROM transactions AS f
-     WHERE address = $1 AND status = 'failed' AND ended_at > now() - interval '1 hour' AND nonce < $2 AND NOT EXISTS (
-       SELECT 1 FROM transactions AS t WHERE t.address = f.address AND t.nonce = f.nonce AND t.status IN ('signed', 'sent', 'mined'))
-     ORDER BY nonce DESC, hash, ended_at DESC) AS failed ORDER BY followed DESC, nonce DESC LIMIT 64`,
-    [address, latest],
-  );
 }
 
 /** Lists the account's unmined transactions in nonce order, with the next nonce from the same snapshot. */
@@ -332,53 +247,12 @@ export async function openTransactions(
   return { next: rows[0] === undefined ? undefined : Number(rows[0].next), open };
 }
 
-/** Counts the nonces in [`from`, `to`) that have a stored transaction of any status. */
-export async function countKnown(queries: Queries, address: string, from: number, to: number): Promise<number> {
-  const [row] = await queries.query<{ count: string | number }>(
-    `SELECT count(DISTINCT nonce) AS count FROM (
-       SELECT nonce FROM transactions WHERE address = $1 AND nonce >= $2 AND nonce < $3 AND status IN ('signed', 'sent', 'mined')
-       UNION ALL
-       SELECT nonce FROM transactions WHERE address = $1 AND nonce >= $2 AND nonce < $3 AND status IN ('failed', 'replaced')
-     ) AS known`,
-    [address, from, to],
-  );
-  return Number(row?.count ?? 0);
-}
-
 /**
- * Returns the nonce after the highest used one, and at least `from`.
- * @param withGivenUp also skip the nonces of abandoned requests that a node may still have. The repair loop fills
- * those.
+ * SQL: transaction `t` is in a block or may get there. A node may still have an abandoned transaction until a block
+ * decides its nonce, unless the next transaction takes that nonce.
+ * @param nonce SQL for the next transaction's nonce. Null stands for the account's next nonce.
  */
-export async function nonceAfterUsed(
-  queries: Queries,
-  address: string,
-  from: number,
-  withGivenUp: boolean,
-): Promise<number> {
-  const [row] = await queries.query<{ next: string | number | null }>(
-    `SELECT max(nonce) + 1 AS next FROM (
-       SELECT nonce FROM transactions WHERE address = $1 AND nonce >= $2 AND status IN ('signed', 'sent', 'mined')
-       UNION ALL
-       SELECT nonce FROM transactions WHERE address = $1 AND nonce >= $2 AND status IN ('failed', 'replaced')
-         AND (status = 'replaced' OR ($3 AND followed AND purpose = 'request'))) AS used`,
-    [address, from, withGivenUp],
-  );
-  return Math.max(Number(row?.next ?? 0), from);
-}
-
-/** Lists the nonces in [`from`, `to`) that have no live transaction. */
-export async function missingNonces(queries: Queries, address: string, from: number, to: number): Promise<number[]> {
-  if (from >= to) return [];
-  const rows = await queries.query<{ nonce: string | number }>(
-    `SELECT g AS nonce FROM generate_series($2::bigint, $3::bigint) AS g
-     WHERE NOT EXISTS (SELECT 1 FROM transactions t
-       WHERE t.address = $1 AND t.nonce = g AND t.status IN ('signed', 'sent', 'mined')) ORDER BY g LIMIT 64`,
-    [address, from, to - 1],
-  );
-  return rows.map((row) => Number(row.nonce));
-}
-
-export function readPrivateSend(column: unknown): PrivateSend | undefined {
-  return typeof column === 'string' ? (JSON.parse(column) as PrivateSend) : undefined;
-}
+export const mayBeMined = (nonce = 'NULL'): string => `(t.status IN ('signed', 'sent', 'mined') OR (
+  t.status = 'failed' AND t.followed AND t.created_at > now() - interval '7 days'
+  AND t.nonce < coalesce(${nonce}, (SELECT next FROM nonces n WHERE n.address = t.address))
+  AND NOT EXISTS (SELECT 1 FROM transactions m WHERE m.address = t.address AND m.nonce = t.nonce AND m.status = 'mined')))`;

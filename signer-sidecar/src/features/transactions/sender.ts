@@ -4,8 +4,7 @@ import type { Outcome } from '../../adapters/geth/outcome.ts';
 import { type PrivateSender, sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
-import type { StoredTransaction } from '../nonces/nonces.ts';
-import { markAccepted, markReported } from './rows.ts';
+import { markAccepted, markReported, type StoredTransaction } from './rows.ts';
 
 const MAX_BATCH = 64;
 const MARK_DELAY_MS = 50;

@@ -1,17 +1,16 @@
 import { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { databaseError, RpcError } from '../../base/errors.ts';
-import { remainingLimit, remainingLimits, unlockedAccount } from '../balances/remaining-limits.ts';
-import { dependsOnState, inTurn } from '../gas/simulate.ts';
-import { simulateTransfer } from '../payments/check.ts';
-import { payingKey } from '../payments/paying-key.ts';
+import { checkReference } from '../approvals/admission.ts';
+import { remainingLimit, remainingLimits } from '../balances/remaining-limits.ts';
+import { dependsOnState } from '../gas/simulate.ts';
+import { unlockedAccount } from '../nonces/locked.ts';
 import { matchesField, paymentFields } from '../payments/payment-fields.ts';
 import { reviewFields } from '../payments/readable.ts';
 import { transferFields, transferResponse } from '../payments/response.ts';
+import { transferIntent } from '../payments/transfer.ts';
 import type { Granted } from '../policies/authorizer.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { authenticate } from '../signing/authorization.ts';
-import { requestOf, type TransferBody, transferIntent, transferOf } from './request.ts';
+import { type TransferBody, type TransferContext, transferOf } from './request.ts';
 
 /** Other errors say nothing about the transfer, and are passed on. */
 const VERDICTS = new Set([
@@ -53,22 +52,20 @@ type Decision = Pick<
 >;
 
 /** Runs a transfer's checks without the account's lock. Signs, reserves and audits nothing. */
-export async function dryRun(context: SignerContext, body: TransferBody, caller: Caller): Promise<DryRun> {
+export async function dryRun(context: TransferContext, body: TransferBody, caller: Caller): Promise<DryRun> {
   const { policies, freezes } = context;
   const requested = await transferOf(context, body, undefined);
-  const account = await payingKey(context, requested, caller.stopWaiting);
+  const account = await context.payments.payingKey(requested, caller.stopWaiting);
   const transfer = { ...requested, account };
   const intent = transferIntent(transfer);
-  if (caller.access !== undefined) await authenticate(context, caller, account, intent);
+  if (caller.access !== undefined) await context.authorization.authenticate(caller, account, intent);
   const unlocked = unlockedAccount(context, account);
   let granted: Granted | undefined;
   const decide = async (): Promise<Decision> => {
     granted = await policies?.screen(caller, account, intent);
     await freezes.check(account);
-    const priced = await inTurn(context, requestOf(transfer), caller, (_, block) =>
-      simulateTransfer(context, transfer, block),
-    );
-    await unlocked.checkReference(priced);
+    const priced = await context.payments.simulateInTurn(transfer, caller);
+    await checkReference(unlocked, priced);
     await unlocked.funds.check(context.chain, { native: priced.cost });
     granted = await policies?.choose(unlocked, caller, account, priced);
     return allowed(granted);

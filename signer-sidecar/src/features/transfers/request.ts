@@ -2,34 +2,24 @@ import { COIN, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { getAddress } from 'ethers';
 import { z } from 'zod';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
-import { tokenCallData, transferData } from '../../adapters/geth/erc20.ts';
+import { transferData } from '../../adapters/geth/erc20.ts';
+import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
 import { readUnit } from '../../adapters/geth/token-units.ts';
+import type { PayloadStore } from '../../adapters/tessera/client.ts';
 import { invalidParams, privateNotAvailable } from '../../base/errors.ts';
-import type { TransactionIntent } from '../../base/intent.ts';
 import { type PrivateArgs, privateArgs, privateFields } from '../../base/private-args.ts';
+import { address } from '../../base/rest-shared.ts';
 import type { Account } from '../accounts/accounts.ts';
+import { isNamed, namedAccount } from '../accounts/accounts.ts';
+import type { ApprovalContext } from '../approvals/context.ts';
 import { noDecimals, parseAmount } from '../payments/amount.ts';
-import type { SignerContext } from '../sending/context.ts';
-import type { TransactionRequest } from '../transactions/fields.ts';
-import { intentOf } from '../transactions/request.ts';
+import { reference, waitSeconds } from '../payments/payment-fields.ts';
+import { chainOf, type Transfer } from '../payments/transfer.ts';
 
-const DEFAULT_WAIT_SECONDS = 10;
-const MAX_WAIT_SECONDS = 60;
-
-export const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'must be an address: 0x and 40 hex digits');
-
-export const waitSeconds = z.int().min(0).max(MAX_WAIT_SECONDS).default(DEFAULT_WAIT_SECONDS).meta({
-  description: 'Seconds to wait for the receipt. If none arrives in time, the response is 202 with an id to poll.',
-});
-
-/** Normalized, so that two copies of one invoice number are equal. */
-export const reference = z
-  .string()
-  .trim()
-  .normalize('NFC')
-  .min(1)
-  .max(140)
-  .refine((text) => !/[\p{C}\p{Zl}\p{Zp}]/u.test(text), 'must not contain control or invisible characters');
+export interface TransferContext extends ApprovalContext {
+  readonly state: PrivateState | undefined;
+  readonly privates: PayloadStore | undefined;
+}
 
 export const transferBody = z
   .strictObject({
@@ -86,23 +76,9 @@ export const transferBody = z
   .meta({ id: 'Transfer' });
 export type TransferBody = z.output<typeof transferBody>;
 
-/** A validated transfer. Addresses are in lower case. */
-export interface Transfer {
-  readonly account: Account;
-  /** Absent for the native coin. */
-  readonly token: string | undefined;
-  /** Absent for a transfer of existing funds. */
-  readonly operation?: 'mint' | undefined;
-  readonly recipient: string;
-  /** In base units. */
-  readonly amount: bigint;
-  readonly reference: string | undefined;
-  readonly privacy: PrivateArgs | undefined;
-}
-
 /** @param repeating the account of the transaction or approval request that the request may repeat */
 export async function transferOf(
-  context: SignerContext,
+  context: TransferContext,
   body: TransferBody,
   repeating: Account | undefined,
 ): Promise<Transfer> {
@@ -116,22 +92,6 @@ export async function transferOf(
   return { account, token, operation, recipient, amount, reference: body.reference, privacy };
 }
 
-export function requestOf(transfer: Transfer): TransactionRequest {
-  const { account, token, recipient, amount, privacy } = transfer;
-  return token === undefined
-    ? { from: account.address, to: recipient, value: amount, data: '0x' }
-    : { from: account.address, to: token, value: 0n, data: tokenCallData(transfer), private: privacy };
-}
-
-export function transferIntent(transfer: Transfer): TransactionIntent {
-  return { ...intentOf('eth_sendTransaction', requestOf(transfer)), isTransfer: true, reference: transfer.reference };
-}
-
-/** Returns the nodes that have the token's state. */
-export function chainOf({ chain, state }: SignerContext, privacy: PrivateArgs | undefined): ChainClient {
-  return privacy === undefined ? chain : (state ?? chain);
-}
-
 function operationOf({ operation, token }: TransferBody): Transfer['operation'] {
   if (operation !== 'mint') return undefined;
   if (token !== undefined) return operation;
@@ -141,7 +101,7 @@ function operationOf({ operation, token }: TransferBody): Transfer['operation'] 
   });
 }
 
-function privacyOf({ privates }: SignerContext, body: TransferBody): PrivateArgs | undefined {
+function privacyOf({ privates }: TransferContext, body: TransferBody): PrivateArgs | undefined {
   const privacy = privateArgs(body);
   if (privacy === undefined) return undefined;
   if (body.token === undefined) {
@@ -155,7 +115,7 @@ function privacyOf({ privates }: SignerContext, body: TransferBody): PrivateArgs
 }
 
 function accountOf(
-  { accounts }: SignerContext,
+  { accounts }: TransferContext,
   nameOrAddress: string | undefined,
   repeating: Account | undefined,
 ): Account {
@@ -168,23 +128,6 @@ function accountOf(
   return namedAccount(isOneAccount ? payers.slice(0, 1) : active, nameOrAddress);
 }
 
-function isNamed(account: Account, nameOrAddress: string | undefined): boolean {
-  return account.name === nameOrAddress || account.address === nameOrAddress?.toLowerCase();
-}
-
-/** @throws RpcError that lists the accounts */
-export function namedAccount(list: readonly Account[], nameOrAddress: string | undefined): Account {
-  if (nameOrAddress === undefined && list.length === 1) return list[0]!;
-  const found = list.find((account) => isNamed(account, nameOrAddress));
-  if (found !== undefined) return found;
-  const names = list.map(({ name }) => name).join(', ');
-  throw invalidParams(`account: ${nameOrAddress === undefined ? 'is required' : 'is not an account of this signer'}`, {
-    field: 'account',
-    accounts: list.map(({ name, address: own }) => ({ name, address: own })),
-    action: `Use one of ${names} (GET /v1/accounts lists them).`,
-  });
-}
-
 /** Returns the address in lower case. A mixed-case address must have a valid checksum. */
 function checked(text: string, field: string): string {
   try {
@@ -195,7 +138,7 @@ function checked(text: string, field: string): string {
 }
 
 async function unitOf(
-  { state, units }: SignerContext,
+  { state, units }: TransferContext,
   chain: ChainClient,
   body: TransferBody,
   token: string | undefined,

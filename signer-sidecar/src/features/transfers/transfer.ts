@@ -2,25 +2,19 @@
  * Transfers of tokens or the native coin. Funds are checked under the account's lock before signing, so that concurrent
  * transfers cannot overdraw it.
  */
-
 import type { Caller } from '../../base/caller.ts';
 import { invalidRequest, throwDatabaseError } from '../../base/errors.ts';
-import { approvalRuleOf, requestApproval, sameTransfer } from '../approvals/request.ts';
+import { requestApproval, sameTransfer } from '../approvals/request.ts';
 import { approvalOfKey } from '../approvals/rows.ts';
 import { type ApprovalResponse, approvalResponse } from '../approvals/views.ts';
-import { checkTransfer } from '../payments/check.ts';
-import { withPayingKey } from '../payments/paying-key.ts';
-import { awaitTransfer, type ResponseOptions } from '../payments/response.ts';
-import type { SignerContext } from '../sending/context.ts';
-import { sendRequest } from '../sending/send.ts';
-import { authenticate } from '../signing/authorization.ts';
+import { transferIntent } from '../payments/transfer.ts';
 import { accountOfKey } from '../transactions/idempotency.ts';
 import { type DryRun, dryRun } from './dry-run.ts';
-import { requestOf, type Transfer, type TransferBody, transferIntent, transferOf } from './request.ts';
+import { type TransferBody, type TransferContext, transferOf } from './request.ts';
 
 /** @throws RpcError with nothing signed, or `reverted` or `not_moved` for a mined transaction that moved nothing */
 export async function transfer(
-  context: SignerContext,
+  context: TransferContext,
   body: TransferBody,
   originalCaller: Caller,
 ): Promise<ApprovalResponse | DryRun> {
@@ -36,30 +30,14 @@ export async function transfer(
   const repeating = earlier && (await context.accounts.find(context.store, earlier.address));
   const requested = await transferOf(context, body, repeating ?? (await accountOfKey(context, caller)));
   if (earlier !== undefined) {
-    await authenticate(context, caller, requested.account, transferIntent(requested));
+    await context.authorization.authenticate(caller, requested.account, transferIntent(requested));
     return approvalResponse(context, sameTransfer(context, earlier, requested), options);
   }
-  return withPayingKey(context, requested, caller, (paying) => pay(context, paying, caller, options));
-}
-
-async function pay(
-  context: SignerContext,
-  requested: Transfer,
-  caller: Caller,
-  options: ResponseOptions,
-): Promise<ApprovalResponse> {
-  try {
-    const stored = await sendRequest(context, requestOf(requested), requested.account, caller, {
-      intent: transferIntent(requested),
-      checkFunds: true,
-      before: () => checkTransfer(context, requested),
-    });
-    return await awaitTransfer(context, requested, stored, options);
-  } catch (error) {
-    const rule = approvalRuleOf(error);
-    if (rule === undefined) throw error;
-    return approvalResponse(context, await requestApproval(context, requested, caller, rule), options);
-  }
+  return context.payments.withPayingKey(requested, caller, async (paying) => {
+    const sent = await context.payments.send(paying, caller);
+    if (!('needsApproval' in sent)) return context.payments.awaitTransfer(paying, sent, options);
+    return approvalResponse(context, await requestApproval(context, paying, caller, sent.needsApproval), options);
+  });
 }
 
 function withPassword(caller: Caller, password: string | undefined): Caller {

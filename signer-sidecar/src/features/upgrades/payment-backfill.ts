@@ -1,11 +1,10 @@
 /** Adds the transfers that earlier releases stored to the record of payments, so that the history's filters find them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Transaction } from 'ethers';
 import type { Logger } from 'pino';
 import type { Store } from '../../adapters/store/store.ts';
-import { hasOlderGateway } from '../freezes/rows.ts';
-import { NO_DISCLOSURE, paymentOf } from '../policies/disclosure.ts';
-import { readPrivateSend } from '../transactions/rows.ts';
+import { readPrivateSend } from '../../base/private-args.ts';
+import { hasOlderGateway } from './older-gateways.ts';
+import { decodePayment } from './older-rows.ts';
 
 const ROWS_AT_ONCE = 200;
 const PAUSE_MS = 100;
@@ -36,7 +35,7 @@ async function nextRows(store: Store): Promise<'done' | 'more' | 'later'> {
     [progress?.last_id ?? null],
   );
   const payments = rows.flatMap(({ id, raw, private_args: args }) => {
-    const payment = raw === null ? undefined : decode(raw, args);
+    const payment = raw === null ? undefined : decodePayment(raw, readPrivateSend(args));
     return payment === undefined ? [] : [{ id, ...payment }];
   });
   const lastId = rows.length < ROWS_AT_ONCE ? null : rows.at(-1)!.id;
@@ -50,12 +49,4 @@ async function nextRows(store: Store): Promise<'done' | 'more' | 'later'> {
     [JSON.stringify(payments), lastId],
   );
   return lastId === null ? 'done' : 'more';
-}
-
-function decode(raw: string, privateArgs: string | null): ReturnType<typeof paymentOf> {
-  const { to, value, data } = Transaction.from(raw);
-  if (to === null) return undefined;
-  if (privateArgs !== null) return readPrivateSend(privateArgs)?.transfer && { token: to.toLowerCase() };
-  const call = { to: to.toLowerCase(), value, data, private: false };
-  return paymentOf({ kind: 'transaction', method: 'eth_sendTransaction', ...call }, NO_DISCLOSURE);
 }

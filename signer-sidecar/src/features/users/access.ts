@@ -10,7 +10,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { AccessProof, Caller } from '../../base/caller.ts';
 import { databaseUnavailable, type RpcError } from '../../base/errors.ts';
 import { identityKey } from '../../base/identity.ts';
-import type { Authorizer } from '../policies/authorizer.ts';
+import type { Authorizer } from '../signing/authorization.ts';
 import type { Organization } from './organization.ts';
 import { sessionInvalid, sessionRequired, toRefusal } from './refusals.ts';
 import { holdUsers } from './rows.ts';

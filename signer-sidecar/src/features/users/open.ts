@@ -10,7 +10,7 @@ import { Access } from './access.ts';
 import { DisabledUsers } from './disabled-users.ts';
 import { Organization } from './organization.ts';
 import { guardRoute } from './route-guard.ts';
-import { credentialRoutes } from './routes.ts';
+import type { CredentialServices } from './routes.ts';
 import { Sessions } from './sessions.ts';
 import { pinMemoryKey } from './shared-pin-memory.ts';
 import { TokenReplacement } from './token-replacement.ts';
@@ -19,7 +19,7 @@ import { Users } from './users.ts';
 export interface Credentials {
   readonly access: Access;
   readonly disabled: DisabledUsers;
-  readonly routes: RestRoute[];
+  readonly services: CredentialServices;
   guard(route: RestRoute): RestRoute;
   stop(): void;
 }
@@ -70,7 +70,7 @@ export function openCredentials({ node, signer, store, hsm, audit, metrics, log 
     access,
     disabled,
     guard: (route) => guardRoute(route, organization, disabled),
-    routes: credentialRoutes({ organization, users, sessions }),
+    services: { organization, users, sessions },
     stop() {
       access.stop();
       disabled.stop();

@@ -1,11 +1,10 @@
 /** Checks the caller of a REST route against the organization's users, because a JWT outlives its user's removal. */
 import type { Identity } from '../../base/identity.ts';
 import type { RestRequest, RestRoute } from '../../base/rest-route.ts';
-import { Scopes } from '../../base/scopes.ts';
+import { ADMIN_SCOPE, Scopes } from '../../base/scopes.ts';
 import type { DisabledUsers } from './disabled-users.ts';
 import type { Organization } from './organization.ts';
 import { notAdministrator, notEnrolled, userDeleted, userDisabled } from './refusals.ts';
-import { ADMIN_SCOPE } from './route-shared.ts';
 import { activeAdministrators, findUser, isDeletedUser } from './rows.ts';
 
 type Directory = Pick<Organization, 'store' | 'name' | 'guarded'>;

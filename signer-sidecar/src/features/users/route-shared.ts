@@ -6,10 +6,6 @@ import type { Requester } from './organization.ts';
 
 /** Scope that every user who may sign has. */
 export const USER_SCOPE = 'rpc://eth_accounts';
-/** Scope for administration. Routes that need the organization key also require an administrator's session. */
-export const ADMIN_SCOPE = 'signer:admin';
-/** Scope that reads all users' payments. Not `payments:read`, which existing tokens may have for another API. */
-export const PAYMENTS_SCOPE = 'signer:payments:read';
 
 export const DAY_SECONDS = 86_400;
 

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
+import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import type { Organization } from './organization.ts';
 import { changePin } from './pin.ts';
 import {
-  ADMIN_SCOPE,
   DAY_SECONDS,
   flagSchema,
   hasFlag,

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
+import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import { sessionRequired } from './refusals.ts';
 import {
-  ADMIN_SCOPE,
   DAY_SECONDS,
   flagSchema,
   hasFlag,

@@ -3,18 +3,8 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { limitConnections, PROBE_SERVER_OPTIONS } from '@quorum-operator/common/base/connection-limits.ts';
 import { type ChainClient, getBlockNumber } from '../../adapters/geth/chain.ts';
+import { cached } from '../../base/cached.ts';
 import { reach } from '../evidence/reach.ts';
-
-const CACHE_MS = 1_000;
-
-export function cached(check: () => Promise<boolean>): () => Promise<boolean> {
-  let last: { at: number; result: Promise<boolean> } | undefined;
-  return () => {
-    const now = performance.now();
-    if (last === undefined || now - last.at > CACHE_MS) last = { at: now, result: check() };
-    return last.result;
-  };
-}
 
 export function nodeResponds(chain: ChainClient): () => Promise<boolean> {
   return cached(() => getBlockNumber(chain).then(Number.isInteger, () => false));

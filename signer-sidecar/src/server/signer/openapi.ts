@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import type { RestRoute } from '../../base/rest-route.ts';
+import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import { TRANSFER_OUTCOMES } from '../../features/payments/outcomes.ts';
 import { matchesField } from '../../features/payments/payment-fields.ts';
-import { ADMIN_SCOPE } from '../../features/users/route-shared.ts';
 
 const problemSchema = z
   .looseObject({

@@ -1,27 +1,52 @@
 import type { RestRoute } from '../../base/rest-route.ts';
 import { accountRoutes } from '../../features/accounts/routes.ts';
 import { approvalRoutes } from '../../features/approvals/routes.ts';
+import type { CheckpointKey } from '../../features/audit/checkpoints.ts';
 import { auditRoutes } from '../../features/audit/routes.ts';
+import { balanceRoutes } from '../../features/balances/routes.ts';
+import { databaseRoutes } from '../../features/database/routes.ts';
+import { freezeRoutes } from '../../features/freezes/routes.ts';
+import { ledgerRoutes } from '../../features/ledger/routes.ts';
 import { transactionRoutes } from '../../features/payments/history-routes.ts';
 import { settlementRoutes } from '../../features/payments/settlement-routes.ts';
+import { policyRoutes } from '../../features/policies/routes.ts';
 import { replacementRoutes } from '../../features/replacements/routes.ts';
-import type { SignerContext } from '../../features/sending/context.ts';
+import { reportRoutes } from '../../features/reports/routes.ts';
+import { ticketRoutes } from '../../features/tickets/routes.ts';
+import type { Tickets } from '../../features/tickets/tickets.ts';
 import { transferRoutes } from '../../features/transfers/routes.ts';
+import { type CredentialServices, credentialRoutes } from '../../features/users/routes.ts';
 import { openApiRoute } from './openapi.ts';
+import type { SignerServices } from './signer.ts';
 
-/** @param more the routes that depend on the gateway's setup: credentials, tickets, reports and the ledger */
-export function signerRoutes(context: SignerContext, more: readonly RestRoute[]): RestRoute[] {
+export interface RouteParts {
+  readonly context: SignerServices;
+  readonly tickets: Tickets;
+  /** Absent if users do not unlock the account token. */
+  readonly users: CredentialServices | undefined;
+  /** Absent without a service token. */
+  readonly reportKey: CheckpointKey | undefined;
+}
+
+/** Lists the REST routes of all features, for the gateway and for the OpenAPI document. */
+export function signerRoutes({ context, tickets, users, reportKey }: RouteParts): RestRoute[] {
+  const { store, organization } = context;
   const routes = [
-    ...more,
-    ...[
-      transferRoutes,
-      transactionRoutes,
-      settlementRoutes,
-      replacementRoutes,
-      approvalRoutes,
-      accountRoutes,
-      auditRoutes,
-    ].flatMap((routesOf) => routesOf(context)),
-  ];
+    accountRoutes(context),
+    approvalRoutes(context),
+    auditRoutes(store),
+    balanceRoutes(context),
+    users ? credentialRoutes(users) : [],
+    databaseRoutes(context),
+    freezeRoutes(context),
+    ledgerRoutes(store, organization),
+    policyRoutes(store, organization),
+    replacementRoutes(context),
+    reportKey ? reportRoutes(context, organization, reportKey) : [],
+    settlementRoutes(context),
+    ticketRoutes(tickets),
+    transactionRoutes(context),
+    transferRoutes(context),
+  ].flat();
   return [...routes, openApiRoute(routes)];
 }

@@ -1,4 +1,3 @@
-import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
@@ -15,7 +14,7 @@ import { databaseUnavailable, hsmUnavailable, internalError, RpcError } from '..
 import type { SignaturePurpose } from '../../base/intent.ts';
 import type { LocalMethod } from '../../base/methods.ts';
 import { type Account, Accounts, bindAccounts } from '../../features/accounts/accounts.ts';
-import { Anchorer } from '../../features/anchors/anchors.ts';
+import { type AnchorContext, Anchorer } from '../../features/anchors/anchors.ts';
 import {
   accountCheckpointKey,
   Checkpointer,
@@ -26,23 +25,26 @@ import {
 import { wrongAccountEntry } from '../../features/audit/entry.ts';
 import { AuditLog } from '../../features/audit/log.ts';
 import { RefusalLog } from '../../features/audit/refusals.ts';
+import type { ComparisonContext } from '../../features/database/compare.ts';
 import { Freezes } from '../../features/freezes/freezes.ts';
 import { ChainFactsCache } from '../../features/gas/chain-facts.ts';
-import { MinedNonces } from '../../features/gas/unmined.ts';
 import { signMessage, signTypedData } from '../../features/messages/sign-message.ts';
 import { FailoverRecovery } from '../../features/nonces/failover.ts';
 import { NonceAllocator } from '../../features/nonces/nonces.ts';
+import { openPayments } from '../../features/payments/payments.ts';
 import { followSignedTransfers } from '../../features/payments/signed-transfers.ts';
-import type { Authorizer } from '../../features/policies/authorizer.ts';
 import { PolicyAuthorizer } from '../../features/policies/authorizer.ts';
 import type { PolicyEngine } from '../../features/policies/engine.ts';
 import { PolicyHistory } from '../../features/policies/history.ts';
 import { defaultRepair, Repair, type RepairOptions, type RepairReport } from '../../features/repair/repair.ts';
-import type { SignerContext } from '../../features/sending/context.ts';
-import { sendTransaction } from '../../features/sending/send.ts';
+import type { SendContext } from '../../features/sending/context.ts';
+import { sendTransaction, sendTransfer } from '../../features/sending/send.ts';
 import { signTransactionOnly } from '../../features/sending/sign-transaction.ts';
+import { Authorization, type Authorizer } from '../../features/signing/authorization.ts';
+import { Signatures } from '../../features/signing/signatures.ts';
 import { OutcomeSweep } from '../../features/transactions/private-outcomes.ts';
 import { Sender } from '../../features/transactions/sender.ts';
+import type { TransferContext } from '../../features/transfers/request.ts';
 import { backfillPayments } from '../../features/upgrades/payment-backfill.ts';
 
 const BIND_RETRY_MS = 2_000;
@@ -92,13 +94,14 @@ export interface SignerParts {
   onForeign?: (address: string, count: number) => void;
 }
 
+/** The long-lived objects of a signer. Each feature declares the ones that it takes. */
+export type SignerServices = SendContext & TransferContext & AnchorContext & ComparisonContext;
+
 export class Signer {
   readonly accounts: Accounts;
   /** Exposed for the REST handlers. */
-  readonly context: SignerContext;
+  readonly context: SignerServices;
   readonly #parts: SignerParts;
-  readonly #facts: ChainFactsCache;
-  readonly #sender: Sender;
   readonly #repair: Repair;
   readonly #audit: AuditLog;
   readonly #recovery: FailoverRecovery | undefined;
@@ -109,7 +112,6 @@ export class Signer {
   /** The repair loop's latest report, by address. */
   readonly #reports = new Map<string, RepairReport>();
   #bound = false;
-  #lastError: string | undefined;
   #stopped = false;
   readonly #stopping = new AbortController();
   #backfill: Promise<void> | undefined;
@@ -118,10 +120,6 @@ export class Signer {
     this.#parts = parts;
     const { config, store, chain, node, replicaOf, organization, log, onAudit } = parts;
     this.accounts = new Accounts(config.accounts);
-    this.#facts = new ChainFactsCache(chain, () => ({
-      declared: parts.policies?.snapshot()?.minGasPrice,
-      isValidator: parts.isValidator,
-    }));
     this.#audit = new AuditLog({
       store: parts.auditStore ?? store,
       node,
@@ -137,7 +135,6 @@ export class Signer {
         ? new FailoverRecovery({ store, chain, audit: this.#audit, log, bindAccounts: bind })
         : undefined;
     this.#checkpoints = this.#checkpointer();
-    this.#sender = new Sender(chain, parts.privates, store, log);
     this.context = this.#newContext();
     this.#anchors = this.#anchorer();
     const onReport = (account: Account, report: RepairReport): void => {
@@ -152,49 +149,25 @@ export class Signer {
     });
   }
 
-  #newContext(): SignerContext {
-    const {
-      chainConfig,
-      node,
-      organization,
-      hsm,
-      store,
-      chain,
-      log,
-      authorizers = [],
-      policies: engine,
-      onRefusal,
-      onForeign,
-    } = this.#parts;
-    const refusals = new RefusalLog(this.#audit, log);
-    const units = new TokenUnits(this.#parts.state ?? chain);
+  #newContext(): SignerServices {
+    const { chainConfig, node, organization, hsm, store, chain, state, privates, log } = this.#parts;
+    const { authorizers = [], policies: engine, isValidator, onRefusal, onSignature, onForeign } = this.#parts;
+    const audit = this.#audit;
+    const refusals = new RefusalLog(audit, log);
+    const freezes = new Freezes(store);
+    const units = new TokenUnits(state ?? chain);
     const policies = engine && new PolicyAuthorizer(engine, new PolicyHistory(store, organization, engine), units);
-    return {
-      node,
-      organization,
-      chainConfig,
-      hsm,
-      store,
-      chain,
-      log,
-      accounts: this.accounts,
-      facts: this.#facts,
-      units,
-      minedNonces: new MinedNonces(chain),
-      audit: this.#audit,
-      refusals,
-      allocator: new NonceAllocator(store, chain, this.#audit, log, onForeign, this.#recovery),
-      sender: this.#sender,
-      privates: this.#parts.privates,
-      state: this.#parts.state,
-      authorizers,
-      policies,
-      freezes: new Freezes(store),
-      onRefusal: onRefusal ?? (() => undefined),
-      onForeign: onForeign ?? (() => undefined),
+    const context = {
+      ...{ chainConfig, node, organization, hsm, store, chain, state, privates, log },
+      ...{ accounts: this.accounts, audit, refusals, freezes, units, policies },
+      facts: new ChainFactsCache(chain, () => ({ declared: engine?.snapshot()?.minGasPrice, isValidator })),
+      allocator: new NonceAllocator(store, chain, audit, log, onForeign, this.#recovery),
+      sender: new Sender(chain, privates, store, log),
+      authorization: new Authorization({ store, units, policies, authorizers, freezes, refusals, onRefusal }),
+      signatures: new Signatures({ hsm, audit, freezes, onSignature }),
       assertUsable: () => this.#assertUsable(),
-      timed: (purpose, work) => this.#timed(purpose, work),
     };
+    return { ...context, payments: openPayments(context, (...request) => sendTransfer(context, ...request)) };
   }
 
   /** Returns immediately. Once the database is ready, binds the accounts and starts the background loops. */
@@ -279,21 +252,6 @@ export class Signer {
     }
   }
 
-  async #timed<T>(purpose: SignaturePurpose, work: () => Promise<T>): Promise<T> {
-    const started = performance.now();
-    let ok = false;
-    try {
-      const result = await work();
-      ok = true;
-      return result;
-    } catch (error) {
-      this.#lastError = messageOf(error);
-      throw error;
-    } finally {
-      this.#parts.onSignature?.(purpose, (performance.now() - started) / 1000, ok);
-    }
-  }
-
   #assertUsable(): void {
     const { hsm, store } = this.#parts;
     if (this.#refusal !== undefined) throw internalError(this.#refusal);
@@ -306,7 +264,7 @@ export class Signer {
 
   #fillerTools() {
     const { store, hsm, chainConfig, privates } = this.#parts;
-    return { store, hsm, audit: this.#audit, chainId: chainConfig.chainId, facts: () => this.#facts.get(), privates };
+    return { store, hsm, audit: this.#audit, chainId: chainConfig.chainId, facts: this.context.facts.get, privates };
   }
 
   status(): SignerStatus {
@@ -333,7 +291,7 @@ export class Signer {
       this.#refusal?.message ??
       (idle ? undefined : hsm.lastError()?.message) ??
       (databaseReady ? undefined : store.lastError()) ??
-      this.#lastError;
+      this.context.signatures.lastError;
     const ready = hsmReady && databaseReady && accounts.every((account) => account.ready);
     return {
       ready,
@@ -356,7 +314,7 @@ export class Signer {
     await this.#anchors?.stop();
     await this.#checkpoints.stop();
     await this.#repair.stop();
-    await this.#sender.drain();
+    await this.context.sender.drain();
     await this.#recovery?.stop();
   }
 }

@@ -1,0 +1,44 @@
+/** The checks of a transfer that read approval requests under the account's lock. */
+import type { Queries } from '../../adapters/store/store.ts';
+import { approvalClosed, referenceConflict, requesterDisabled } from '../../base/errors.ts';
+import { isSameUser } from '../../base/identity.ts';
+import type { TransactionIntent } from '../../base/intent.ts';
+import { inLineage } from '../accounts/lineages.ts';
+import type { LockedAccount } from '../nonces/locked.ts';
+import { hasReference } from '../payments/history-rows.ts';
+import { matchingTerms, refusePaidReference } from '../payments/references.ts';
+import type { NeedsApproval } from '../policies/authorizer.ts';
+import { approvalById, IS_PENDING, lockApproval } from './rows.ts';
+import { countedVotes } from './state.ts';
+
+/** @throws RpcError if another payment or pending approval request of the account has the transfer's reference */
+export async function checkReference(locked: LockedAccount, intent: TransactionIntent, nonce?: number): Promise<void> {
+  const { reference, approval } = intent;
+  if (reference === undefined) return;
+  await refusePaidReference(locked, intent, reference, nonce);
+  const [row] = await locked.queries.query<{ id: string }>(
+    `SELECT id FROM approvals a
+     WHERE ${hasReference('$2')} AND ${inLineage('a.address', '$1')} AND id IS DISTINCT FROM $3::uuid AND ${IS_PENDING} LIMIT 1`,
+    [locked.address, reference, approval?.id ?? null],
+    'approvals-reference',
+  );
+  if (row === undefined) return;
+  const holder = (await approvalById(locked.queries, row.id))!;
+  throw referenceConflict({ approvalId: row.id }, matchingTerms(intent, { ...holder, amount: String(holder.amount) }));
+}
+
+/**
+ * Locks the approval request that is being signed, and returns its requirement if a vote no longer counts.
+ * @throws RpcError if the request is closed, or its requester is disabled
+ */
+export async function lostApproval(
+  queries: Queries,
+  { id, approvers }: NonNullable<TransactionIntent['approval']>,
+): Promise<NeedsApproval | undefined> {
+  const locked = await lockApproval(queries, id);
+  if (locked.state !== 'pending') throw approvalClosed(id, locked.state);
+  if (!locked.requesterEnabled) throw requesterDisabled();
+  const counted = countedVotes(locked);
+  if (approvers.every((one) => counted.some((other) => isSameUser(one, other)))) return undefined;
+  return { needsApproval: { ...locked.required, expiresAfterMinutes: 0 } };
+}

@@ -1,0 +1,37 @@
+import type { Caller } from '../../base/caller.ts';
+import type { TransactionIntent } from '../../base/intent.ts';
+import type { Account } from '../accounts/accounts.ts';
+import { inTurn } from '../gas/simulate.ts';
+import type { NeedsApproval } from '../policies/authorizer.ts';
+import { rethrowWithHolder } from './access.ts';
+import { type PricedIntent, simulateTransfer } from './check.ts';
+import type { PaymentContext } from './context.ts';
+import { payingKey, withPayingKey } from './paying-key.ts';
+import { awaitTransfer, type ResponseOptions, type Sent, type TransferResponse } from './response.ts';
+import { requestOf, type Transfer } from './transfer.ts';
+
+/** The operations that approvals and POST /v1/transfers build on. */
+export interface Payments {
+  payingKey(transfer: Transfer, stop?: AbortSignal): Promise<Account>;
+  withPayingKey<T>(transfer: Transfer, caller: Caller, pay: (transfer: Transfer) => Promise<T>): Promise<T>;
+  simulate(transfer: Transfer): Promise<PricedIntent>;
+  /** Repeats a failed simulation once the account's earlier transactions are mined. */
+  simulateInTurn(transfer: Transfer, caller: Caller): Promise<PricedIntent>;
+  /** `sendTransfer` in sending/send.ts. */
+  send(transfer: Transfer, caller: Caller, approval?: TransactionIntent['approval']): Promise<Sent | NeedsApproval>;
+  awaitTransfer(transfer: Transfer, sent: Sent, options: ResponseOptions): Promise<TransferResponse>;
+  rethrowWithHolder(error: unknown): Promise<never>;
+}
+
+export function openPayments(context: PaymentContext, send: Payments['send']): Payments {
+  return {
+    payingKey: (...request) => payingKey(context, ...request),
+    withPayingKey: (...request) => withPayingKey(context, ...request),
+    simulate: (transfer) => simulateTransfer(context, transfer),
+    simulateInTurn: (transfer, caller) =>
+      inTurn(context, requestOf(transfer), caller, (_, block) => simulateTransfer(context, transfer, block)),
+    send,
+    awaitTransfer: (...request) => awaitTransfer(context, ...request),
+    rethrowWithHolder: (error) => rethrowWithHolder(context, error),
+  };
+}

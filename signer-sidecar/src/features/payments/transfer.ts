@@ -1,0 +1,41 @@
+import type { ChainClient } from '../../adapters/geth/chain.ts';
+import { tokenCallData } from '../../adapters/geth/erc20.ts';
+import type { TransactionIntent } from '../../base/intent.ts';
+import type { PrivateArgs } from '../../base/private-args.ts';
+import type { Account } from '../accounts/accounts.ts';
+import type { TransactionRequest } from '../transactions/fields.ts';
+import { intentOf } from '../transactions/request.ts';
+import type { OutcomeContext } from './context.ts';
+
+/** A validated transfer. Addresses are in lower case. */
+export interface Transfer {
+  readonly account: Account;
+  /** Absent for the native coin. */
+  readonly token: string | undefined;
+  /** Absent for a transfer of existing funds. */
+  readonly operation?: 'mint' | undefined;
+  readonly recipient: string;
+  /** In base units. */
+  readonly amount: bigint;
+  readonly reference: string | undefined;
+  readonly privacy: PrivateArgs | undefined;
+}
+
+export function requestOf(transfer: Transfer): TransactionRequest {
+  const { account, token, recipient, amount, privacy } = transfer;
+  return token === undefined
+    ? { from: account.address, to: recipient, value: amount, data: '0x' }
+    : { from: account.address, to: token, value: 0n, data: tokenCallData(transfer), private: privacy };
+}
+
+export function transferIntent(transfer: Transfer): TransactionIntent {
+  return { ...intentOf('eth_sendTransaction', requestOf(transfer)), isTransfer: true, reference: transfer.reference };
+}
+
+/** Returns the nodes that have the token's state. */
+export function chainOf(
+  { chain, state }: Pick<OutcomeContext, 'chain' | 'state'>,
+  privacy: PrivateArgs | undefined,
+): ChainClient {
+  return privacy === undefined ? chain : (state ?? chain);
+}
