@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
+import { MAX_RESPONSE_BYTES } from '../../base/response-budget.ts';
 import { CallSocket } from './call-socket.ts';
-import { MAX_RESPONSE_BYTES } from './response-budget.ts';
 import { Upstream } from './upstream.ts';
 
 interface Call {

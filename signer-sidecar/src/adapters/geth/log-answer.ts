@@ -1,8 +1,8 @@
 import { type RpcError, upstreamUnavailable } from '../../base/errors.ts';
 import type { RpcId } from '../../base/jsonrpc.ts';
+import type { Meter, MeteredRead } from '../../base/response-budget.ts';
 import { Spool } from '../../base/spool.ts';
 import { escaped } from './post.ts';
-import type { Meter, MeteredRead } from './response-budget.ts';
 
 const opening = (id: RpcId): Buffer => escaped(`{"jsonrpc":"2.0","id":${JSON.stringify(id)},"result":[`);
 const CLOSING = Buffer.from(']}\n');

@@ -1,9 +1,9 @@
 import { toQuantity } from 'ethers';
 import { expect, test } from 'vitest';
 import { MemoryPool } from '../../base/memory-pool.ts';
+import { MAX_RESPONSE_BYTES, ResponseBudget } from '../../base/response-budget.ts';
 import type { LogAnswer } from './log-answer.ts';
 import { type LogQuery, LogScanner, type LogSource, rangeCriteria } from './log-scan.ts';
-import { MAX_RESPONSE_BYTES, ResponseBudget } from './response-budget.ts';
 
 const MIB = 1024 * 1024;
 const HEAD = 5_000_000;

@@ -5,11 +5,11 @@
 import { toQuantity } from 'ethers';
 import { type LogRange, nodeBusy, RpcError, withLogRange } from '../../base/errors.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
+import type { Meter } from '../../base/response-budget.ts';
 import { Turns } from '../../base/turns.ts';
 import { LogAnswer } from './log-answer.ts';
 import { type LogCriteria, MAX_TOPICS, readLogCriteria } from './log-criteria.ts';
 import { type BlockRange, CACHE_FILLER, firstUnindexed, LogPieces } from './log-pieces.ts';
-import type { Meter } from './response-budget.ts';
 
 /** Time for all pieces of one query. Pieces can take ten times as long as one call, for which geth allows 30 s. */
 export const LOG_SCAN_MS = 300_000;

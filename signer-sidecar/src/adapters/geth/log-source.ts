@@ -1,7 +1,7 @@
 import { upstreamUnavailable } from '../../base/errors.ts';
+import { type Meter, ownMeter } from '../../base/response-budget.ts';
 import type { LogSource } from './log-scan.ts';
 import type { PostOptions } from './post.ts';
-import { type Meter, ownMeter } from './response-budget.ts';
 
 /** Posts a request to geth and returns the response text. Throws RpcError. */
 type Post = (request: object, meter: Meter, options?: PostOptions) => Promise<string>;

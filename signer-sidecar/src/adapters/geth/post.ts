@@ -1,8 +1,8 @@
 import { isAscii } from 'node:buffer';
 import { StringDecoder } from 'node:string_decoder';
 import type { Dispatcher } from 'undici';
+import type { Meter, MeteredRead } from '../../base/response-budget.ts';
 import { Spool } from '../../base/spool.ts';
-import type { Meter, MeteredRead } from './response-budget.ts';
 
 const HEADERS = ['content-type', 'application/json'];
 

@@ -3,7 +3,7 @@
  * sending a byte, and it continues after the gateway disconnects.
  */
 import { nodeBusy } from '../../base/errors.ts';
-import { ResponseBudget } from './response-budget.ts';
+import { ResponseBudget } from '../../base/response-budget.ts';
 
 /** Read methods for which the node bounds neither the work nor the response size. */
 const SCANS = new Set(['eth_getLogs', 'eth_getProof', 'txpool_content', 'txpool_inspect']);

@@ -5,8 +5,8 @@ import { pipeline, Readable } from 'node:stream';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocketServer } from 'ws';
+import { MAX_RESPONSE_BYTES } from '../../base/response-budget.ts';
 import { KnownNode, Nodes } from './forward/nodes.ts';
-import { MAX_RESPONSE_BYTES } from './response-budget.ts';
 import { Upstream } from './upstream.ts';
 
 const PIECE = Buffer.alloc(1024 * 1024, '0');

@@ -11,6 +11,7 @@ import {
   upstreamUnavailable,
 } from '../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
+import { charged, MAX_RESPONSE_BYTES, type Meter, ownMeter, ResponseBudget } from '../../base/response-budget.ts';
 import { readBlockReceipts, readUnindexedReceipts } from './block-receipts.ts';
 import { CallSocket } from './call-socket.ts';
 import type { CallForwarder, ChainClient, UpstreamResponse } from './chain.ts';
@@ -18,7 +19,6 @@ import { LOG_SCAN_MS, LogScanner, namingRange, rangeCriteria } from './log-scan.
 import { gethLogSource } from './log-source.ts';
 import { UpstreamRpcError } from './node-errors.ts';
 import { type PostOptions, postJson } from './post.ts';
-import { charged, MAX_RESPONSE_BYTES, type Meter, ownMeter, ResponseBudget } from './response-budget.ts';
 import type { RpcReceipt } from './rpc-types.ts';
 import { isScan, SCAN_LIMITS, ScanQueue, untilAbandoned } from './scan-queue.ts';
 

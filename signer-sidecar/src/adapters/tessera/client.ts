@@ -12,7 +12,7 @@ import {
   privacyUnavailable,
   RpcError,
 } from '../../base/errors.ts';
-import { MAX_RESPONSE_BYTES, ownMeter, ResponseBudget } from '../geth/response-budget.ts';
+import { MAX_RESPONSE_BYTES, ownMeter, ResponseBudget } from '../../base/response-budget.ts';
 import { readDefaultSender } from './default-sender.ts';
 
 const TIMEOUT_MS = 10_000;

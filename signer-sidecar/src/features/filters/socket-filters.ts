@@ -1,7 +1,8 @@
 /** One WebSocket's filters, removed when it closes, as in geth. They share the store and limits with HTTP filters. */
-import { ResponseBudget } from '../../adapters/geth/response-budget.ts';
+
 import type { Identity } from '../../base/identity.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
+import { ResponseBudget } from '../../base/response-budget.ts';
 import { FILTER_LIMITS } from './filter.ts';
 import type { Filters } from './filters.ts';
 

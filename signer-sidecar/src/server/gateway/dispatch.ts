@@ -11,7 +11,6 @@ import { errorFor } from '../../adapters/geth/log-scan.ts';
 import { isErrorText, textWithAdvice, withAdvice } from '../../adapters/geth/node-advice.ts';
 import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { publicCallOf, refusePrivate, refusePrivateRaw } from '../../adapters/geth/private-guard.ts';
-import type { ResponseBudget } from '../../adapters/geth/response-budget.ts';
 import type { Tracing } from '../../adapters/geth/tracing/tracing.ts';
 import type { Caller } from '../../base/caller.ts';
 import {
@@ -34,6 +33,7 @@ import {
   refuseOverHttp,
 } from '../../base/methods.ts';
 import type { CallResult, Metrics } from '../../base/metrics.ts';
+import type { ResponseBudget } from '../../base/response-budget.ts';
 import { scopeFor } from '../../base/scopes.ts';
 import { Turns } from '../../base/turns.ts';
 import type { Filters } from '../../features/filters/filters.ts';

@@ -7,7 +7,6 @@ import { MAX_BODY_COST } from '@quorum-operator/common/contracts/gateway-config.
 import type { Logger } from 'pino';
 import { WebSocketServer } from 'ws';
 import type { Nodes } from '../../adapters/geth/forward/nodes.ts';
-import { ResponseBudget, responseMemory } from '../../adapters/geth/response-budget.ts';
 import { accessProof } from '../../base/caller.ts';
 import {
   draining,
@@ -25,6 +24,7 @@ import { type ParsedBody, parseBody } from '../../base/jsonrpc.ts';
 import { InFlight, RateLimiter } from '../../base/limits.ts';
 import type { Charge } from '../../base/memory-pool.ts';
 import type { Metrics } from '../../base/metrics.ts';
+import { ResponseBudget, responseMemory } from '../../base/response-budget.ts';
 import { checkQuery } from '../../base/rest-input.ts';
 import { ReaderGoneError, writeStream } from '../../base/streamed-response.ts';
 import type { TlsFiles } from '../../base/tls-files.ts';

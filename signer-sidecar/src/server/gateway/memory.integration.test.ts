@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test 
 import { WebSocket } from 'ws';
 import { makeIssuer, post, type Reply, rpc, TestPki, testConfig } from '../../../test/gateway/gateway-fixture.ts';
 import { SENT_HASH, SizedNode } from '../../../test/gateway/sized-node-fixture.ts';
-import { responseMemory } from '../../adapters/geth/response-budget.ts';
+import { responseMemory } from '../../base/response-budget.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
 const MIB = 1024 * 1024;

@@ -1,7 +1,7 @@
 /** Ordered queue of messages to one WebSocket client. Each stays charged to the memory budget until it is read. */
 import type { WebSocket } from 'ws';
-import { MAX_RESPONSE_BYTES } from '../../adapters/geth/response-budget.ts';
 import type { Charge, MemoryPool } from '../../base/memory-pool.ts';
+import { MAX_RESPONSE_BYTES } from '../../base/response-budget.ts';
 import type { Body } from './dispatch.ts';
 import type { SharedBytes } from './shared-bytes.ts';
 import { IDLE_MS, lengthOf, overdueAt, partsOf, type Reader } from './unread.ts';

@@ -10,10 +10,10 @@ import { WebSocket } from 'ws';
 import { type RpcError, upstreamUnavailable } from '../../../base/errors.ts';
 import { InFlightMap } from '../../../base/in-flight-map.ts';
 import { type RpcCall, type RpcResponse, success } from '../../../base/jsonrpc.ts';
+import { MAX_RESPONSE_BYTES } from '../../../base/response-budget.ts';
 import type { TlsFiles } from '../../../base/tls-files.ts';
 import { type CallForwarder, type ChainClient, getHead, getTransaction, type UpstreamResponse } from '../chain.ts';
 import { isUnavailable } from '../node-errors.ts';
-import { MAX_RESPONSE_BYTES } from '../response-budget.ts';
 import { Upstream, unsure } from '../upstream.ts';
 import { bestHead, type Head, inOrder, isBehind, type NodeView } from './order.ts';
 

@@ -16,8 +16,8 @@ import {
   TestPki,
   testConfig,
 } from '../../../../test/gateway/gateway-fixture.ts';
+import { MAX_RESPONSE_BYTES, ResponseBudget } from '../../../base/response-budget.ts';
 import { type RunningGateway, startGateway } from '../../../programs/gateway.ts';
-import { MAX_RESPONSE_BYTES, ResponseBudget } from '../response-budget.ts';
 import { MAX_STEPS, Tracing } from './tracing.ts';
 
 const hashOf = (digit: number) => `0x${String(digit).repeat(64)}`;

@@ -6,9 +6,9 @@ import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-co
 import { codes, tooManyTraces, traceOfPrivate, traceTimeout, traceTooLarge } from '../../../base/errors.ts';
 import { InFlight } from '../../../base/limits.ts';
 import { TRACE_METHOD } from '../../../base/methods.ts';
+import { MAX_RESPONSE_BYTES, type ResponseBudget } from '../../../base/response-budget.ts';
 import { getTransaction } from '../chain.ts';
 import { isBatchTooLarge, UpstreamRpcError } from '../node-errors.ts';
-import { MAX_RESPONSE_BYTES, type ResponseBudget } from '../response-budget.ts';
 import { isPrivateV, PRIVACY_MARKER } from '../rpc-types.ts';
 import { Upstream } from '../upstream.ts';
 import { parseTrace, type TraceRequest } from './options.ts';

@@ -1,7 +1,7 @@
 /** Accounts for the memory of node responses while they are read, per request and per gateway (ADR 0042). */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { answerTooLarge, memoryExhausted, type RpcError } from '../../base/errors.ts';
-import { type Charge, MemoryPool } from '../../base/memory-pool.ts';
+import { answerTooLarge, memoryExhausted, type RpcError } from './errors.ts';
+import { type Charge, MemoryPool } from './memory-pool.ts';
 
 const MIB = 1024 * 1024;
 
