@@ -1,3 +1,4 @@
+import { failed, oversized, unavailable } from './kinds.ts';
 import { codes, RpcError } from './rpc-error.ts';
 
 export const upstreamUnavailable = (cause: unknown) =>
@@ -13,38 +14,27 @@ export const upstreamUnavailable = (cause: unknown) =>
   );
 
 export const privateStateUnavailable = (tessera: string, cause: unknown) =>
-  new RpcError(
-    codes.internal,
+  unavailable(
+    'private_state_unavailable',
     `this request depends on private state, and no up-to-date node that uses TesseraNode ${tessera} is available`,
-    {
-      reason: 'private_state_unavailable',
-      retryable: true,
-      action: `Retry. If the error persists, check the QuorumNodes whose spec.tesseraRef is ${tessera} (kubectl describe quorumnode).`,
-    },
-    { httpStatus: 503, cause },
+    `Retry. If the error persists, check the QuorumNodes whose spec.tesseraRef is ${tessera} (kubectl describe quorumnode).`,
+    { cause },
   );
 
 /** With several Tesseras in the organization, a gateway without one serves only results that all agree on. */
 export const privateStatesDiffer = (tesseras: readonly string[]) =>
-  new RpcError(
-    codes.internal,
+  unavailable(
+    'private_state_ambiguous',
     `this request depends on private state, and the organization has several private states (TesseraNodes ${tesseras.join(', ')})`,
-    {
-      reason: 'private_state_ambiguous',
-      retryable: true,
-      action:
-        'Send the request to the gateway of a node whose Tessera is a party. If all are parties, retry, because the nodes may be at different blocks.',
-    },
-    { httpStatus: 503 },
+    'Send the request to the gateway of a node whose Tessera is a party. If all are parties, retry, because the nodes may be at different blocks.',
   );
 
 /** Uses geth's wording, which other gateways recognize. */
 export const tooLargeForNode = () =>
-  new RpcError(
-    codes.invalidRequest,
+  oversized(
+    'too_large',
     "oversized data: the request exceeds the node's size limit",
-    { reason: 'too_large', action: 'Send smaller batches, or a smaller transaction.' },
-    { httpStatus: 413 },
+    'Send smaller batches, or a smaller transaction.',
   );
 
 /** Not status 413, which another gateway would read as an oversized request. */
@@ -56,28 +46,19 @@ export const answerTooLarge = (limit: number) =>
   });
 
 export const databaseUnavailable = (cause: unknown) =>
-  new RpcError(
-    codes.internal,
+  unavailable(
+    'database_unavailable',
     "the signer's database is unavailable; nothing was sent and no nonce was used",
-    {
-      reason: 'database_unavailable',
-      retryable: true,
-      action: 'Retry. If the error persists, check the conditions of the HsmSigner (kubectl describe hsmsigner).',
-    },
-    { httpStatus: 503, cause },
+    'Retry. If the error persists, check the conditions of the HsmSigner (kubectl describe hsmsigner).',
+    { cause },
   );
 
 export const auditUnavailable = (cause: unknown) =>
-  new RpcError(
-    codes.internal,
+  unavailable(
+    'audit_unavailable',
     'the audit entry could not be written; nothing was signed and no nonce was used',
-    {
-      reason: 'audit_unavailable',
-      retryable: true,
-      action:
-        'Retry. If the error persists, check the gateway\'s log (container "door") and the free disk space of the database.',
-    },
-    { httpStatus: 503, cause },
+    'Retry. If the error persists, check the gateway\'s log (container "door") and the free disk space of the database.',
+    { cause },
   );
 
 /** Maps a database failure to a client error. In either case, nothing was stored. */
@@ -94,28 +75,20 @@ export function throwDatabaseError(error: unknown): never {
 
 /** Not -32603 and not a 5xx: clients retry those by themselves, and a blind retry could send twice. */
 export const outcomeUnknown = (transactionId: string, cause: unknown) =>
-  new RpcError(
-    codes.server,
+  failed(
+    'outcome_unknown',
     'the database connection was lost while the transaction was being stored, so it may or may not be sent',
-    {
-      reason: 'outcome_unknown',
-      transactionId,
-      action: "Repeat the request with the same Idempotency-Key. If you sent no key, check the account's nonce first.",
-    },
-    { cause },
+    "Repeat the request with the same Idempotency-Key. If you sent no key, check the account's nonce first.",
+    { transactionId, cause },
   );
 
 /** A repeated request whose first transaction was abandoned. A stalled node may mine it until the nonce is used. */
 export const earlierNotSettled = (transactionId: string, hash: string) =>
-  new RpcError(
-    codes.server,
+  failed(
+    'outcome_unknown',
     `the first transaction with this Idempotency-Key, ${hash}, was abandoned, but a node may still have it; no second transaction was sent`,
-    {
-      reason: 'outcome_unknown',
-      transactionId,
-      hash,
-      action: 'Repeat the request with the same Idempotency-Key in a few seconds.',
-    },
+    'Repeat the request with the same Idempotency-Key in a few seconds.',
+    { transactionId, hash },
   );
 
 export const hsmUnavailable = (code: string, retryable: boolean, cause: unknown) =>
@@ -132,28 +105,19 @@ export const hsmUnavailable = (code: string, retryable: boolean, cause: unknown)
   );
 
 export const privacyUnavailable = (cause: unknown) =>
-  new RpcError(
-    codes.internal,
+  unavailable(
+    'privacy_unavailable',
     'Tessera is unavailable; nothing was sent and no nonce was used',
-    {
-      reason: 'privacy_unavailable',
-      retryable: true,
-      action: 'Retry. If the error persists, check the conditions of the TesseraNode (kubectl describe tesseranode).',
-    },
-    { httpStatus: 503, cause },
+    'Retry. If the error persists, check the conditions of the TesseraNode (kubectl describe tesseranode).',
+    { cause },
   );
 
 export const repetitionNotCompared = (hash: string, cause: unknown) =>
-  new RpcError(
-    codes.internal,
+  unavailable(
+    'privacy_unavailable',
     `Tessera is unavailable, so this request could not be compared with transaction ${hash}, which has the same Idempotency-Key; no second transaction was sent`,
-    {
-      reason: 'privacy_unavailable',
-      hash,
-      retryable: true,
-      action: 'Check that transaction, or retry with the same Idempotency-Key to get its result again.',
-    },
-    { httpStatus: 503, cause },
+    'Check that transaction, or retry with the same Idempotency-Key to get its result again.',
+    { hash, cause },
   );
 
 export const internalError = (cause: unknown) =>

@@ -1,11 +1,13 @@
+import { busy, failed, invalid } from './kinds.ts';
 import { codes, RpcError } from './rpc-error.ts';
 
 /** Uses geth's message, on which web3j and viem recreate the filter. Another user's filter gets the same error. */
 export const filterNotFound = () =>
-  new RpcError(codes.server, 'filter not found', {
-    reason: 'filter_not_found',
-    action: 'Create the filter again, and read the blocks that you missed with eth_getLogs.',
-  });
+  failed(
+    'filter_not_found',
+    'filter not found',
+    'Create the filter again, and read the blocks that you missed with eth_getLogs.',
+  );
 
 export const tooManyFilters = (per: 'user' | 'gateway', limit: string) =>
   new RpcError(codes.limit, `too many filters: the limit per ${per} is ${limit}`, {
@@ -28,10 +30,11 @@ export const tracingDisabled = () =>
   );
 
 export const traceOfPrivate = () =>
-  new RpcError(codes.invalidParams, 'private transactions are not traced because a trace would reveal the payload', {
-    reason: 'private_refused',
-    action: "Get the transaction's outcome with eth_getTransactionReceipt.",
-  });
+  invalid(
+    'private_refused',
+    'private transactions are not traced because a trace would reveal the payload',
+    "Get the transaction's outcome with eth_getTransactionReceipt.",
+  );
 
 export const traceTooLarge = (problem: string) =>
   new RpcError(codes.limit, `the trace ${problem}`, {
@@ -50,15 +53,10 @@ export const traceTimeout = () =>
   });
 
 export const tooManyTraces = () =>
-  new RpcError(
-    codes.limit,
+  busy(
+    'overloaded',
     'too many traces are waiting',
-    {
-      reason: 'overloaded',
-      retryable: true,
-      action: 'Retry with fewer traces at a time, or raise spec.rpc.tracing.concurrency of the QuorumNode.',
-    },
-    { httpStatus: 503 },
+    'Retry with fewer traces at a time, or raise spec.rpc.tracing.concurrency of the QuorumNode.',
   );
 
 /** Block numbers as JSON-RPC quantities. */

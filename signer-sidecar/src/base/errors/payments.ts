@@ -1,10 +1,5 @@
-import { codes, RpcError } from './rpc-error.ts';
-
-const forbidden = (reason: string, message: string, action: string, more: object = {}): RpcError =>
-  new RpcError(codes.access, message, { reason, ...more, action }, { httpStatus: 403 });
-
-const conflict = (reason: string, message: string, action: string, more: object = {}): RpcError =>
-  new RpcError(codes.server, message, { reason, ...more, action }, { httpStatus: 409 });
+import { conflict, forbidden, notFound } from './kinds.ts';
+import type { RpcError } from './rpc-error.ts';
 
 export interface ApprovalRule {
   readonly policy: string;
@@ -69,12 +64,7 @@ export function referenceConflict(
 
 /** Also returned for a request that the caller may not see. */
 export const noSuchApproval = (): RpcError =>
-  new RpcError(
-    codes.invalidParams,
-    'no such approval request',
-    { reason: 'not_found', action: 'Use an id from GET /v1/approvals.' },
-    { httpStatus: 404 },
-  );
+  notFound('not_found', 'no such approval request', 'Use an id from GET /v1/approvals.');
 
 export const approvalClosed = (approvalId: string, state: string): RpcError =>
   conflict(
@@ -119,4 +109,4 @@ export const tooManyApprovals = (limit: number): RpcError =>
   );
 
 export const noSuchRecord = (what: string, action: string): RpcError =>
-  new RpcError(codes.invalidParams, `${what} does not exist`, { reason: 'not_found', action }, { httpStatus: 404 });
+  notFound('not_found', `${what} does not exist`, action);

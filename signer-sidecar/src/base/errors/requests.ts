@@ -1,4 +1,5 @@
 import { MAX_BODY_COST } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { busy, forbidden, invalid, oversized, throttled, unauthenticated, unavailable } from './kinds.ts';
 import { codes, RpcError } from './rpc-error.ts';
 
 const OF_GATEWAY = 'of the QuorumNode (or of the HsmSigner with placement Deployment)';
@@ -6,112 +7,81 @@ const OF_GATEWAY = 'of the QuorumNode (or of the HsmSigner with placement Deploy
 // --- authentication and authorization
 
 export const missingToken = () =>
-  new RpcError(
-    codes.access,
+  unauthenticated(
+    'missing_token',
     'missing access token',
-    { reason: 'missing_token', action: 'Send the header "Authorization: Bearer <JWT>", or use a client certificate.' },
-    { httpStatus: 401 },
+    'Send the header "Authorization: Bearer <JWT>", or use a client certificate.',
   );
 
 export const badToken = (why: string, action: string) =>
-  new RpcError(codes.access, `invalid access token: ${why}`, { reason: 'invalid_token', action }, { httpStatus: 401 });
+  unauthenticated('invalid_token', `invalid access token: ${why}`, action);
 
 export const keyPending = () =>
-  new RpcError(
-    codes.limit,
+  busy(
+    'key_pending',
     "the token's signing key is not known yet, and too many requests are waiting for new keys",
-    { reason: 'key_pending', retryable: true, action: 'Retry after a second with the same token.' },
-    { httpStatus: 503 },
+    'Retry after a second with the same token.',
   );
 
 export const badTicket = (why: string, action: string) =>
-  new RpcError(codes.access, `invalid ticket: ${why}`, { reason: 'invalid_ticket', action }, { httpStatus: 401 });
+  unauthenticated('invalid_ticket', `invalid ticket: ${why}`, action);
 
 /** Tickets are read-only, so that a URL leaked to a log cannot spend funds. */
 export const ticketReads = (method: string) =>
-  new RpcError(
-    codes.access,
+  forbidden(
+    'ticket_reads',
     `access denied: this WebSocket was opened with a read-only ticket, which does not allow ${method}`,
-    {
-      reason: 'ticket_reads',
-      method,
-      action: 'Send the request over HTTP with the Authorization header. To sign, also send the Quorum-Session header.',
-    },
-    { httpStatus: 403 },
+    'Send the request over HTTP with the Authorization header. To sign, also send the Quorum-Session header.',
+    { method },
   );
 
 export const tooManyTickets = (limit: number) =>
-  new RpcError(
-    codes.limit,
+  throttled(
+    'too_many_tickets',
     `too many tickets: you have ${limit}`,
-    {
-      reason: 'too_many_tickets',
-      retryable: true,
-      action:
-        'Reuse one ticket for several connections, wait for a ticket to expire, or revoke all your tickets with DELETE /v1/websocket-tickets.',
-    },
-    { httpStatus: 429 },
+    'Reuse one ticket for several connections, wait for a ticket to expire, or revoke all your tickets with DELETE /v1/websocket-tickets.',
   );
 
 export const badCertificate = (why: string) =>
-  new RpcError(
-    codes.access,
+  unauthenticated(
+    'invalid_certificate',
     `client certificate not accepted: ${why}`,
-    {
-      reason: 'invalid_certificate',
-      action: "Use a valid certificate issued by this organization's CA, or use an access token.",
-    },
-    { httpStatus: 401 },
+    "Use a valid certificate issued by this organization's CA, or use an access token.",
   );
 
 export const GROUPS_OMITTED =
   'The issuer omitted your groups from the token because there are too many. Configure the issuer to include only the groups assigned to the application, or use roles.';
 
 export const accessDenied = (method: string, scope: string, user: { groupsOmitted?: true } = {}) =>
-  new RpcError(
-    codes.access,
+  forbidden(
+    'missing_scope',
     `access denied: token needs scope ${scope}`,
-    {
-      reason: 'missing_scope',
-      method,
-      scope,
-      action: user.groupsOmitted
-        ? GROUPS_OMITTED
-        : `Request the scope ${scope} from your token issuer, or ask an administrator to add it to the issuer's grants.`,
-    },
-    { httpStatus: 403 },
+    user.groupsOmitted
+      ? GROUPS_OMITTED
+      : `Request the scope ${scope} from your token issuer, or ask an administrator to add it to the issuer's grants.`,
+    { method, scope },
   );
 
 export const originDenied = (origin: string) =>
-  new RpcError(
-    codes.access,
+  forbidden(
+    'origin',
     'access denied: this origin is not allowed',
-    { reason: 'origin', origin, action: `Add the exact origin to spec.rpc.cors ${OF_GATEWAY}.` },
-    { httpStatus: 403 },
+    `Add the exact origin to spec.rpc.cors ${OF_GATEWAY}.`,
+    { origin },
   );
 
 export const sourceDenied = (address: string) =>
-  new RpcError(
-    codes.access,
+  forbidden(
+    'source_denied',
     `access denied: the address ${address} is not allowed`,
-    {
-      reason: 'source_denied',
-      action:
-        'Add the address to spec.rpc.exposure.sourceRanges of the HsmSigner or QuorumNode, or to proxy.cidrs if it belongs to the load balancer.',
-    },
-    { httpStatus: 403 },
+    'Add the address to spec.rpc.exposure.sourceRanges of the HsmSigner or QuorumNode, or to proxy.cidrs if it belongs to the load balancer.',
   );
 
 export const clientUnnamed = () =>
-  new RpcError(
-    codes.access,
+  forbidden(
+    'source_denied',
     'access denied: the proxy sent no valid client address',
-    {
-      reason: 'source_denied',
-      action:
-        "Make the proxy append the client's address to X-Forwarded-For. With TLS passthrough, enable the PROXY protocol in the proxy and set spec.rpc.exposure.proxy.clientAddress to ProxyProtocol.",
-    },
-    { httpStatus: 403 },
+    "Make the proxy append the client's address to X-Forwarded-For. With TLS passthrough, enable the PROXY protocol in the proxy and set spec.rpc.exposure.proxy.clientAddress to ProxyProtocol.",
   );
 
 // --- malformed requests
@@ -137,38 +107,29 @@ export const invalidRequest = (why: string) =>
 
 /** @param isSetting whether `limit` comes from `maxBodyBytes` */
 export const bodyTooLarge = (limit: number, isSetting = false) =>
-  new RpcError(
-    codes.invalidRequest,
+  oversized(
+    'too_large',
     `request too large: the limit is ${limit} bytes`,
-    {
-      reason: 'too_large',
-      limit,
-      action:
-        isSetting && limit < MAX_BODY_COST
-          ? `Send smaller batches, or raise spec.rpc.limits.maxBodyBytes ${OF_GATEWAY} to at most ${MAX_BODY_COST}.`
-          : 'Send smaller requests. This limit cannot be raised.',
-    },
-    { httpStatus: 413 },
+    isSetting && limit < MAX_BODY_COST
+      ? `Send smaller batches, or raise spec.rpc.limits.maxBodyBytes ${OF_GATEWAY} to at most ${MAX_BODY_COST}.`
+      : 'Send smaller requests. This limit cannot be raised.',
+    { limit },
   );
 
 export const bodyTooComplex = (limit: number) =>
-  new RpcError(
-    codes.invalidRequest,
+  oversized(
+    'too_large',
     `request too large: its JSON values would take more than ${limit} bytes of memory`,
-    { reason: 'too_large', limit, action: 'Send smaller batches, or shorter arrays.' },
-    { httpStatus: 413 },
+    'Send smaller batches, or shorter arrays.',
+    { limit },
   );
 
 export const batchTooLarge = (count: number, limit: number) =>
-  new RpcError(
-    codes.invalidRequest,
+  oversized(
+    'batch_too_large',
     `batch too large: ${count} requests, the limit is ${limit}`,
-    {
-      reason: 'batch_too_large',
-      limit,
-      action: `Send smaller batches, or raise spec.rpc.limits.maxBatch ${OF_GATEWAY}.`,
-    },
-    { httpStatus: 413 },
+    `Send smaller batches, or raise spec.rpc.limits.maxBatch ${OF_GATEWAY}.`,
+    { limit },
   );
 
 export const unsupportedMedia = (subject: string) =>
@@ -223,16 +184,15 @@ export const methodNotExposed = (method: string, why: string, action: string) =>
   });
 
 /** Private fields in a method that does not support them, or a private transaction that would carry plaintext. */
-export const privateRefused = (message: string, action: string) =>
-  new RpcError(codes.invalidParams, message, { reason: 'private_refused', action });
+export const privateRefused = (message: string, action: string) => invalid('private_refused', message, action);
 
 export const privateNotAvailable = () =>
-  new RpcError(codes.invalidParams, "no Tessera is configured for this organization's gateways", {
-    reason: 'private_not_available',
-    action:
-      "Remove privateFor, privateFrom, mandatoryFor and privacyFlag, or attach a TesseraNode to one of the organization's QuorumNodes " +
+  invalid(
+    'private_not_available',
+    "no Tessera is configured for this organization's gateways",
+    "Remove privateFor, privateFrom, mandatoryFor and privacyFlag, or attach a TesseraNode to one of the organization's QuorumNodes " +
       '(spec.tesseraRef).',
-  });
+  );
 
 // --- policies
 
@@ -251,80 +211,52 @@ export const policyRefused = (
 };
 
 export const policiesNotLoaded = () =>
-  new RpcError(
-    codes.internal,
+  unavailable(
+    'policies_not_loaded',
     'the policies of this signer are not loaded; nothing was signed',
-    {
-      reason: 'policies_not_loaded',
-      retryable: true,
-      action:
-        'Retry. If the error persists, check the PoliciesLoaded condition of the HsmSigner (kubectl describe hsmsigner).',
-    },
-    { httpStatus: 503 },
+    'Retry. If the error persists, check the PoliciesLoaded condition of the HsmSigner (kubectl describe hsmsigner).',
   );
 
 // --- limits
 
 export const rateLimited = (retryAfterSeconds: number, limitedBy: 'subject' | 'address') =>
-  new RpcError(
-    codes.limit,
+  throttled(
+    'rate_limited',
     'rate limit exceeded',
-    {
-      reason: 'rate_limited',
-      retryable: true,
-      retryAfterSeconds,
-      action:
-        limitedBy === 'subject'
-          ? `Wait and retry, or raise spec.rpc.limits ${OF_GATEWAY}.`
-          : 'This address sent too many requests without a valid token. Wait, then send a valid token.',
-    },
-    { httpStatus: 429 },
+    limitedBy === 'subject'
+      ? `Wait and retry, or raise spec.rpc.limits ${OF_GATEWAY}.`
+      : 'This address sent too many requests without a valid token. Wait, then send a valid token.',
+    { retryAfterSeconds },
   );
 
 export const overloaded = (limit: number) =>
-  new RpcError(
-    codes.limit,
+  busy(
+    'overloaded',
     `too many requests in flight: the limit is ${limit}`,
-    { reason: 'overloaded', retryable: true, action: 'Retry after a second, or raise spec.rpc.limits.concurrency.' },
-    { httpStatus: 503 },
+    'Retry after a second, or raise spec.rpc.limits.concurrency.',
   );
 
 export const overShare = (subject: 'requests in flight' | 'WebSockets', limit: number) =>
-  new RpcError(
-    codes.limit,
+  throttled(
+    'over_share',
     `too many ${subject} for this user: the limit of ${limit} is shared with other users`,
-    {
-      reason: 'over_share',
-      retryable: true,
-      action: 'Wait for some of your requests to finish, or close some of your WebSockets, then retry.',
-    },
-    { httpStatus: 429 },
+    'Wait for some of your requests to finish, or close some of your WebSockets, then retry.',
   );
 
 /** Not `overloaded`: a gateway that forwarded the request would count this node as down, and abort its other requests. */
 export const memoryExhausted = () =>
-  new RpcError(
-    codes.limit,
+  busy(
+    'memory_exhausted',
     'the gateway has no memory for this request or its response now: too many large ones are in flight',
-    {
-      reason: 'memory_exhausted',
-      retryable: true,
-      action: 'Retry after a second. Send fewer large requests at a time, or request fewer blocks.',
-    },
-    { httpStatus: 503 },
+    'Retry after a second. Send fewer large requests at a time, or request fewer blocks.',
   );
 
 /** Not `node_unavailable`: one user's slow query must not mark the node as down, or be repeated at the next node. */
 export const nodeBusy = () =>
-  new RpcError(
-    codes.limit,
+  busy(
+    'node_busy',
     'the node did not finish this query in time: it is too large, or too many such queries are waiting',
-    {
-      reason: 'node_busy',
-      retryable: true,
-      action: 'Retry with fewer blocks, or with fewer queries at a time.',
-    },
-    { httpStatus: 503 },
+    'Retry with fewer blocks, or with fewer queries at a time.',
   );
 
 export const tooManySubscriptions = (per: 'WebSocket' | 'gateway', limit: number) =>
@@ -336,13 +268,8 @@ export const tooManySubscriptions = (per: 'WebSocket' | 'gateway', limit: number
   });
 
 export const draining = () =>
-  new RpcError(
-    codes.limit,
+  busy(
+    'draining',
     'this gateway is shutting down',
-    {
-      reason: 'draining',
-      retryable: true,
-      action: 'Retry. The Service routes the request to another gateway, or to this one after it restarts.',
-    },
-    { httpStatus: 503 },
+    'Retry. The Service routes the request to another gateway, or to this one after it restarts.',
   );

@@ -1,15 +1,11 @@
+import { forbidden, throttled, unavailable } from './kinds.ts';
 import { codes, RpcError } from './rpc-error.ts';
 
 export const keyOpeningRefused = (why: string) =>
-  new RpcError(
-    codes.access,
+  forbidden(
+    'key_refused',
     `key decryption denied: ${why}`,
-    {
-      reason: 'key_refused',
-      action:
-        'Only the TesseraNode that a key was sealed for can have it decrypted. Use the client certificate of that TesseraNode.',
-    },
-    { httpStatus: 403 },
+    'Only the TesseraNode that a key was sealed for can have it decrypted. Use the client certificate of that TesseraNode.',
   );
 
 /** The sealed key was modified, was sealed for another token, or does not match its public key. */
@@ -26,28 +22,17 @@ export const keyNotOpened = (cause: unknown) =>
   );
 
 export const openingLimited = (retryAfterSeconds: number) =>
-  new RpcError(
-    codes.limit,
+  throttled(
+    'rate_limited',
     'too many key decryption requests',
-    {
-      reason: 'rate_limited',
-      retryable: true,
-      retryAfterSeconds,
-      action: 'Wait and retry. If Tessera keeps restarting, check its log for the cause.',
-    },
-    { httpStatus: 429 },
+    'Wait and retry. If Tessera keeps restarting, check its log for the cause.',
+    { retryAfterSeconds },
   );
 
 export const keyOpeningUnavailable = (code: string, cause: unknown) =>
-  new RpcError(
-    codes.internal,
+  unavailable(
+    'hsm_unavailable',
     `the HSM cannot decrypt keys now (${code})`,
-    {
-      reason: 'hsm_unavailable',
-      hsmCode: code,
-      retryable: true,
-      action:
-        'Retry, or use another gateway of the signer. If the error persists, check the conditions of the HsmSigner.',
-    },
-    { httpStatus: 503, cause },
+    'Retry, or use another gateway of the signer. If the error persists, check the conditions of the HsmSigner.',
+    { hsmCode: code, cause },
   );

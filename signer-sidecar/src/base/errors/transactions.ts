@@ -1,4 +1,5 @@
 import { COIN, formatAmount, type Unit, withToken } from '@quorum-operator/common/ethereum/amounts.ts';
+import { failed, invalid, notFound } from './kinds.ts';
 import { codes, RpcError } from './rpc-error.ts';
 
 // --- transfers
@@ -29,7 +30,7 @@ export const insufficientFunds = (
 /** Also returned for another user's transaction. */
 export const noSuchTransaction = (
   action = 'Use an id from GET /v1/transactions. A transfer that needed approval is at GET /v1/approvals/{id}, which names its transaction once it is signed.',
-) => new RpcError(codes.invalidParams, 'no such transaction', { reason: 'not_found', action }, { httpStatus: 404 });
+) => notFound('not_found', 'no such transaction', action);
 
 export const wouldRevert = (why: string, revert: object) =>
   new RpcError(
@@ -79,18 +80,16 @@ export const notAToken = (
 // --- transactions
 
 /** The node refused a signed transaction, and its nonce is released. */
-export const transactionRejected = (message: string, action: string) =>
-  new RpcError(codes.server, message, { reason: 'rejected', action });
+export const transactionRejected = (message: string, action: string) => failed('rejected', message, action);
 
 /** Nodes refused the transaction for a minute, but a stalled node may still get it mined until its nonce is used. */
 export const givenUp = (transactionId: string, hash: string, why: string) =>
-  new RpcError(codes.server, `the transaction ${hash} was abandoned (${why}), but a node may still have it`, {
-    reason: 'outcome_unknown',
-    transactionId,
-    hash,
-    action:
-      "Repeat the request with the same Idempotency-Key in a few seconds. If you sent no key, check the account's nonce first.",
-  });
+  failed(
+    'outcome_unknown',
+    `the transaction ${hash} was abandoned (${why}), but a node may still have it`,
+    "Repeat the request with the same Idempotency-Key in a few seconds. If you sent no key, check the account's nonce first.",
+    { transactionId, hash },
+  );
 
 /** `nodeMessage` is Tessera's error as the node reports it, which names the unreachable key. */
 export const recipientUnavailable = (nodeMessage: string) =>
@@ -112,7 +111,8 @@ export const privacyEnhancementsDisabled = (nodeMessage: string) =>
   );
 
 export const idempotencyConflict = () =>
-  new RpcError(codes.invalidParams, 'this Idempotency-Key was already used for a different request', {
-    reason: 'idempotency_conflict',
-    action: 'Use a new key for a new transaction. To get an earlier result again, repeat that request unchanged.',
-  });
+  invalid(
+    'idempotency_conflict',
+    'this Idempotency-Key was already used for a different request',
+    'Use a new key for a new transaction. To get an earlier result again, repeat that request unchanged.',
+  );

@@ -1,6 +1,7 @@
 import { HsmError } from '../../adapters/hsm/errors.ts';
 import { CredentialError } from '../../adapters/sealing/types.ts';
 import { CommitUnknownError, StoreUnavailableError } from '../../adapters/store/store.ts';
+import { busy, forbidden, notFound, throttled, unauthenticated } from '../../base/errors/kinds.ts';
 import { codes, databaseError, hsmUnavailable, internalError, RpcError } from '../../base/errors.ts';
 
 const HOW_TO_OPEN =
@@ -8,132 +9,87 @@ const HOW_TO_OPEN =
   'header. On a WebSocket, use the subprotocol "session.<secret>". Alternatively, send the Quorum-Password header.';
 
 export const sessionRequired = () =>
-  new RpcError(
-    codes.access,
-    'signing requires an open session',
-    { reason: 'session_required', action: HOW_TO_OPEN },
-    { httpStatus: 401 },
-  );
+  unauthenticated('session_required', 'signing requires an open session', HOW_TO_OPEN);
 
 export const sessionInvalid = (cause?: unknown) =>
-  new RpcError(
-    codes.access,
-    'the session has expired, was revoked, or belongs to another user',
-    { reason: 'session_invalid', action: HOW_TO_OPEN },
-    { httpStatus: 401, cause },
-  );
+  unauthenticated('session_invalid', 'the session has expired, was revoked, or belongs to another user', HOW_TO_OPEN, {
+    cause,
+  });
 
 /** Shared by a wrong password, an unknown user and a disabled user, so that callers cannot distinguish them. */
 export const wrongPassword = () =>
-  new RpcError(
-    codes.access,
+  unauthenticated(
+    'wrong_password',
     'the password is wrong, or the user is not enrolled or is disabled',
-    {
-      reason: 'wrong_password',
-      action:
-        'Check the password. If you do not have one yet, ask an administrator of the organization for an invitation.',
-    },
-    { httpStatus: 401 },
+    'Check the password. If you do not have one yet, ask an administrator of the organization for an invitation.',
   );
 
 export const tooManyPasswords = (retryAfterSeconds: number) =>
-  new RpcError(
-    codes.limit,
+  throttled(
+    'too_many_passwords',
     'too many wrong passwords',
-    {
-      reason: 'too_many_passwords',
-      retryable: true,
-      retryAfterSeconds,
-      action: 'Retry after retryAfterSeconds. The delay increases with each wrong password.',
-    },
-    { httpStatus: 429 },
+    'Retry after retryAfterSeconds. The delay increases with each wrong password.',
+    { retryAfterSeconds },
   );
 
 const derivationsBusy = (cause: unknown) =>
-  new RpcError(
-    codes.limit,
+  busy(
+    'derivations_busy',
     'this gateway is checking too many passwords at once',
-    { reason: 'derivations_busy', retryable: true, action: 'Retry after a second, or use an open session.' },
-    { httpStatus: 503, cause },
+    'Retry after a second, or use an open session.',
+    { cause },
   );
 
 export const administratorRequired = () =>
-  new RpcError(
-    codes.access,
+  forbidden(
+    'administrator_required',
     'this request requires an administrator session',
-    {
-      reason: 'administrator_required',
-      action:
-        'Open a session as an administrator of the organization and send its secret in the Quorum-Session header.',
-    },
-    { httpStatus: 403 },
+    'Open a session as an administrator of the organization and send its secret in the Quorum-Session header.',
   );
 
 export const notAdministrator = () =>
-  new RpcError(
-    codes.access,
+  forbidden(
+    'administrator_required',
     "this request requires an active administrator, and the token's user is not one",
-    {
-      reason: 'administrator_required',
-      action:
-        'Use the token of an enrolled administrator, or ask one to invite you with --role administrator. If the signer has no administrator, run kubectl quorum signer init.',
-    },
-    { httpStatus: 403 },
+    'Use the token of an enrolled administrator, or ask one to invite you with --role administrator. If the signer has no administrator, run kubectl quorum signer init.',
   );
 
 export const userDisabled = () =>
-  new RpcError(
-    codes.access,
-    'this user is disabled',
-    { reason: 'user_disabled', action: 'Ask an administrator of the organization to enable your user.' },
-    { httpStatus: 403 },
-  );
+  forbidden('user_disabled', 'this user is disabled', 'Ask an administrator of the organization to enable your user.');
 
 export const userDeleted = (): RpcError =>
-  new RpcError(
-    codes.access,
+  forbidden(
+    'user_deleted',
     'this user has been deleted',
-    {
-      reason: 'user_deleted',
-      action: 'Ask an administrator of the organization for a new invitation, and enroll again.',
-    },
-    { httpStatus: 403 },
+    'Ask an administrator of the organization for a new invitation, and enroll again.',
   );
 
 export const notEnrolled = (): RpcError =>
-  new RpcError(
-    codes.access,
+  forbidden(
+    'user_not_enrolled',
     "this request requires an enrolled user, and the token's user is not one",
-    { reason: 'user_not_enrolled', action: 'Ask an administrator of the organization for an invitation, and enroll.' },
-    { httpStatus: 403 },
+    'Ask an administrator of the organization for an invitation, and enroll.',
   );
 
 export const invitationInvalid = () =>
-  new RpcError(
-    codes.access,
+  unauthenticated(
+    'invitation_invalid',
     'the invitation has been used, has expired, or is for another user',
-    { reason: 'invitation_invalid', action: 'Ask an administrator for a new invitation for your user.' },
-    { httpStatus: 401 },
+    'Ask an administrator for a new invitation for your user.',
   );
 
 export const wrongPin = (cause: unknown) =>
-  new RpcError(
-    codes.access,
+  unauthenticated(
+    'wrong_pin',
     'wrong PIN for the account token',
-    { reason: 'wrong_pin', action: 'Check the PIN before you retry. The token locks after a few failed attempts.' },
-    { httpStatus: 401, cause },
+    'Check the PIN before you retry. The token locks after a few failed attempts.',
+    { cause },
   );
 
 export const conflict = (reason: string, message: string, action: string) =>
   new RpcError(codes.invalidParams, message, { reason, action }, { httpStatus: 409 });
 
-export const noSuchUser = () =>
-  new RpcError(
-    codes.invalidParams,
-    'user not found',
-    { reason: 'no_such_user', action: 'GET /v1/users lists users with their ids.' },
-    { httpStatus: 404 },
-  );
+export const noSuchUser = () => notFound('no_such_user', 'user not found', 'GET /v1/users lists users with their ids.');
 
 const pinProblem = (error: CredentialError, reason: string, action: string, httpStatus = 503) =>
   new RpcError(
