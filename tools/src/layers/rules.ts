@@ -13,6 +13,11 @@ const LAYERS = {
 /** Tests and their fixtures. They may use any layer of their package. */
 const TESTS = '\\.test\\.ts$|^[^/]+/test/';
 
+export const FEATURES: RegExp = /^signer-sidecar\/src\/features\//;
+/** The part of the rule `typed-node` that needs no import: untyped calls, and geth's error texts. */
+export const UNTYPED_NODE_USE: RegExp =
+  /\.(call|batch)\(|\bbatch(Of|WithSplitting)\b|missing trie node|\.test\([\w.]+\.message\)/;
+
 const PRODUCT = '^(common|signer-sidecar|operator|cli)/src/';
 const oneOf = (names: readonly string[]): string => `(${names.join('|')})`;
 
@@ -65,6 +70,12 @@ const rules: IForbiddenRuleType[] = [
     comment: 'Controllers do not import each other. Move what they share to domain/.',
     from: { path: '^operator/src/controllers/([^/]+)/', pathNot: TESTS },
     to: { path: '^operator/src/controllers/', pathNot: '^operator/src/controllers/$1/' },
+  },
+  {
+    name: 'typed-node',
+    comment: 'Features reach the node through the typed methods of adapters/geth. Add one to chain.ts.',
+    from: { path: FEATURES.source, pathNot: TESTS },
+    to: { path: '^signer-sidecar/src/adapters/geth/(upstream|post|call-socket)\\.ts$' },
   },
   {
     name: 'generic-runtime',

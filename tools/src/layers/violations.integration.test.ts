@@ -7,7 +7,7 @@ import { forbidden, PACKAGES } from './rules.ts';
 import { importViolations } from './violations.ts';
 
 /** Returns the rules that these imports violate. Each import is `file > file` or `file > package specifier`. */
-async function brokenBy(imports: string[]) {
+async function brokenBy(imports: string[], texts: Record<string, string> = {}) {
   const root = mkdtempSync(join(tmpdir(), 'layers-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const append = (file: string, text: string) => {
@@ -25,6 +25,7 @@ async function brokenBy(imports: string[]) {
     if (isFile) append(to, '');
     append(from, isFile ? `import type { X } from './${relative(dirname(from), to)}';\n` : `import '${to}';\n`);
   }
+  for (const [file, text] of Object.entries(texts)) append(file, text);
   return (await importViolations(root)).map((violation) => violation.split(':')[0]);
 }
 
@@ -42,6 +43,7 @@ test.each([
   [['operator-layers'], [`${O}/domain/y.ts > ${O}/controllers/a/x.ts`]],
   [['operator-layers'], [`${O}/main.ts > ${O}/misc/x.ts`]],
   [['signer-sidecar-layers'], ['signer-sidecar/src/adapters/a.ts > signer-sidecar/src/server/b.ts']],
+  [['typed-node'], ['signer-sidecar/src/features/a/x.ts > signer-sidecar/src/adapters/geth/upstream.ts']],
   [['independent-controllers'], [`${O}/controllers/a/x.ts > ${O}/controllers/b/x.ts`]],
   [['package-order'], ['common/src/a.test.ts > @quorum-operator/tools/open.ts']],
   [['no-path-to-package'], ['cli/src/a.ts > common/src/open.ts']],
@@ -55,6 +57,14 @@ test.each([
 ])('reports %j for %j', async (rules, imports) => {
   expect(await brokenBy(imports)).toEqual(rules);
 });
+
+test.each(["chain.call('eth_blockNumber', []);", 'state.batch(calls);', '/header not found/.test(error.message);'])(
+  'reports %s in a feature, but not in the adapter',
+  async (text) => {
+    const [feature, adapter] = ['signer-sidecar/src/features/a/x.ts', 'signer-sidecar/src/adapters/geth/chain.ts'];
+    expect(await brokenBy([`${feature} > ${adapter}`], { [feature]: text, [adapter]: text })).toEqual(['typed-node']);
+  },
+);
 
 /** Expands a regular expression's groups: `(a|b)/c` gives `a/c` and `b/c`. */
 function alternatives(pattern: string): string[] {
