@@ -334,6 +334,25 @@ describe('one gateway', () => {
       expect(sidecar.hsm.signed).toBe(signed);
     });
 
+    test('gives concurrent copies one request and no nonce, if only the daily total calls for approval', async () => {
+      const approval = { above: '0', count: 1, roles: ['approver'] };
+      use(
+        { name: 'petty', everyone: true, tokens: [{ address: CONTRACT, maxPerDay: '100' }] },
+        { name: 'approved', everyone: true, tokens: [{ address: CONTRACT, approval }] },
+      );
+      const first = await pay('90', as('ann'));
+      const { signed } = sidecar.hsm;
+      sidecar.refusals.length = 0;
+      const copies = await Promise.all(Array.from({ length: 8 }, () => pay('20', as('ann', 'order-2'))));
+      const last = await pay('10', as('ann'));
+      const requests = await store.query("SELECT id, policy FROM approvals WHERE idempotency_key = 'order-2'");
+      expect(requests).toEqual([...new Set(copies)].map((id) => ({ id, policy: 'approved' })));
+      expect(requests).toHaveLength(1);
+      const sql = 'SELECT (max(nonce) - min(nonce))::int AS apart FROM transactions WHERE id IN ($1, $2)';
+      expect(await store.query(sql, [first, last])).toEqual([{ apart: 1 }]);
+      expect([sidecar.hsm.signed, sidecar.refusals]).toEqual([signed + 1, []]);
+    });
+
     test('is refused if a concurrent payment has taken its idempotency key', async () => {
       beforeLock(() => pay('1', as('ann', 'order-1')));
       expect((await failed(pay('100', as('ann', 'order-1')))).data.reason).toBe('idempotency_conflict');
