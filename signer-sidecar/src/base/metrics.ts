@@ -2,6 +2,7 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { methodLabel } from './methods.ts';
 import { isProbeAddress } from './probe-addresses.ts';
+import { scrapedGauge } from './scraped-gauge.ts';
 
 const latency = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
@@ -108,7 +109,7 @@ export class Metrics {
   }
 
   gauge(name: string, help: string, read: () => number): void {
-    const gauge: Gauge = new Gauge({ name, help, registers: [this.registry], collect: () => gauge.set(read()) });
+    scrapedGauge(this.registry, name, help, read);
   }
 
   /** @param from the client's address. Like `request` and `refused`, this does not count the checklist's probes. */

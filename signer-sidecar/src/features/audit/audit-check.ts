@@ -7,8 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Head, SignedCheckpoint } from '@quorum-operator/common/formats/audit/chain.ts';
 import { AuditVerifier, type Fault, isSignedCheckpoint } from '@quorum-operator/common/formats/audit/verify.ts';
 import type { Logger } from 'pino';
-import { Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import type { Queries, Store } from '../../adapters/store/store.ts';
+import { scrapedGauge } from '../../base/scraped-gauge.ts';
 import { exportAudit } from './export.ts';
 import type { OwnEntries } from './own-entries.ts';
 import { isIntact, modificationCounters, verifySignatures, verifyStored } from './verify-stored.ts';
@@ -59,7 +60,6 @@ export interface AuditCheckParts {
 
 export class AuditCheck {
   readonly #parts: AuditCheckParts;
-  readonly #faults: Gauge;
   readonly #now: () => number;
   /** Time of the last clean tail verification. */
   #goodAt = Number.NEGATIVE_INFINITY;
@@ -82,23 +82,21 @@ export class AuditCheck {
   constructor(parts: AuditCheckParts) {
     this.#parts = parts;
     this.#now = parts.now ?? (() => performance.now());
-    this.#faults = new Gauge({
-      name: 'quorum_signer_audit_faults',
-      help: 'Audit log entries or checkpoints that were changed, removed or moved. Absent while the log is unverified.',
-      registers: [parts.registry],
-      collect: () => this.#publishFaults(),
-    });
-    this.#faults.remove();
-    const verified: Gauge = new Gauge({
-      name: 'quorum_signer_audit_verified_timestamp_seconds',
-      help: 'When this gateway last verified the whole audit log. Absent until the first full verification after startup.',
-      registers: [parts.registry],
-      collect: () => {
-        if (this.#tailVerifiedAt !== undefined && this.#historyVerifiedAt !== undefined)
-          verified.set(Math.min(this.#tailVerifiedAt, this.#historyVerifiedAt));
-      },
-    });
-    verified.remove();
+    scrapedGauge(
+      parts.registry,
+      'quorum_signer_audit_faults',
+      'Audit log entries or checkpoints that were changed, removed or moved. Absent while the log is unverified.',
+      () => this.#knownFaults(),
+    );
+    scrapedGauge(
+      parts.registry,
+      'quorum_signer_audit_verified_timestamp_seconds',
+      'When this gateway last verified the whole audit log. Absent until the first full verification after startup.',
+      () =>
+        this.#tailVerifiedAt === undefined || this.#historyVerifiedAt === undefined
+          ? undefined
+          : Math.min(this.#tailVerifiedAt, this.#historyVerifiedAt),
+    );
   }
 
   start(everyMs = 25_000): void {
@@ -122,13 +120,12 @@ export class AuditCheck {
     }
   }
 
-  /** Publishes the fault metric. A clean result expires if verification fails or hangs; faults stay until cleared. */
-  #publishFaults(): void {
+  /** Returns the fault count. A clean result expires if verification fails or hangs; faults stay until cleared. */
+  #knownFaults(): number | undefined {
     const faults = this.#newFaults + this.#oldFaults;
     const now = this.#now();
     const known = now - this.#goodAt <= RESULT_TTL_MS && now - (this.#failingSince ?? now) <= RESULT_TTL_MS;
-    if (faults > 0 || known) this.#faults.set(faults);
-    else this.#faults.remove();
+    return faults > 0 || known ? faults : undefined;
   }
 
   #recordTailFaults(faults: number): void {

@@ -56,73 +56,61 @@ function gauges(registry: Registry) {
   };
 }
 
+function counters(registry: Registry) {
+  const counter = (name: string, help: string, labelNames: string[] = []) =>
+    new Counter({ name, help, labelNames, registers: [registry] });
+  const validator = ['validator', 'member'];
+  return {
+    blocks: counter('quorum_ledger_blocks_total', 'Blocks by proposer.', validator),
+    missed: counter(
+      'quorum_ledger_missed_turns_total',
+      'Turns in which a validator failed to propose a block.',
+      validator,
+    ),
+    commits: counter(
+      'quorum_ledger_commits_total',
+      'Commit seals in blocks, by validator. A block contains only the first quorum of seals.',
+      validator,
+    ),
+    rounds: counter(
+      'quorum_ledger_round_changes_total',
+      'Consensus rounds that were abandoned before a block was produced.',
+    ),
+    transactions: counter('quorum_ledger_transactions_total', 'Transactions by kind.', ['kind']),
+    failed: counter('quorum_ledger_failed_transactions_total', 'Transactions with status 0, by kind.', ['kind']),
+    contracts: counter('quorum_ledger_contracts_total', 'Contracts created by transactions, by kind.', ['kind']),
+    gas: counter('quorum_ledger_gas_total', 'Gas used by blocks.'),
+    reorganizations: counter(
+      'quorum_ledger_reorganizations_total',
+      'Chain reorganizations. None are expected with QBFT or IBFT.',
+    ),
+    refused: counter('quorum_ledger_refused_total', 'Responses from the node that failed validation, by reason.', [
+      'reason',
+    ]),
+  };
+}
+
 export class LedgerMetrics {
   readonly #declared: DeclaredValidators;
   readonly #gauges: ReturnType<typeof gauges>;
-  readonly #registry: Registry;
+  readonly #counters: ReturnType<typeof counters>;
+  readonly #seconds: Histogram;
   readonly #accounts = new TopAccounts();
   /** Counts undone by a reorganization. Counters cannot decrease, so these are subtracted from later increments. */
   readonly #owed = new Map<string, number>();
   readonly #validators = new Set<string>();
   #recent: string[] = [];
 
-  readonly #blocks: Counter;
-  readonly #missed: Counter;
-  readonly #commits: Counter;
-  readonly #rounds: Counter;
-  readonly #transactions: Counter;
-  readonly #failed: Counter;
-  readonly #contracts: Counter;
-  readonly #gas: Counter;
-  readonly #seconds: Histogram;
-  readonly #reorganizations: Counter;
-  readonly #refused: Counter;
-
   constructor(registry: Registry, declared: DeclaredValidators) {
-    this.#registry = registry;
     this.#declared = declared;
     this.#gauges = gauges(registry);
-    const validator = ['validator', 'member'];
-    this.#blocks = this.#counter('quorum_ledger_blocks_total', 'Blocks by proposer.', validator);
-    this.#missed = this.#counter(
-      'quorum_ledger_missed_turns_total',
-      'Turns in which a validator failed to propose a block.',
-      validator,
-    );
-    this.#commits = this.#counter(
-      'quorum_ledger_commits_total',
-      'Commit seals in blocks, by validator. A block contains only the first quorum of seals.',
-      validator,
-    );
-    this.#rounds = this.#counter(
-      'quorum_ledger_round_changes_total',
-      'Consensus rounds that were abandoned before a block was produced.',
-      [],
-    );
-    this.#transactions = this.#counter('quorum_ledger_transactions_total', 'Transactions by kind.', ['kind']);
-    this.#failed = this.#counter('quorum_ledger_failed_transactions_total', 'Transactions with status 0, by kind.', [
-      'kind',
-    ]);
-    this.#contracts = this.#counter('quorum_ledger_contracts_total', 'Contracts created by transactions, by kind.', [
-      'kind',
-    ]);
-    this.#gas = this.#counter('quorum_ledger_gas_total', 'Gas used by blocks.', []);
+    this.#counters = counters(registry);
     this.#seconds = new Histogram({
       name: 'quorum_ledger_block_seconds',
       help: 'Time between consecutive blocks, from their timestamps.',
       buckets: [1, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 60, 120, 300, 600],
       registers: [registry],
     });
-    this.#reorganizations = this.#counter(
-      'quorum_ledger_reorganizations_total',
-      'Chain reorganizations. None are expected with QBFT or IBFT.',
-      [],
-    );
-    this.#refused = this.#counter(
-      'quorum_ledger_refused_total',
-      'Responses from the node that failed validation, by reason.',
-      ['reason'],
-    );
     const accounts: Counter = new Counter({
       name: 'quorum_ledger_account_transactions_total',
       help: 'Transactions by sender. The busiest accounts are listed individually, and the rest as "other".',
@@ -134,7 +122,8 @@ export class LedgerMetrics {
       },
     });
     for (const kind of KINDS)
-      for (const one of [this.#transactions, this.#failed, this.#contracts]) one.inc({ kind }, 0);
+      for (const one of [this.#counters.transactions, this.#counters.failed, this.#counters.contracts])
+        one.inc({ kind }, 0);
     this.setLeader(false);
   }
 
@@ -166,7 +155,7 @@ export class LedgerMetrics {
   }
 
   refused(reason: Refusal): void {
-    this.#refused.inc({ reason });
+    this.#counters.refused.inc({ reason });
   }
 
   /**
@@ -176,11 +165,11 @@ export class LedgerMetrics {
   block(block: BlockEvents, isHead: boolean, now?: number): void {
     const { sealing, missed, seconds } = block;
     // The genesis block has no proposer, and its timestamp is arbitrary.
-    if (block.number > 0) this.#add(this.#blocks, this.#label(sealing.proposer), 1);
-    for (const one of missed) this.#add(this.#missed, this.#label(one), 1);
-    for (const one of sealing.committers) this.#add(this.#commits, this.#label(one), 1);
-    this.#add(this.#rounds, {}, sealing.round ?? 0);
-    this.#add(this.#gas, {}, block.gasUsed);
+    if (block.number > 0) this.#add(this.#counters.blocks, this.#label(sealing.proposer), 1);
+    for (const one of missed) this.#add(this.#counters.missed, this.#label(one), 1);
+    for (const one of sealing.committers) this.#add(this.#counters.commits, this.#label(one), 1);
+    this.#add(this.#counters.rounds, {}, sealing.round ?? 0);
+    this.#add(this.#counters.gas, {}, block.gasUsed);
     if (seconds !== undefined && block.number > 1) this.#seconds.observe(seconds);
     // Sum first: incrementing a labelled counter costs as much as decoding a transaction.
     const sums = { public: [0, 0, 0], private: [0, 0, 0], marker: [0, 0, 0] };
@@ -194,27 +183,27 @@ export class LedgerMetrics {
     for (const kind of KINDS) {
       const [all, failed, contracts] = sums[kind] as [number, number, number];
       if (all === 0) continue;
-      this.#add(this.#transactions, { kind }, all);
-      this.#add(this.#failed, { kind }, failed);
-      this.#add(this.#contracts, { kind }, contracts);
+      this.#add(this.#counters.transactions, { kind }, all);
+      this.#add(this.#counters.failed, { kind }, failed);
+      this.#add(this.#counters.contracts, { kind }, contracts);
     }
     if (isHead) this.#head(block, now);
   }
 
   /** Records what a reorganization removed, so that it is not counted twice when it reappears. */
   reorganized({ blocks, transactions }: RemovedBlocks): void {
-    this.#reorganizations.inc();
+    this.#counters.reorganizations.inc();
     for (const { proposer, round, committers, missed, gas } of blocks) {
-      this.#owe(this.#blocks, this.#label(proposer), 1);
-      for (const one of missed) this.#owe(this.#missed, this.#label(one), 1);
-      for (const one of committers) this.#owe(this.#commits, this.#label(one), 1);
-      this.#owe(this.#rounds, {}, round);
-      this.#owe(this.#gas, {}, Number(gas));
+      this.#owe(this.#counters.blocks, this.#label(proposer), 1);
+      for (const one of missed) this.#owe(this.#counters.missed, this.#label(one), 1);
+      for (const one of committers) this.#owe(this.#counters.commits, this.#label(one), 1);
+      this.#owe(this.#counters.rounds, {}, round);
+      this.#owe(this.#counters.gas, {}, Number(gas));
     }
     for (const { from, kind, contract, failed } of transactions) {
-      this.#owe(this.#transactions, { kind }, 1);
-      if (failed) this.#owe(this.#failed, { kind }, 1);
-      if (contract) this.#owe(this.#contracts, { kind }, 1);
+      this.#owe(this.#counters.transactions, { kind }, 1);
+      if (failed) this.#owe(this.#counters.failed, { kind }, 1);
+      if (contract) this.#owe(this.#counters.contracts, { kind }, 1);
       this.#accounts.takeBack(from, kind as TransactionKind);
     }
   }
@@ -268,9 +257,5 @@ export class LedgerMetrics {
     if (count === 0) return;
     const key = `${(counter as unknown as { name: string }).name}${JSON.stringify(labels)}`;
     this.#owed.set(key, (this.#owed.get(key) ?? 0) + count);
-  }
-
-  #counter(name: string, help: string, labelNames: string[]): Counter {
-    return new Counter({ name, help, labelNames, registers: [this.#registry] });
   }
 }

@@ -1,8 +1,9 @@
 /** Metrics that every gateway exports about its own node, signing or not. geth has no metric for most of them. */
 
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
-import { Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import type { StatusPoller } from '../../adapters/geth/status-poller.ts';
+import { scrapedGauge } from '../../base/scraped-gauge.ts';
 
 const gauges: { name: string; help: string; read: (status: NodeStatus) => number | undefined }[] = [
   { name: 'quorum_node_block', help: "Number of the node's head block.", read: ({ blockNumber }) => blockNumber },
@@ -37,15 +38,6 @@ const gauges: { name: string; help: string; read: (status: NodeStatus) => number
 /** Gauges are read at scrape time. They are absent while the node is down; see `quorum_door_node_up`. */
 export function nodeMetrics(registry: Registry, status: StatusPoller): void {
   for (const { name, help, read } of gauges) {
-    const gauge: Gauge = new Gauge({
-      name,
-      help,
-      registers: [registry],
-      collect: async () => {
-        const value = read(await status.get());
-        if (value === undefined) gauge.remove();
-        else gauge.set(value);
-      },
-    });
+    scrapedGauge(registry, name, help, async () => read(await status.get()));
   }
 }

@@ -4,6 +4,7 @@ import { Gauge, type Registry } from 'prom-client';
 import { type ChainClient, getEnode, getPeers } from '../../adapters/geth/chain.ts';
 import { nodeId } from '../../adapters/geth/status-poller.ts';
 import { Repeater } from '../../base/repeater.ts';
+import { scrapedGauge } from '../../base/scraped-gauge.ts';
 import { type LineContext, lineHead } from './events.ts';
 import type { Members } from './members.ts';
 import type { LedgerStore } from './store.ts';
@@ -129,25 +130,14 @@ export class PeerWatcher {
 
   #metrics(registry: Registry): void {
     const { members } = this.#parts;
-    const gauge = (name: string, help: string, read: () => number | undefined) => {
-      const one: Gauge = new Gauge({
-        name,
-        help,
-        registers: [registry],
-        collect: () => {
-          const value = read();
-          if (value === undefined) one.remove();
-          else one.set(value);
-        },
-      });
-    };
-    gauge('quorum_node_peers', 'Peers that the node is connected to.', () => this.#fresh()?.size);
-    gauge('quorum_node_unknown_peers', 'Peers that are not in the member directory.', () => {
+    scrapedGauge(registry, 'quorum_node_peers', 'Peers that the node is connected to.', () => this.#fresh()?.size);
+    scrapedGauge(registry, 'quorum_node_unknown_peers', 'Peers that are not in the member directory.', () => {
       if (members.all().length === 0) return undefined;
       const peers = this.#fresh();
       return peers && [...peers.keys()].filter((id) => members.byId(id) === undefined).length;
     });
-    gauge(
+    scrapedGauge(
+      registry,
       'quorum_ledger_events_dropped',
       'Peer events that were dropped while the database was unavailable.',
       () => this.#dropped,
