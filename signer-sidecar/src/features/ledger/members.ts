@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import {
   selectingContract,
   type ValidatorSelection,
@@ -6,9 +5,8 @@ import {
 } from '@quorum-operator/common/api/validator-selection.ts';
 import type { Logger } from 'pino';
 import { z } from 'zod';
+import { type PolledFile, pollJsonFile } from '../../base/polled-file.ts';
 import type { DeclaredValidators } from './metrics.ts';
-
-const POLL_MS = 5_000;
 
 const member = z.object({
   /** The node's public key: 128 hex digits. */
@@ -26,41 +24,26 @@ export const ledgerMembersSchema = z.object({ members: z.array(member).max(4096)
 export type LedgerMember = z.output<typeof member>;
 
 export class Members implements DeclaredValidators {
-  readonly #file: string | undefined;
-  readonly #log: Logger;
-  readonly #poll: NodeJS.Timeout | undefined;
-  #text: string | undefined;
+  readonly #file: PolledFile | undefined;
   #byAddress = new Map<string, LedgerMember>();
   #byId = new Map<string, LedgerMember>();
   #validators: string[] | undefined;
   #selection: ValidatorSelection | undefined;
 
-  constructor(file: string | undefined, log: Logger) {
-    this.#file = file;
-    this.#log = log;
-    this.check();
-    if (file !== undefined) this.#poll = setInterval(() => this.check(), POLL_MS).unref();
-  }
-
   /** An invalid file leaves the previous directory in place. */
-  check(): void {
-    if (this.#file === undefined) return;
-    try {
-      const text = readFileSync(this.#file, 'utf8');
-      if (text === this.#text) return;
-      const { members, validatorSelection: selection } = ledgerMembersSchema.parse(JSON.parse(text));
-      this.#text = text;
-      this.#selection = selection;
-      this.#byAddress = new Map(members.map((one) => [one.address, one]));
-      this.#byId = new Map(members.map((one) => [one.id, one]));
-      this.#validators = members.filter(({ validator }) => validator).map(({ address }) => address);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-      this.#log.error(
-        { err: error, file: this.#file },
-        'failed to load the member directory; keeping the previous version',
-      );
-    }
+  constructor(file: string | undefined, log: Logger) {
+    if (file === undefined) return;
+    this.#file = pollJsonFile(
+      file,
+      ledgerMembersSchema,
+      ({ members, validatorSelection: selection }) => {
+        this.#selection = selection;
+        this.#byAddress = new Map(members.map((one) => [one.address, one]));
+        this.#byId = new Map(members.map((one) => [one.id, one]));
+        this.#validators = members.filter(({ validator }) => validator).map(({ address }) => address);
+      },
+      (error) => log.error({ err: error, file }, 'failed to load the member directory; keeping the previous version'),
+    );
   }
 
   all(): LedgerMember[] {
@@ -87,6 +70,6 @@ export class Members implements DeclaredValidators {
   }
 
   close(): void {
-    clearInterval(this.#poll);
+    this.#file?.close();
   }
 }

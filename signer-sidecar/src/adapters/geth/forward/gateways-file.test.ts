@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { pino } from 'pino';
 import { afterAll, expect, test } from 'vitest';
-import { GatewaysFile } from './gateways-file.ts';
+import { pollGatewaysFile } from './gateways-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorum-doors-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -12,7 +12,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 test('reloads the file when it changes, and keeps the previous list if it is invalid', () => {
   const file = join(folder, 'doors.json');
   const applied: OtherGateway[][] = [];
-  const gateways = new GatewaysFile(file, (list) => applied.push(list), pino({ level: 'silent' }), 3_600_000);
+  const gateways = pollGatewaysFile(file, (list) => applied.push(list), pino({ level: 'silent' }), 3_600_000);
   expect(applied).toEqual([]); // The file does not exist yet.
   const one = { name: 'a', url: 'https://a.ns.svc:8443' };
   const two = { name: 'b', url: 'https://b.ns.svc:8443', tessera: 't' };

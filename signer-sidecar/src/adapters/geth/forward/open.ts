@@ -7,7 +7,7 @@ import type { TlsFiles } from '../../../base/tls-files.ts';
 import { TesseraClient } from '../../tessera/client.ts';
 import type { ChainClient } from '../chain.ts';
 import { Permissioning } from '../permissioning.ts';
-import { GatewaysFile } from './gateways-file.ts';
+import { pollGatewaysFile } from './gateways-file.ts';
 import { Nodes } from './nodes.ts';
 import { PayloadGuard } from './payload-guard.ts';
 import { PrivateRoute } from './private-route.ts';
@@ -49,7 +49,7 @@ export function openForwarding(
   const file =
     config.doorsFile === undefined
       ? undefined
-      : new GatewaysFile(config.doorsFile, (gateways) => nodes.setOthers(gateways), log, options.pollMs);
+      : pollGatewaysFile(config.doorsFile, (gateways) => nodes.setOthers(gateways), log, options.pollMs);
   nodes.start();
   metrics.gauge(
     'quorum_door_nodes_up',

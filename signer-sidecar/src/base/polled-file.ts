@@ -1,0 +1,38 @@
+import { readFileSync } from 'node:fs';
+import type { z } from 'zod';
+
+/** Short compared with the minute that kubelet can take to update a mounted ConfigMap. */
+const POLL_MS = 5_000;
+
+export interface PolledFile {
+  check(): void;
+  close(): void;
+}
+
+/**
+ * Calls `load` with the file's content at once, and after every change. A missing file is ignored.
+ * @param onError called at each poll while the file is unreadable or invalid
+ */
+export function pollJsonFile<T>(
+  file: string,
+  schema: z.ZodType<T>,
+  load: (content: T) => void,
+  onError: (error: unknown) => void,
+  pollMs = POLL_MS,
+): PolledFile {
+  let loaded: string | undefined;
+  const check = () => {
+    try {
+      const text = readFileSync(file, 'utf8');
+      if (text === loaded) return;
+      const content = schema.parse(JSON.parse(text));
+      loaded = text;
+      load(content);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') onError(error);
+    }
+  };
+  check();
+  const timer = setInterval(check, pollMs).unref();
+  return { check, close: () => clearInterval(timer) };
+}
