@@ -260,7 +260,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
 
   it('audits each of many wrong passwords that are refused at once', async () => {
     const before = (await audited()).length;
-    const origin = { who: identity('ben'), method: 'POST /v1/sessions', rules: [], result: 'refused' as const };
+    const origin = { identity: identity('ben'), method: 'POST /v1/sessions', rules: [], result: 'refused' as const };
     await Promise.all(Array.from({ length: 20 }, () => sidecar.organization.record(origin, 'wrong-password')));
     expect(await audited()).toHaveLength(before + 20);
   });

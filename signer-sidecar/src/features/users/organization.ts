@@ -164,7 +164,7 @@ export class Organization {
       const repeated = (await this.failed(attempt, error.fingerprint() ?? name)) === 'repeated';
       this.log.warn({ issuer, subject, address, repeated }, 'password authentication failed');
       const rules = repeated ? ['password', 'repeated'] : ['password'];
-      await this.record({ who: identity, method, rules, result: 'refused' }, 'wrong-password');
+      await this.record({ identity, method, rules, result: 'refused' }, 'wrong-password');
       this.#wrongPasswords.add(name);
       throw wrongPassword();
     }
@@ -267,12 +267,12 @@ export class Organization {
   }
 
   entry(
-    origin: { who: AuditActor; method: string; rules: readonly string[]; result?: Verdict['result'] },
+    origin: { identity: AuditActor; method: string; rules: readonly string[]; result?: Verdict['result'] },
     action: CredentialAction,
     more: Omit<Extract<Purpose, { kind: 'credential' }>, 'kind' | 'action'> = {},
   ): AuditEntry {
     const purpose: Purpose = { kind: 'credential', action, ...more };
-    const { who, method, rules, result = 'allowed' } = origin;
+    const { identity: who, method, rules, result = 'allowed' } = origin;
     const account = { address: `token ${this.#parts.tokenLabel}`, keyId: '' };
     const digest = hash('sha256', canonicalJson(purpose), 'buffer');
     return auditEntry({ who, method, verdict: { result, rules: [...rules] } }, account, digest, purpose);

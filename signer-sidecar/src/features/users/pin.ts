@@ -70,13 +70,7 @@ async function adoptTokenPin(
   pin: string | undefined,
 ): Promise<{ version: number }> {
   const version = Math.max(active.version, interrupted?.version ?? 0) + 1;
-  const { credential } = await organization.requestHsm({
-    op: 'prepare-pin',
-    proof,
-    credentials: [active],
-    version,
-    pin,
-  });
+  const { credential } = await prepare(organization, proof, active, version, pin);
   const applied = await organization.withPin(requester, () =>
     apply(organization, proof, [active, credential], true, true),
   );
@@ -112,20 +106,13 @@ async function begin(
   pin: string | undefined,
 ): Promise<PendingChange> {
   const version = active.version + 1;
-  const { credential } = await organization.requestHsm({
-    op: 'prepare-pin',
-    proof,
-    credentials: [active],
-    version,
-    pin,
-  });
+  const { credential } = await prepare(organization, proof, active, version, pin);
   const mark = await organization.transaction(async (queries, record) => {
     await lockOrganization(queries, organization.name);
     await assertStillActive(organization, queries, active);
     await assertNoPendingChange(organization, queries);
     await putCredential(queries, organization.name, 'pending', credential);
-    const { identity: who, method, rules } = requester;
-    await record(organization.entry({ who, method, rules }, 'pin-begin', { version }));
+    await record(organization.entry(requester, 'pin-begin', { version }));
     return resumePending(queries, organization.name);
   });
   return { credential, mark: mark! };
@@ -186,6 +173,10 @@ async function change(
   return finish(organization, requester, active, credential, applied);
 }
 
+function prepare(organization: Organization, proof: OpenProof, active: CredentialRow, version: number, pin?: string) {
+  return organization.requestHsm({ op: 'prepare-pin', proof, credentials: [active], version, pin });
+}
+
 async function apply(
   organization: Organization,
   proof: OpenProof,
@@ -220,8 +211,7 @@ async function finish(
     await putCredential(queries, organization.name, 'active', { ...next, archive });
     for (const session of sessions) await updateSession(queries, session);
     await deleteOutdatedSessions(queries, organization.name, version);
-    const { identity: who, method, rules } = requester;
-    await record(organization.entry({ who, method, rules }, 'pin', { version }));
+    await record(organization.entry(requester, 'pin', { version }));
   });
   return { version };
 }

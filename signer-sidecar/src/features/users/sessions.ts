@@ -84,8 +84,7 @@ export class Sessions {
         throw conflict('password_changed', 'the password has just been changed', 'Open the session again.');
       }
       await insertSession(queries, secretHash('session', secret), session, organization.node);
-      const { identity: who, method, rules } = requester;
-      await record(organization.entry({ who, method, rules }, 'session-open', { session: session.id }));
+      await record(organization.entry(requester, 'session-open', { session: session.id }));
     });
   }
 
@@ -109,11 +108,11 @@ export class Sessions {
     });
   }
 
-  async #end({ identity: who, method, rules }: Requester, id: string): Promise<void> {
+  async #end(requester: Requester, id: string): Promise<void> {
     const organization = this.#organization;
     await organization.transaction(async (queries, record) => {
       await deleteSessions(queries, 'id', id);
-      await record(organization.entry({ who, method, rules }, 'session-close', { session: id }));
+      await record(organization.entry(requester, 'session-close', { session: id }));
     });
     this.#access.revoke({ session: id });
   }

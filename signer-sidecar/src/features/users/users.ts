@@ -91,8 +91,7 @@ export class Users {
         if (known === undefined) await insertUser(queries, user, 'active');
         else await setUser(queries, id, 'administrator', 'active');
         await putWrap(queries, id, created.wrap);
-        const { identity: who, method, rules } = requester;
-        await record(organization.entry({ who, method, rules }, 'bootstrap', { version }));
+        await record(organization.entry(requester, 'bootstrap', { version }));
       });
       await this.#onStateChange?.();
       return this.#user(id);
@@ -134,8 +133,7 @@ export class Users {
         await lockOrganization(queries, name);
         if (known === undefined) await insertUser(queries, invitee, 'invited');
         await putInvitation(queries, invitee, secretHash('invitation', code), invitation);
-        const { identity: who, method, rules } = requester;
-        await record(organization.entry({ who, method, rules }, 'invite', { user: { issuer, subject }, role }));
+        await record(organization.entry(requester, 'invite', { user: { issuer, subject }, role }));
       });
       return { code, user: await this.#user(invitee.id), expiresAt };
     });
@@ -153,7 +151,7 @@ export class Users {
       const found = await findInvitation(organization.store, organization.name, codeHash);
       const isInvitee = found?.user.issuer === issuer && found.user.subject === subject && found.state !== 'disabled';
       if (found === undefined || !isInvitee) {
-        const origin = { who: identity, method, rules, result: 'refused' as const };
+        const origin = { identity, method, rules, result: 'refused' as const };
         const isNew = (await organization.failed(attempt, codeHash)) === 'new';
         if (isNew) await organization.record(origin, 'enrol');
         throw invitationInvalid();
@@ -180,7 +178,7 @@ export class Users {
         await putWrap(queries, user.id, wrap);
         await deleteSessions(queries, 'user_id', user.id);
         await setUser(queries, user.id, user.role, 'active');
-        await record(organization.entry({ who: identity, method, rules }, 'enrol', { role: user.role }));
+        await record(organization.entry({ identity, method, rules }, 'enrol', { role: user.role }));
       });
       await organization.succeeded(attempt);
       this.#access.revoke({ user: user.id });
@@ -200,8 +198,7 @@ export class Users {
           await lockOrganization(queries, organization.name);
           if (!(await replaceWrap(queries, proof.user.id, proof.wrap!.salt, wrap))) throw changedMeanwhile();
           await deleteSessions(queries, 'user_id', proof.user.id);
-          const { identity: who, method, rules } = requester;
-          await record(organization.entry({ who, method, rules }, 'password'));
+          await record(organization.entry(requester, 'password'));
         });
         return proof.user;
       });
@@ -233,7 +230,7 @@ export class Users {
   }
 
   #change(
-    { identity: who, method, rules }: Requester,
+    requester: Requester,
     id: string,
     action: 'disable' | 'enable' | 'delete',
     work: (queries: Queries, record: () => Promise<void>, found: UserRecord) => Promise<UserRecord>,
@@ -243,7 +240,7 @@ export class Users {
       const changed = await organization.transaction(async (queries, record) => {
         await lockOrganization(queries, organization.name);
         // A disabled user's JWT keeps its scope until it expires, and must not enable that user or disable others.
-        const actor = await findUser(queries, organization.name, who);
+        const actor = await findUser(queries, organization.name, requester.identity);
         if (actor?.state === 'disabled') throw userDisabled();
         // Checked under the lock, so that two administrators cannot remove each other at the same time.
         const administrators = await activeAdministrators(queries, organization.name);
@@ -251,7 +248,7 @@ export class Users {
         const found = await userById(queries, organization.name, id);
         if (found === undefined) throw noSuchUser();
         const { issuer, subject } = found.user;
-        const entry = organization.entry({ who, method, rules }, action, { user: { issuer, subject } });
+        const entry = organization.entry(requester, action, { user: { issuer, subject } });
         return work(queries, () => record(entry), found);
       });
       if (action !== 'enable') this.#access.revoke({ user: id });
