@@ -11,10 +11,14 @@ export interface RpcCall {
   params: unknown[] | Record<string, unknown>;
 }
 
-export type RpcResponse = { jsonrpc: '2.0'; id: RpcId } & (
-  | { result: unknown }
-  | { error: { code: number; message: string; data?: unknown } }
-);
+/** The `error` member of a response. */
+export interface ErrorObject {
+  code: number;
+  message: string;
+  data?: unknown;
+}
+
+export type RpcResponse = { jsonrpc: '2.0'; id: RpcId } & ({ result: unknown } | { error: ErrorObject });
 
 export interface ParsedBody {
   batch: boolean;

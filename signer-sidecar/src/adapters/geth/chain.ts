@@ -3,7 +3,7 @@
  * UpstreamRpcError for geth's error, and RpcError if no node responds.
  */
 import { hex } from '@quorum-operator/common/base/hex.ts';
-import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
+import type { ErrorObject, RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
 import { isBatchTooLarge } from './node-errors.ts';
 import type { RpcBlock, RpcHeader, RpcPeer, RpcReceipt, RpcTransaction } from './rpc-types.ts';
 
@@ -11,9 +11,7 @@ import type { RpcBlock, RpcHeader, RpcPeer, RpcReceipt, RpcTransaction } from '.
  * geth's response to one call. An error is `unsure` if an earlier node got the call and did not respond, because that
  * node may have executed it.
  */
-export type UpstreamResponse =
-  | { result: unknown }
-  | { error: { code: number; message: string; data?: unknown }; unsure?: true };
+export type UpstreamResponse = { result: unknown } | { error: ErrorObject; unsure?: true };
 
 export interface ChainClient {
   /** @throws UpstreamRpcError if geth returns an error, RpcError if it does not respond */

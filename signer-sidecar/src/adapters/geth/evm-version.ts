@@ -3,6 +3,7 @@
  * follows forks as they activate and needs no copy of the genesis.
  */
 import { codes } from '../../base/errors.ts';
+import type { ErrorObject } from '../../base/jsonrpc.ts';
 import type { ChainClient, UpstreamResponse } from './chain.ts';
 import { UpstreamRpcError } from './node-errors.ts';
 
@@ -103,13 +104,12 @@ export function isMissingOpcode(message: string): boolean {
   return /^(invalid opcode(?!: (opcode 0xfe|INVALID))|EVM error:? (NotActivated|OpcodeNotFound))/.test(message);
 }
 
-interface NodeError {
-  code: number;
-  message: string;
-}
-
 /** Appends the chain's EVM version to the message too, because most tools print only the message. */
-export async function withEvmVersion(chain: ChainClient, method: string, error: NodeError): Promise<UpstreamRpcError> {
+export async function withEvmVersion(
+  chain: ChainClient,
+  method: string,
+  error: ErrorObject,
+): Promise<UpstreamRpcError> {
   const evmVersion = await evmVersionOf(chain);
   const target =
     evmVersion === undefined ? 'evmVersion "istanbul" or the last fork in its genesis' : `evmVersion "${evmVersion}"`;

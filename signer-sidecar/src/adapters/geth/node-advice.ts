@@ -1,12 +1,6 @@
 /** Adds a suggested action to node errors, which rarely have one. All other gateway errors include an action. */
 import { codes, type ErrorData } from '../../base/errors.ts';
-import type { RpcResponse } from '../../base/jsonrpc.ts';
-
-interface NodeError {
-  code: number;
-  message: string;
-  data?: unknown;
-}
+import type { ErrorObject, RpcResponse } from '../../base/jsonrpc.ts';
 
 export const USE_PRICE_ZERO =
   'Gas is free on this chain (eth_gasPrice is 0). Send a legacy transaction with gasPrice 0, or omit the fee fields.';
@@ -88,7 +82,7 @@ const advice: { pattern: RegExp; action: string; retryable?: true; essential?: t
 ];
 
 /** Builds the `data` for a node's error. `reason` is always `node`, because `code` and `message` are passed through. */
-export function adviceOn(method: string, { code, message }: NodeError): ErrorData {
+export function adviceOn(method: string, { code, message }: ErrorObject): ErrorData {
   const found = code === codes.invalidParams ? undefined : advice.find(({ pattern }) => pattern.test(message));
   const action =
     found?.action ?? `The node rejected this ${method} call. Correct the problem that the error message describes.`;

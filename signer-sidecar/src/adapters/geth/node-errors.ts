@@ -1,13 +1,14 @@
 /** Classifies the errors that a node returns for reads and simulations. outcome.ts does so for sends. */
 import { RpcError } from '../../base/errors.ts';
+import type { ErrorObject } from '../../base/jsonrpc.ts';
 import { adviceOn } from './node-advice.ts';
 
 /** An error that geth returned for `method`. The client receives its code and message unchanged. */
 export class UpstreamRpcError extends RpcError {
   override name = 'UpstreamRpcError';
-  readonly upstream: { code: number; message: string; data?: unknown };
+  readonly upstream: ErrorObject;
 
-  constructor(method: string, upstream: { code: number; message: string; data?: unknown }) {
+  constructor(method: string, upstream: ErrorObject) {
     super(upstream.code, upstream.message, adviceOn(method, upstream));
     this.upstream = upstream;
   }

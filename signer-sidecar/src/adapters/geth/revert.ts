@@ -1,5 +1,6 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { AbiCoder, Interface } from 'ethers';
+import type { ErrorObject } from '../../base/jsonrpc.ts';
 import { type ChainClient, callContract, getTransaction } from './chain.ts';
 import { UpstreamRpcError } from './node-errors.ts';
 import type { Receipt } from './receipts.ts';
@@ -105,7 +106,7 @@ export function revertText(revert: Revert): string {
 }
 
 /** Extracts the revert from a node's error for eth_call or eth_estimateGas. Undefined for any other error. */
-export function revertOf(error: { code: number; message: string; data?: unknown }): Revert | undefined {
+export function revertOf(error: ErrorObject): Revert | undefined {
   const data =
     typeof error.data === 'object' && error.data !== null ? (error.data as { data?: unknown }).data : error.data;
   if (typeof data === 'string' && data.startsWith('0x') && data.length > 2) return decodeRevert(data);

@@ -1,6 +1,6 @@
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import { COIN, isPlainSymbol, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
-import type { ChainClient } from './chain.ts';
+import { type ChainClient, callContract } from './chain.ts';
 import { UpstreamRpcError } from './node-errors.ts';
 import { withNodeTimeout } from './node-timeout.ts';
 
@@ -34,8 +34,8 @@ export async function readUnit(chain: ChainClient, token: string): Promise<Unit>
 /** Returns the first three words of the result, or no bytes if the contract fails. */
 async function callGetter(chain: ChainClient, to: string, data: string): Promise<Buffer> {
   try {
-    const result = await chain.call('eth_call', [{ to, data, gas: GAS }, 'latest']);
-    return Buffer.from(String(result).slice(2, 2 + 3 * 64), 'hex');
+    const result = await callContract(chain, { to, data, gas: GAS });
+    return Buffer.from(result.slice(2, 2 + 3 * 64), 'hex');
   } catch (error) {
     const isEvmFailure =
       error instanceof UpstreamRpcError && /revert|opcode|jump|gas|stack|EVM|read.only/i.test(error.message);

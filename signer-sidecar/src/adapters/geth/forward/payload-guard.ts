@@ -10,12 +10,9 @@ import type { TesseraClient } from '../../tessera/client.ts';
 import type { UpstreamResponse } from '../chain.ts';
 import { UpstreamRpcError } from '../node-errors.ts';
 import { publicCallOf } from '../private-guard.ts';
-import { isPrivateV } from '../rpc-types.ts';
+import { isPrivateV, PRIVACY_MARKER } from '../rpc-types.ts';
 import { Upstream } from '../upstream.ts';
 import type { Call } from './private-reads.ts';
-
-/** geth looks up the payload of every transaction to this address, whether or not the chain enables privacy marker transactions. */
-const PRIVACY_MARKER = '7a'.padStart(40, '0');
 
 /** geth's response for a transaction whose payload Tessera does not have. */
 const NOT_A_PARTY: Readonly<Record<string, UpstreamResponse>> = {
@@ -105,7 +102,7 @@ export class PayloadGuard extends Upstream {
       const isDigest = /^(0x)?[0-9a-fA-F]{128}$/.test(first);
       return isDigest ? { result: await this.#tessera.payload(digestOf(first)) } : undefined;
     }
-    if (method === 'eth_sendRawTransaction' && first.toLowerCase().includes(PRIVACY_MARKER)) {
+    if (method === 'eth_sendRawTransaction' && first.toLowerCase().includes(PRIVACY_MARKER.slice(2))) {
       const call = publicCallOf(params);
       if (call !== undefined && isMarker(call.to)) await this.#tessera.lookUp(digestOf(call.data));
     }
@@ -136,8 +133,9 @@ function refusal(thrown: unknown): UpstreamResponse {
   return { error: { code, message, data } };
 }
 
+/** geth looks up the payload of every transaction to this address, whether or not the chain enables privacy marker transactions. */
 function isMarker(to: string | null): boolean {
-  return to?.toLowerCase() === `0x${PRIVACY_MARKER}`;
+  return to?.toLowerCase() === PRIVACY_MARKER;
 }
 
 /** Returns the last 64 bytes, left-padded, like geth's BytesToEncryptedPayloadHash. */
