@@ -280,12 +280,15 @@ export const hsmSignerSpec = rules(
   ),
 );
 
-const keyAttributes = z.object({
+const custody = z.object({
   sensitive: z.boolean().describe("The key's value cannot be read in plaintext (CKA_SENSITIVE)."),
   extractable: z.boolean().describe('The key can be exported (CKA_EXTRACTABLE).'),
   alwaysSensitive: z.boolean().describe('The key has always been sensitive (CKA_ALWAYS_SENSITIVE).'),
   neverExtractable: z.boolean().describe('The key has never been extractable (CKA_NEVER_EXTRACTABLE).'),
   local: z.boolean().describe('The key was generated in the token (CKA_LOCAL).'),
+});
+
+const keyAttributes = custody.extend({
   sign: z.boolean().describe('The key can sign (CKA_SIGN).'),
   derive: z
     .boolean()
@@ -301,12 +304,7 @@ const keyAttributes = z.object({
     ),
 });
 
-const sealingAttributes = z.object({
-  sensitive: z.boolean().describe("The key's value cannot be read in plaintext (CKA_SENSITIVE)."),
-  extractable: z.boolean().describe('The key can be exported (CKA_EXTRACTABLE).'),
-  alwaysSensitive: z.boolean().describe('The key has always been sensitive (CKA_ALWAYS_SENSITIVE).'),
-  neverExtractable: z.boolean().describe('The key has never been extractable (CKA_NEVER_EXTRACTABLE).'),
-  local: z.boolean().describe('The key was generated in the token (CKA_LOCAL).'),
+const sealingAttributes = custody.extend({
   decrypt: z.boolean().describe('The key can decrypt (CKA_DECRYPT).'),
   sign: z.boolean().describe('The key can sign (CKA_SIGN). True if the module does not report it.'),
   unwrap: z

@@ -1,7 +1,6 @@
 import { z } from 'zod';
-import { readConfigFile } from './config-file.ts';
+import { file, readConfigFile } from './config-file.ts';
 
-const file = z.string().startsWith('/');
 const name = z.string().min(1);
 const tls = z.strictObject({ caFile: file, certFile: file, keyFile: file });
 

@@ -5,19 +5,15 @@
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { parseJson } from '../base/json.ts';
+import { evidence, listener, nodeIdentity, port } from './config-file.ts';
 import { trustedIssuer } from './issuers-file.ts';
 import { gatewayPermissioningSchema } from './permissioning.ts';
 
 /** Hard size limit of one request body, regardless of `maxBodyBytes`. */
 export const MAX_BODY_COST = 12 * 2 ** 20;
 
-const port = z.int().min(0).max(65535);
 const path = z.string().min(1);
 const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'must be an address: 0x and 40 hex digits');
-
-/** Without a host, Node.js listens on IPv6 and IPv4, or only on IPv4 if the kernel has no IPv6. */
-const listener = (defaultPort: number) =>
-  z.strictObject({ host: z.string().min(1).optional(), port: port.default(defaultPort) }).prefault({});
 
 const cidr = z.union([z.cidrv4(), z.cidrv6()]);
 
@@ -151,11 +147,7 @@ export const otherGatewaysSchema = z.strictObject({ doors: z.array(otherGateway)
 export type OtherGateway = z.output<typeof otherGateway>;
 
 export const gatewayConfigSchema = z.strictObject({
-  node: z.strictObject({
-    name: z.string().min(1),
-    namespace: z.string().min(1),
-    organization: z.string().min(1),
-    consortium: z.string().min(1),
+  node: nodeIdentity.extend({
     /** `Signer` is a gateway without its own node. */
     role: z.enum(['Validator', 'Member', 'Signer']),
   }),
@@ -223,13 +215,7 @@ export const gatewayConfigSchema = z.strictObject({
     .strictObject({ level: z.enum(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).default('info') })
     .prefault({}),
   /** Containers in the pod, identified by uid, whose process evidence is served on the ops port. */
-  evidence: z
-    .strictObject({
-      processes: z
-        .array(z.strictObject({ container: z.string().min(1), uid: z.int().min(0), command: z.string().optional() }))
-        .default([]),
-    })
-    .prefault({}),
+  evidence,
   /** Absent if the gateway does not sign. */
   signer: signer
     .refine(({ service, accounts }) => service !== undefined || !accounts[0]?.imported, {

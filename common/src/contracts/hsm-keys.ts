@@ -1,4 +1,10 @@
-type Custody = Pick<HsmKeyAttributes, 'sensitive' | 'extractable' | 'alwaysSensitive' | 'neverExtractable' | 'local'>;
+interface Custody {
+  readonly sensitive: boolean;
+  readonly extractable: boolean;
+  readonly alwaysSensitive: boolean;
+  readonly neverExtractable: boolean;
+  readonly local: boolean;
+}
 
 /**
  * Whether the token currently prevents reading or exporting the key.
@@ -18,12 +24,7 @@ export function generatedInToken({ local, alwaysSensitive, neverExtractable, ext
   return local && alwaysSensitive && (neverExtractable || extractable);
 }
 
-export interface HsmKeyAttributes {
-  readonly sensitive: boolean;
-  readonly extractable: boolean;
-  readonly alwaysSensitive: boolean;
-  readonly neverExtractable: boolean;
-  readonly local: boolean;
+export interface HsmKeyAttributes extends Custody {
   readonly sign: boolean;
   readonly derive: boolean;
   readonly modifiable: boolean;
@@ -43,12 +44,7 @@ export interface HsmKey {
 }
 
 /** Attributes of the private sealing key from the module. An unreported one takes its less secure value. */
-export interface SealingKeyAttributes {
-  readonly sensitive: boolean;
-  readonly extractable: boolean;
-  readonly alwaysSensitive: boolean;
-  readonly neverExtractable: boolean;
-  readonly local: boolean;
+export interface SealingKeyAttributes extends Custody {
   readonly decrypt: boolean;
   readonly sign: boolean;
   readonly unwrap: boolean;

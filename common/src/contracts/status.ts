@@ -105,11 +105,7 @@ export interface NodeStatus {
   permissioning?: PermissioningStatus | undefined;
 }
 
-/** Body of `POST /consensus`: one call from CONSENSUS_METHODS. The response is a JSON-RPC result or error. */
-export interface ConsensusRequest {
-  method: ConsensusMethod;
-  params: unknown[];
-}
+/** Response to `POST /consensus`, whose body is one call from CONSENSUS_METHODS: `{ method, params }`. */
 export type ConsensusResponse = { result: unknown } | { error: { code: number; message: string; data?: unknown } };
 
 /** The only methods that the ops port forwards to geth. */

@@ -3,9 +3,8 @@
  * operator's builders import the type, and their tests validate the output against the schema.
  */
 import { z } from 'zod';
-import { readConfigFile } from './config-file.ts';
+import { file, nodeIdentity, readConfigFile } from './config-file.ts';
 
-const file = z.string().startsWith('/');
 /** Used as a file name. */
 const name = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a DNS label');
 const publicKey = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'must be 32 bytes in base64');
@@ -28,12 +27,7 @@ const key = z.discriminatedUnion('source', [
 ]);
 
 export const tesseraKeysConfigSchema = z.strictObject({
-  node: z.strictObject({
-    name: z.string().min(1),
-    namespace: z.string().min(1),
-    organization: z.string().min(1),
-    consortium: z.string().min(1),
-  }),
+  node: nodeIdentity,
   /**
    * The TesseraNode's client certificate (role `tessera`), and the organization's CA for verifying gateways. Required
    * if any key is sealed.

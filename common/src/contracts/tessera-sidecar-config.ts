@@ -1,20 +1,9 @@
 import { z } from 'zod';
-import { readConfigFile } from './config-file.ts';
-
-const file = z.string().startsWith('/');
-const port = z.int().min(0).max(65535);
-/** Without a host, Node.js listens on IPv6 and IPv4, or only on IPv4 if the kernel has no IPv6. */
-const listener = (defaultPort: number) =>
-  z.strictObject({ host: z.string().min(1).optional(), port: port.default(defaultPort) }).prefault({});
+import { evidence, file, listener, nodeIdentity, port, readConfigFile } from './config-file.ts';
 
 /** Schema of `companion.json`, which the operator writes for the Tessera sidecar. */
 export const tesseraSidecarConfigSchema = z.strictObject({
-  node: z.strictObject({
-    name: z.string().min(1),
-    namespace: z.string().min(1),
-    organization: z.string().min(1),
-    consortium: z.string().min(1),
-  }),
+  node: nodeIdentity,
   listen: z.strictObject({ ops: listener(9443), probes: listener(8080) }).prefault({}),
   tls: z.strictObject({ certFile: file, keyFile: file, organizationCaFile: file, operatorCaFile: file }),
   tessera: z
@@ -54,13 +43,7 @@ export const tesseraSidecarConfigSchema = z.strictObject({
   peers: z.array(z.strictObject({ name: z.string().min(1), url: z.url({ protocol: /^https$/ }) })).optional(),
   /** PEM files with the peers' CAs, read again at each check. If absent, peer certificates are not verified. */
   membersCaFiles: z.array(file).optional(),
-  evidence: z
-    .strictObject({
-      processes: z
-        .array(z.strictObject({ container: z.string().min(1), uid: z.int().min(0), command: z.string().optional() }))
-        .default([]),
-    })
-    .prefault({}),
+  evidence,
 });
 
 export type TesseraSidecarConfig = z.infer<typeof tesseraSidecarConfigSchema>;

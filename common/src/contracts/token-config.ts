@@ -1,8 +1,7 @@
 import { z } from 'zod';
-import { readConfigFile } from './config-file.ts';
+import { file, readConfigFile } from './config-file.ts';
 import type { HsmKeyAttributes } from './hsm-keys.ts';
 
-const file = z.string().startsWith('/');
 /** PKCS#11 limits token labels to 32 bytes. It does not limit key labels. */
 const label = z.string().min(1).max(32);
 const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/);
