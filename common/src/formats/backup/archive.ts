@@ -3,8 +3,9 @@
  * without this program. Its last file, index.json, lists the size and SHA-256 of all others.
  */
 import { createHash } from 'node:crypto';
+import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
-import { finished } from 'node:stream/promises';
+import { finished, pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { Encrypter } from 'age-encryption';
 import { z } from 'zod';
@@ -45,6 +46,24 @@ export async function* writeArchive(
   tar.on('error', (error) => zipped.destroy(error));
   const encrypted = await encrypter.encrypt(Readable.toWeb(tar.pipe(zipped)) as unknown as ReadableStream<Uint8Array>);
   yield* encrypted as unknown as AsyncIterable<Uint8Array>;
+}
+
+/** Writes the output of `writeArchive` to a file, and returns the file's size and SHA-256. */
+export async function spoolArchive(archive: AsyncIterable<Uint8Array>, path: string, mode: number): Promise<Checksum> {
+  const hash = createHash('sha256');
+  let size = 0;
+  await pipeline(
+    archive,
+    async function* (source) {
+      for await (const chunk of source) {
+        hash.update(chunk);
+        size += chunk.length;
+        yield chunk;
+      }
+    },
+    createWriteStream(path, { mode }),
+  );
+  return { size, sha256: hash.digest('hex') };
 }
 
 async function* indexed(files: AsyncIterable<ArchiveFile>): AsyncGenerator<TarFile> {

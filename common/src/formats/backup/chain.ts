@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import {
   createReadStream,
   createWriteStream,
@@ -12,7 +11,7 @@ import {
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { decodeRlp } from 'ethers';
-import { type ArchiveFile, readArchive, writeArchive } from './archive.ts';
+import { type ArchiveFile, readArchive, spoolArchive, writeArchive } from './archive.ts';
 import { BackupError } from './failure.ts';
 import type { Manifest } from './manifest.ts';
 import { restoreTestFiles } from './restore-test-files.ts';
@@ -45,8 +44,6 @@ export async function copyChain(
   spoolDirectory: string,
   now: Date,
 ): Promise<ChainCopy> {
-  const hash = createHash('sha256');
-  let size = 0;
   let files = 0;
   const counted = async function* () {
     for (const file of chainFiles(directory, CHAINDATA, node)) {
@@ -54,23 +51,16 @@ export async function copyChain(
       yield file;
     }
   };
-  await pipeline(
-    writeArchive(counted(), recipients, now),
-    async function* (source) {
-      for await (const chunk of source) {
-        hash.update(chunk);
-        size += chunk.length;
-        yield chunk;
-      }
+  const archive = writeArchive(counted(), recipients, now);
+  const checksum = await spoolArchive(archive, join(spoolDirectory, CHAIN_FILE), 0o640).catch(
+    (error: NodeJS.ErrnoException) => {
+      if (error.code === 'EACCES' || error.code === 'ENOENT')
+        throw new BackupError('SourceUnreadable', `chain data of ${node}: ${error.message}`, { cause: error });
+      throw error;
     },
-    createWriteStream(join(spoolDirectory, CHAIN_FILE), { mode: 0o640 }),
-  ).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'EACCES' || error.code === 'ENOENT')
-      throw new BackupError('SourceUnreadable', `chain data of ${node}: ${error.message}`, { cause: error });
-    throw error;
-  });
+  );
   if (files === 0) throw new BackupError('SourceUnreadable', `${node} has no chain data in ${CHAINDATA}`);
-  const copy: ChainCopy = { file: CHAIN_FILE, size, sha256: hash.digest('hex'), node, block };
+  const copy: ChainCopy = { file: CHAIN_FILE, ...checksum, node, block };
   writeFileSync(join(spoolDirectory, DESCRIPTION), JSON.stringify(copy), { mode: 0o640 });
   return copy;
 }

@@ -1,9 +1,7 @@
-import { createHash } from 'node:crypto';
-import { createWriteStream, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import type { BackupConfig, BackupStep } from '@quorum-operator/common/contracts/backup-config.ts';
-import { ARCHIVE_FILE, writeArchive } from '@quorum-operator/common/formats/backup/archive.ts';
+import { ARCHIVE_FILE, spoolArchive, writeArchive } from '@quorum-operator/common/formats/backup/archive.ts';
 import {
   CHAIN_FILE,
   copyChain,
@@ -74,8 +72,6 @@ export async function write(config: BackupConfig, destination: Destination): Pro
   if (config.chain) await waitForGateways(config.signers, GATEWAY_RETURN_MS);
   mkdirSync(config.spoolDirectory, { recursive: true });
   const spool = join(config.spoolDirectory, ARCHIVE_FILE);
-  const hash = createHash('sha256');
-  let size = 0;
   const contents = new Set<string>();
   const files = async function* () {
     for await (const file of backupFiles(config)) {
@@ -83,17 +79,8 @@ export async function write(config: BackupConfig, destination: Destination): Pro
       yield file;
     }
   };
-  await pipeline(
-    writeArchive(files(), recipients, new Date(config.time)),
-    async function* (source) {
-      for await (const chunk of source) {
-        hash.update(chunk);
-        size += chunk.length;
-        yield chunk;
-      }
-    },
-    createWriteStream(spool, { mode: 0o600 }),
-  ).catch(spoolFailure);
+  const archive = writeArchive(files(), recipients, new Date(config.time));
+  const checksum = await spoolArchive(archive, spool, 0o600).catch(spoolFailure);
   const { snapshot } = config;
   const manifest: Manifest = {
     format: 1,
@@ -103,7 +90,7 @@ export async function write(config: BackupConfig, destination: Destination): Pro
     organization: config.organization,
     network: config.network,
     time: config.time,
-    archive: { file: ARCHIVE_FILE, size, sha256: hash.digest('hex') },
+    archive: { file: ARCHIVE_FILE, ...checksum },
     recipients: config.recipients,
     contents: [...contents, ...(config.chain ? ['ChainData'] : []), ...(snapshot?.shown ? [snapshot.shown] : [])],
     restoreTest: config.restoreTest,
