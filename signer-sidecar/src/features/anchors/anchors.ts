@@ -12,7 +12,6 @@ import type { Account } from '../accounts/accounts.ts';
 import { unsignedTransaction } from '../accounts/sign.ts';
 import { auditEntry, ownOrigin, transactionPurpose } from '../audit/entry.ts';
 import { prepareFor, type SimulationContext } from '../gas/simulate.ts';
-import { approved } from '../policies/authorizer.ts';
 import type { Signatures } from '../signing/signatures.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
 import type { StoredTransaction } from '../transactions/rows.ts';
@@ -81,7 +80,7 @@ export class Anchorer {
     const request: TransactionRequest = { from: account.address, to: account.address, value: 0n, data, gas: GAS };
     const { body } = await prepareFor(this.#context, request);
     const origin = ownOrigin(node, 'anchor', 'schedule of anchors');
-    const allocated = await allocator.allocate(account.address, {
+    const stored = await allocator.allocate(account.address, {
       ...origin.who,
       requestHash: sha256(data),
       prepare: (nonce) => {
@@ -92,7 +91,6 @@ export class Anchorer {
         };
       },
     });
-    const stored = approved(allocated);
     // If the node does not accept it now, the repair loop resends it like any other transaction.
     await sender.send(account.address, stored);
     return stored;

@@ -1,6 +1,6 @@
 import { Gauge, type Registry } from 'prom-client';
 import type { Queries } from '../../adapters/store/store.ts';
-import { type ApprovalCounts, countApprovals } from './count-rows.ts';
+import { type ApprovalCounts, countApprovals } from './rows.ts';
 
 const POLL_MS = 3_000;
 

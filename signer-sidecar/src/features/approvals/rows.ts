@@ -4,6 +4,7 @@ import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users
 import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateArgs, PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
+import type { Transfer } from '../payments/transfer.ts';
 import { mayBeMined } from '../transactions/rows.ts';
 import { MINT } from '../upgrades/older-rows.ts';
 
@@ -21,16 +22,11 @@ export interface Requirement {
   readonly roles: readonly string[];
 }
 
-export interface NewApproval {
+export interface NewApproval extends Omit<Transfer, 'account'> {
   readonly id: string;
   /** The paying account. */
   readonly address: string;
   readonly token: string;
-  readonly operation?: 'mint' | undefined;
-  readonly recipient: string;
-  readonly amount: bigint;
-  readonly reference: string | undefined;
-  readonly privacy: PrivateArgs | undefined;
   readonly requester: Participant;
   readonly required: Requirement;
 }
@@ -262,4 +258,26 @@ export async function closeApproval(
 /** For a restored database, which does not know whether a request was signed or closed after the backup. */
 export async function expireApprovals(queries: Queries): Promise<void> {
   await queries.query(`UPDATE approvals a SET expires_at = now() WHERE ${IS_PENDING}`);
+}
+
+export interface ApprovalCounts {
+  readonly address: string;
+  readonly pending: number;
+  /** Pending requests that have used up half of their lifetime. */
+  readonly expiring: number;
+  /** Requests that expired in the last hour. */
+  readonly expired: number;
+  readonly oldestPendingSeconds: number;
+}
+
+/** Counts the undecided approval requests of each account that has any, by the database's clock. */
+export function countApprovals(queries: Queries): Promise<ApprovalCounts[]> {
+  return queries.query<ApprovalCounts>(
+    `SELECT address, count(*) FILTER (WHERE expires_at > now())::int AS pending,
+       count(*) FILTER (WHERE expires_at > now() AND expires_at - now() < now() - created_at)::int AS expiring,
+       count(*) FILTER (WHERE expires_at <= now())::int AS expired,
+       coalesce(extract(epoch FROM now() - min(created_at) FILTER (WHERE expires_at > now())), 0)::int AS "oldestPendingSeconds"
+     FROM approvals a WHERE closed IS NULL AND expires_at > now() - interval '1 hour' AND NOT ${IS_SIGNED}
+     GROUP BY address`,
+  );
 }

@@ -232,7 +232,7 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
     const before = new Set(await lines(store));
     const { address } = hsm.account;
     const { audit, facts } = one.signer.context;
-    const tools = { store, hsm, chainId: CHAIN_ID, audit, facts: () => facts.get() };
+    const tools = { store, hsm, chainConfig: { chainId: CHAIN_ID }, audit, facts };
     const free = (await store.query<{ next: string }>('SELECT next FROM nonces WHERE address = $1', [address]))[0]!
       .next;
     const fill = () => fillGaps(tools, hsm.account, Number(free));

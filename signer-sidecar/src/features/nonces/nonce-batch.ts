@@ -3,13 +3,14 @@ import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts'
 import type { Queries } from '../../adapters/store/store.ts';
 import { databaseUnavailable, outcomeUnknown, RpcError, transactionRejected } from '../../base/errors.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
-import { readPrivateSend } from '../../base/private-args.ts';
 import type { SignedTransaction } from '../accounts/sign.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
 import type { StoredTransaction } from '../transactions/rows.ts';
+import { type StoredRow, storedEarlier } from '../transactions/rows.ts';
 import type { LockedAccount } from './locked.ts';
 
-export interface NonceRequest {
+/** `Unsigned` is the result with which `prepare` may leave the batch. */
+export interface NonceRequest<Unsigned extends NeedsApproval = never> {
   issuer: string;
   subject: string;
   /** SHA-256 of the request, for comparison when its idempotency key is reused. */
@@ -24,7 +25,7 @@ export interface NonceRequest {
     nonce: number,
     locked: LockedAccount,
     id: string,
-  ): PreparedTransaction | Promise<PreparedTransaction | NeedsApproval>;
+  ): PreparedTransaction | Promise<PreparedTransaction | Unsigned>;
 }
 
 /** A transaction whose nonce is known: its audit entry is written before `sign` is called. */
@@ -36,7 +37,7 @@ export interface PreparedTransaction {
 export interface QueuedRequest {
   id: string;
   acceptedAt: string;
-  request: NonceRequest;
+  request: NonceRequest<NeedsApproval>;
   resolve(result: StoredTransaction | NeedsApproval): void;
   reject(error: unknown): void;
 }
@@ -171,13 +172,12 @@ export async function repeated(
     const decision = decisions.get(sibling)!;
     return 'stored' in decision ? { stored: { ...decision.stored, fresh: false } } : decision;
   }
-  const [row] = await queries.query<{ nonce: string | number; raw: string; hash: string; private_args: string | null }>(
-    'SELECT nonce, raw, hash, private_args FROM transactions WHERE id = $1',
+  const [row] = await queries.query<StoredRow>(
+    'SELECT id, nonce, raw, hash, private_args FROM transactions WHERE id = $1',
     [id],
   );
   if (row === undefined) return { error: databaseUnavailable(new Error(`transaction ${id} is missing`)) };
-  const privateSend = readPrivateSend(row.private_args);
-  return { stored: { id, nonce: Number(row.nonce), raw: row.raw, hash: row.hash, privateSend, fresh: false } };
+  return { stored: storedEarlier(row) };
 }
 
 /** Finds which requests were stored after a COMMIT that got no response. */
@@ -186,8 +186,8 @@ export async function lookUp(
   batch: QueuedRequest[],
   cause: unknown,
 ): Promise<Map<QueuedRequest, Decision>> {
-  const rows = await queries.query<{ id: string; nonce: string | number; raw: string; hash: string; status: string }>(
-    'SELECT id, nonce, raw, hash, status FROM transactions WHERE id = ANY($1::uuid[])',
+  const rows = await queries.query<StoredRow & { status: string }>(
+    'SELECT id, nonce, raw, hash, private_args, status FROM transactions WHERE id = ANY($1::uuid[])',
     [batch.map(({ id }) => id)],
   );
   const byId = new Map(rows.map((row) => [row.id, row]));
@@ -196,11 +196,7 @@ export async function lookUp(
     const row = byId.get(waiting.id);
     if (row === undefined) decisions.set(waiting, { error: databaseUnavailable(cause) });
     else if (row.status === 'failed') decisions.set(waiting, { error: outcomeUnknown(row.id, cause) });
-    else {
-      const { privateSend } = waiting.request;
-      const { id, raw, hash } = row;
-      decisions.set(waiting, { stored: { id, raw, hash, nonce: Number(row.nonce), privateSend, fresh: true } });
-    }
+    else decisions.set(waiting, { stored: { ...storedEarlier(row), fresh: true } });
   }
   return decisions;
 }

@@ -138,7 +138,7 @@ function behaviour(open: () => Store): void {
       {
         using allocation = new Allocation(nonceAllocator, hsm.account.address, request(hsm));
         expect(await allocation.nonce()).toMatchObject({ nonce: 0 });
-        if (step === 'audit') await allocation.audit((await request(hsm).prepare(0)).entry);
+        if (step === 'audit') await allocation.audit((await request(hsm).prepare(0, {} as never, '')).entry);
       }
       expect((await nonceAllocator.allocate(hsm.account.address, request(hsm))).nonce).toBe(0);
     },

@@ -96,14 +96,17 @@ export class NonceAllocator {
    * @returns after COMMIT, in nonce order
    * @throws RpcError. Nothing was stored, unless the reason is `outcome_unknown`.
    */
-  allocate(address: string, request: NonceRequest): Promise<StoredTransaction | NeedsApproval> {
+  allocate<Unsigned extends NeedsApproval = never>(
+    address: string,
+    request: NonceRequest<Unsigned>,
+  ): Promise<StoredTransaction | Unsigned> {
     const queue = this.#queue(address);
     const stored = new Promise<StoredTransaction | NeedsApproval>((resolve, reject) => {
       queue.waiting.push({ id: randomUUID(), acceptedAt: new Date().toISOString(), request, resolve, reject });
       if (!queue.running) void this.#run(address, queue);
     });
     queue.last = stored;
-    return stored;
+    return stored as Promise<StoredTransaction | Unsigned>;
   }
 
   /** The account's next nonce after the requests that are queued now. Takes no lock. */

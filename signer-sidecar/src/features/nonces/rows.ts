@@ -1,4 +1,6 @@
-import type { Queries } from '../../adapters/store/store.ts';
+import type { Queries, Store } from '../../adapters/store/store.ts';
+import type { Account } from '../accounts/accounts.ts';
+import { endTransaction } from '../transactions/rows.ts';
 
 /** Locks the account's row until the transaction ends and returns the next nonce, or `seed` for a new row. */
 export async function lockNonce(queries: Queries, address: string, seed: number): Promise<number> {
@@ -70,4 +72,28 @@ export async function missingNonces(queries: Queries, address: string, from: num
     [address, from, to - 1],
   );
   return rows.map((row) => Number(row.nonce));
+}
+
+/**
+ * Marks a refused transaction as failed, and releases the trailing nonces that no live transaction uses. A gap before a
+ * live transaction is left to the repair loop, which fills it with a zero-value transfer to the account itself.
+ * @param floor the lowest unused nonce on the chain
+ * @param isAlone act only if the request was the sole sender, since a node may have accepted another sender's copy
+ * @returns false if this call did not close the transaction
+ */
+export async function releaseNonce(
+  store: Store,
+  account: Account,
+  refused: { id: string; nonce: number },
+  floor: number,
+  reason: string,
+  isAlone = false,
+): Promise<boolean> {
+  return store.transaction(async (queries) => {
+    const next = await lockNonce(queries, account.address, floor);
+    if (!(await endTransaction(queries, refused.id, 'failed', reason, isAlone))) return false;
+    const free = await nonceAfterUsed(queries, account.address, floor, isAlone);
+    if (free < next) await setNextNonce(queries, account.address, free);
+    return true;
+  });
 }

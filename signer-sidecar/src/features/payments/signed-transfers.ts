@@ -1,6 +1,6 @@
 /** Follows the transfers of eth_signTransaction on the chain. The gateway never sends them. */
 import { getNonce, oneNode } from '../../adapters/geth/chain.ts';
-import { receiptsOf } from '../../adapters/geth/receipts.ts';
+import { type MinedTransaction, receiptsOf } from '../../adapters/geth/receipts.ts';
 import type { OutcomeContext } from './context.ts';
 import { hasOpenTransfers, markTransfersMined, markTransfersReplaced, openTransfers } from './signed-transfer-rows.ts';
 
@@ -19,21 +19,12 @@ export async function followSignedTransfers({ store, chain, state }: OutcomeCont
   );
   const mined = open.flatMap((transfer, at) => (receipts[at] ? [{ ...transfer, receipt: receipts[at] }] : []));
   for (const [tessera, transfers] of Map.groupBy(mined, ({ privateSend }) => privateSend?.manager)) {
-    if (tessera === undefined) {
-      await markTransfersMined(
-        store,
-        transfers.map(({ receipt }) => receipt),
-      );
-    } else if (state?.tesseras().includes(tessera)) {
-      await markTransfersMined(
-        store,
-        (await receiptsOf(state.of(tessera), transfers)).flatMap((receipt) => receipt ?? []),
-      );
-    } else {
-      await markTransfersMined(
-        store,
-        transfers.map(({ id, receipt: { blockNumber } }) => ({ id, blockNumber })),
-      );
+    let found: Partial<MinedTransaction>[] = transfers.map(({ receipt }) => receipt);
+    if (tessera !== undefined) {
+      found = state?.tesseras().includes(tessera)
+        ? (await receiptsOf(state.of(tessera), transfers)).flatMap((receipt) => receipt ?? [])
+        : transfers.map(({ id, receipt: { blockNumber } }) => ({ id, blockNumber }));
     }
+    await markTransfersMined(store, found);
   }
 }

@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import type { PrivateSender } from '../../adapters/geth/send-raw.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { Store, Transaction } from '../../adapters/store/store.ts';
 import type { TransactionBody } from '../../base/intent.ts';
@@ -7,42 +6,17 @@ import type { Account } from '../accounts/accounts.ts';
 import { signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
 import { auditEntry, ownOrigin, transactionPurpose } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
-import type { ChainFacts } from '../gas/chain-facts.ts';
+import type { ChainFacts, ChainFactsCache } from '../gas/chain-facts.ts';
 import { suggestedTip } from '../gas/prepare.ts';
-import { lockNonce, missingNonces, nonceAfterUsed, setNextNonce } from '../nonces/rows.ts';
-import { endTransaction, insertTransactions } from '../transactions/rows.ts';
+import { lockNonce, missingNonces } from '../nonces/rows.ts';
+import { insertTransactions } from '../transactions/rows.ts';
 
 export interface FillerTools {
   store: Store;
   hsm: HsmClient;
-  chainId: number;
+  chainConfig: { chainId: number };
   audit: AuditLog;
-  facts(): Promise<ChainFacts>;
-  privates?: PrivateSender | undefined;
-}
-
-/**
- * Marks a refused transaction as failed, and releases the trailing nonces that no live transaction uses. A gap before a
- * live transaction is left to the repair loop, which fills it with a zero-value transfer to the account itself.
- * @param floor the lowest unused nonce on the chain
- * @param isAlone act only if the request was the sole sender, since a node may have accepted another sender's copy
- * @returns false if this call did not close the transaction
- */
-export async function releaseNonce(
-  store: Store,
-  account: Account,
-  refused: { id: string; nonce: number },
-  floor: number,
-  reason: string,
-  isAlone = false,
-): Promise<boolean> {
-  return store.transaction(async (queries) => {
-    const next = await lockNonce(queries, account.address, floor);
-    if (!(await endTransaction(queries, refused.id, 'failed', reason, isAlone))) return false;
-    const free = await nonceAfterUsed(queries, account.address, floor, isAlone);
-    if (free < next) await setNextNonce(queries, account.address, free);
-    return true;
-  });
+  facts: ChainFactsCache;
 }
 
 /**
@@ -52,7 +26,7 @@ export async function releaseNonce(
  * @returns the filled nonces
  */
 export async function fillGaps(tools: FillerTools, account: Account, from: number): Promise<number[]> {
-  const body = fillerBody(account, tools.chainId, await tools.facts());
+  const body = fillerBody(account, tools.chainConfig.chainId, await tools.facts.get());
   return tools.store.transaction(async (queries) => {
     const next = await lockNonce(queries, account.address, from);
     const missing = await missingNonces(queries, account.address, from, next);

@@ -6,14 +6,15 @@ import type { Logger } from 'pino';
 import { type ChainClient, chainNonce, getNonce, getTransaction, oneNode } from '../../adapters/geth/chain.ts';
 import type { Outcome } from '../../adapters/geth/outcome.ts';
 import { receiptsOf } from '../../adapters/geth/receipts.ts';
-import { sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
+import { type PrivateSender, sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import { Repeater } from '../../base/repeater.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
+import { releaseNonce } from '../nonces/rows.ts';
 import { settleLostNonce } from '../replacements/lost-nonce.ts';
 import { rowById, uncomparedBelow } from '../replacements/rows.ts';
 import { endTransaction, markMined, type OpenTransaction, openTransactions } from '../transactions/rows.ts';
 import { reopenLost } from './chain-rollback.ts';
-import { type FillerTools, fillGaps, releaseNonce } from './nonce-gaps.ts';
+import { type FillerTools, fillGaps } from './nonce-gaps.ts';
 import { failedBelow, markFollowed, markSent } from './rows.ts';
 
 const PASS_SIZE = 1_000;
@@ -69,10 +70,15 @@ export interface RepairReport {
 /** Further work for each account in each pass, by its name in the log. */
 type Sweeps = Readonly<Record<string, (address: string) => Promise<void>>>;
 
+export interface RepairContext extends FillerTools {
+  readonly accounts: Accounts;
+  readonly chain: ChainClient;
+  readonly privates: PrivateSender | undefined;
+  readonly log: Logger;
+}
+
 export class Repair {
-  readonly #tools: FillerTools;
-  readonly #accounts: Accounts;
-  readonly #chain: ChainClient;
+  readonly #context: RepairContext;
   readonly #log: Logger;
   readonly #options: RepairOptions;
   readonly #sweeps: Sweeps;
@@ -89,19 +95,14 @@ export class Repair {
   readonly #repeater = new Repeater();
 
   constructor(
-    tools: FillerTools,
-    accounts: Accounts,
-    chain: ChainClient,
-    log: Logger,
-    onReport: (account: Account, report: RepairReport) => void = () => undefined,
-    options: RepairOptions = defaultRepair,
-    sweeps: Sweeps = {},
+    context: RepairContext,
+    onReport: (account: Account, report: RepairReport) => void,
+    options: RepairOptions,
+    sweeps: Sweeps,
   ) {
     this.#sweeps = sweeps;
-    this.#tools = tools;
-    this.#accounts = accounts;
-    this.#chain = chain;
-    this.#log = log;
+    this.#context = context;
+    this.#log = context.log;
     this.#onReport = onReport;
     this.#options = options;
   }
@@ -117,14 +118,14 @@ export class Repair {
   async #forgetKeys(): Promise<void> {
     if (performance.now() - this.#forgotKeysAt < FORGET_KEYS_MS) return;
     this.#forgotKeysAt = performance.now();
-    await this.#tools.store
+    await this.#context.store
       .query("DELETE FROM idempotency_keys WHERE created_at < now() - interval '7 days'")
       .catch((error) => this.#log.debug({ err: error }, 'failed to delete expired idempotency keys'));
   }
 
   async #all(): Promise<void> {
     await this.#forgetKeys();
-    for (const account of this.#accounts.all()) {
+    for (const account of this.#context.accounts.all()) {
       if (this.#repeater.stopped) return;
       await this.#attempt(account, 'checking pending transactions', async () => {
         let report: RepairReport;
@@ -158,13 +159,13 @@ export class Repair {
 
   /** Each step runs even if an earlier one failed: filling a gap needs the HSM, but resending does not. */
   async repairAccount(account: Account): Promise<RepairReport> {
-    const { next, open } = await openTransactions(this.#tools.store, account.address, PASS_SIZE);
+    const { next, open } = await openTransactions(this.#context.store, account.address, PASS_SIZE);
     if (next === undefined) {
       return { open: 0, mined: 0, nonceGap: 0, oldestSeconds: 0, resent: 0, dropped: 0, filled: 0, foreign: 0 };
     }
     // Use one node for the whole pass, because a lagging node would lack receipts for nonces that another reports as
     // used.
-    const chain = oneNode(this.#chain);
+    const chain = oneNode(this.#context.chain);
     const latest = await getNonce(chain, account.address);
     this.#foreign = 0;
     const used = open.filter(({ nonce }) => nonce < latest);
@@ -192,11 +193,7 @@ export class Repair {
 
   /** Marks transactions whose nonce is used on the chain as mined or replaced. Returns the number mined. */
   async #settle(chain: ChainClient, account: Account, used: OpenTransaction[]): Promise<number> {
-    const receipts = await receiptsOf(chain, used);
-    await markMined(
-      this.#tools.store,
-      receipts.flatMap((receipt) => receipt ?? []),
-    );
+    const receipts = await this.#recordReceipts(chain, used);
     const missing = used.filter((_, index) => receipts[index] === undefined);
     const suspects = this.#suspects.get(account.address);
     for (const transaction of missing.filter(({ id }) => suspects?.has(id)).slice(0, SEARCHES_AT_ONCE)) {
@@ -206,15 +203,18 @@ export class Repair {
     return used.length - missing.length;
   }
 
+  async #recordReceipts(chain: ChainClient, rows: { id: string; hash: string }[]): ReturnType<typeof receiptsOf> {
+    const receipts = await receiptsOf(chain, rows);
+    const mined = receipts.filter((receipt) => receipt !== undefined);
+    await markMined(this.#context.store, mined);
+    return receipts;
+  }
+
   /** A stalled or restarted node, or another sender, may have got an abandoned transaction's call mined anyway. */
   async #recheckAbandoned(chain: ChainClient, { address }: Account, latest: number): Promise<void> {
-    const { store } = this.#tools;
+    const { store } = this.#context;
     const failed = await failedBelow(store, address, latest);
-    const receipts = await receiptsOf(chain, failed);
-    await markMined(
-      store,
-      receipts.flatMap((receipt) => receipt ?? []),
-    );
+    const receipts = await this.#recordReceipts(chain, failed);
     for (const { nonce, hash } of failed.filter((_, index) => receipts[index] !== undefined))
       this.#log.warn({ account: address, nonce: Number(nonce), hash }, 'an abandoned transaction was mined');
     for (const row of await uncomparedBelow(store, address, latest, SEARCHES_AT_ONCE))
@@ -223,7 +223,7 @@ export class Repair {
 
   async #lostNonce(chain: ChainClient, account: Account, transaction: OpenTransaction): Promise<void> {
     const { id, nonce, hash, purpose, status, ageSeconds } = transaction;
-    const { store } = this.#tools;
+    const { store } = this.#context;
     const row = await rowById(store, id);
     // Until a request returns, no other transaction can be meant as its replacement, and the request takes a new nonce.
     const isInRequest = row?.status === 'signed' && status === 'signed' && ageSeconds < this.#options.giveUpSeconds;
@@ -242,7 +242,7 @@ export class Repair {
     next: number,
   ): Promise<number> {
     if (waiting.length >= Math.min(next - latest, PASS_SIZE)) return 0;
-    const lost = await reopenLost(this.#tools.store, chain, account.address, latest, this.#options.giveUpSeconds);
+    const lost = await reopenLost(this.#context.store, chain, account.address, latest, this.#options.giveUpSeconds);
     if (lost > 0) {
       const text = 'the chain was rolled back; resending transactions from the removed blocks';
       this.#log.warn({ account: account.address, count: lost }, text);
@@ -250,7 +250,7 @@ export class Repair {
     }
     // The pool may hold another sender's transactions, which the database lacks.
     const free = await chainNonce(chain, account.address);
-    const filled = await fillGaps(this.#tools, account, Math.max(free, latest));
+    const filled = await fillGaps(this.#context, account, Math.max(free, latest));
     if (filled.length > 0) this.#log.warn({ account: account.address, nonces: filled }, 'nonce gaps filled');
     return filled.length;
   }
@@ -266,7 +266,7 @@ export class Repair {
       resent += accepted.length;
       if (accepted.length > 0) {
         await markSent(
-          this.#tools.store,
+          this.#context.store,
           accepted.map(({ id }) => id),
         );
       }
@@ -292,7 +292,7 @@ export class Repair {
    */
   async #followed(due: OpenTransaction[]): Promise<OpenTransaction[]> {
     const open = await markFollowed(
-      this.#tools.store,
+      this.#context.store,
       due.map(({ id }) => id),
     );
     return due.filter(({ id }) => open.has(id));
@@ -303,11 +303,11 @@ export class Repair {
     const open = batch.filter(({ privateSend }) => privateSend === undefined);
     const [sent, privates] = await Promise.all([
       sendRaw(
-        this.#chain,
+        this.#context.chain,
         open.map(({ raw }) => raw),
       ),
       Promise.all(
-        batch.map(({ raw, privateSend }) => privateSend && sendPrivate(this.#tools.privates, raw, privateSend)),
+        batch.map(({ raw, privateSend }) => privateSend && sendPrivate(this.#context.privates, raw, privateSend)),
       ),
     ]);
     const byId = new Map(open.map(({ id }, index) => [id, sent[index]!]));
@@ -326,13 +326,13 @@ export class Repair {
     // private transaction may be waiting for the recipients' Tesseras.
     if ((status === 'sent' || purpose === 'request') && ageSeconds < this.#options.giveUpSeconds) return;
     // The node may have received it from another gateway meanwhile.
-    if ((await getTransaction(this.#chain, hash)) !== null) return;
+    if ((await getTransaction(this.#context.chain, hash)) !== null) return;
     if (purpose === 'request') {
       // The nonce gets a filler and not another request, which would be lost if this transaction were mined after all.
-      await endTransaction(this.#tools.store, id, 'failed', outcome.message);
+      await endTransaction(this.#context.store, id, 'failed', outcome.message);
     } else {
-      const floor = await chainNonce(this.#chain, account.address);
-      await releaseNonce(this.#tools.store, account, { id, nonce }, floor, outcome.message);
+      const floor = await chainNonce(this.#context.chain, account.address);
+      await releaseNonce(this.#context.store, account, { id, nonce }, floor, outcome.message);
     }
     this.#log.error(fields, 'abandoned a transaction');
   }

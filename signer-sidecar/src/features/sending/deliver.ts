@@ -3,7 +3,7 @@ import { refusalError } from '../../adapters/geth/outcome.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { throwDatabaseError, transactionRejected } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { releaseNonce } from '../repair/nonce-gaps.ts';
+import { releaseNonce } from '../nonces/rows.ts';
 import { markReplaced } from '../replacements/rows.ts';
 import type { StoredTransaction } from '../transactions/rows.ts';
 import type { SendContext } from './context.ts';

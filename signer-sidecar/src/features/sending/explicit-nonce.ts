@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import { accessListify, Transaction } from 'ethers';
 import { getNonce } from '../../adapters/geth/chain.ts';
 import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
@@ -13,6 +14,7 @@ import { readPrivateSend } from '../../base/private-args.ts';
 import { readNextNonce } from '../nonces/rows.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
 import { payloadOf } from '../transactions/request.ts';
+import type { StoredRow } from '../transactions/rows.ts';
 import type { SendContext } from './context.ts';
 
 /** Clients such as `forge script` send consecutive nonces concurrently, and geth queues those that arrive early. */
@@ -20,13 +22,7 @@ const MAX_GAP = 64;
 const GAP_TIMEOUT_MS = 2_000;
 const GAP_POLL_MS = 25;
 
-interface PendingRow {
-  raw: string;
-  hash: string;
-  issuer: string;
-  subject: string;
-  private_args: string | null;
-}
+type PendingRow = Pick<StoredRow, 'raw' | 'hash' | 'private_args'> & AuditActor;
 
 /** @param send signs and sends the request. It is called again once the earlier nonces are used. */
 export async function withExplicitNonce<Sent>(

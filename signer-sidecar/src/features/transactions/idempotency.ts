@@ -13,7 +13,6 @@ import {
   transactionCancelled,
 } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
-import { readPrivateSend } from '../../base/private-args.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
 import { inLineage } from '../accounts/lineages.ts';
 import type { TransactionRequest } from './fields.ts';
@@ -23,7 +22,9 @@ import {
   markMined,
   mayBeMined,
   STATUS,
+  type StoredRow,
   type StoredTransaction,
+  storedEarlier,
   type TransactionStatus,
 } from './rows.ts';
 
@@ -33,13 +34,8 @@ export interface KeyContext {
   readonly accounts: Accounts;
 }
 
-interface EarlierRow {
-  id: string;
+interface EarlierRow extends StoredRow {
   status: TransactionStatus;
-  nonce: string | number;
-  raw: string;
-  hash: string;
-  private_args: string | null;
   /** Whether the transaction was abandoned while no transaction with its nonce is mined yet. */
   unsettled: boolean;
   cancelled: boolean;
@@ -170,10 +166,6 @@ export async function isKeyInUse(queries: Queries, { issuer, subject }: Identity
     [issuer, subject, key],
   );
   return rows.length > 0;
-}
-
-function storedEarlier({ id, nonce, raw, hash, private_args: args }: EarlierRow): StoredTransaction {
-  return { id, nonce: Number(nonce), raw, hash, privateSend: readPrivateSend(args), fresh: false };
 }
 
 /** A private payload is not in the request hash, so Tessera compares it with that of the repeated request. */

@@ -1,6 +1,7 @@
 import type { MinedTransaction } from '../../adapters/geth/receipts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
+import type { StoredRow } from './rows.ts';
 
 /** A mined private transaction whose receipt no party has reported yet. */
 export interface UncheckedTransaction {
@@ -14,12 +15,7 @@ export interface UncheckedTransaction {
 const UNCHECKED = `SELECT id, hash, nonce, private_args FROM transactions
   WHERE status = 'mined' AND private_args IS NOT NULL AND private_status IS NULL AND replaced_by IS NULL`;
 
-interface Row {
-  id: string;
-  hash: string;
-  nonce: string | number;
-  private_args: string;
-}
+type Row = Omit<StoredRow, 'raw'>;
 
 function unchecked({ id, hash, nonce, private_args: args }: Row): UncheckedTransaction {
   return { id, hash, nonce: Number(nonce), tessera: readPrivateSend(args)!.manager };

@@ -256,3 +256,15 @@ export const mayBeMined = (nonce = 'NULL'): string => `(t.status IN ('signed', '
   t.status = 'failed' AND t.followed AND t.created_at > now() - interval '7 days'
   AND t.nonce < coalesce(${nonce}, (SELECT next FROM nonces n WHERE n.address = t.address))
   AND NOT EXISTS (SELECT 1 FROM transactions m WHERE m.address = t.address AND m.nonce = t.nonce AND m.status = 'mined')))`;
+
+export interface StoredRow {
+  id: string;
+  nonce: string | number;
+  raw: string;
+  hash: string;
+  private_args: string | null;
+}
+
+export function storedEarlier({ id, nonce, raw, hash, private_args: args }: StoredRow): StoredTransaction {
+  return { id, nonce: Number(nonce), raw, hash, privateSend: readPrivateSend(args), fresh: false };
+}

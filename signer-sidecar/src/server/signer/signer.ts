@@ -112,7 +112,6 @@ export class Signer {
   /** The repair loop's latest report, by address. */
   readonly #reports = new Map<string, RepairReport>();
   #bound = false;
-  #stopped = false;
   readonly #stopping = new AbortController();
   #backfill: Promise<void> | undefined;
 
@@ -143,7 +142,7 @@ export class Signer {
     };
     const outcomes = parts.state && new OutcomeSweep(store, parts.state);
     const { repair = defaultRepair } = parts;
-    this.#repair = new Repair(this.#fillerTools(), this.accounts, chain, log, onReport, repair, {
+    this.#repair = new Repair(this.context, onReport, repair, {
       'checking private outcomes': async (address) => outcomes?.turn(address),
       'checking signed transfers': (address) => followSignedTransfers(this.context, address),
     });
@@ -178,7 +177,7 @@ export class Signer {
 
   async #bind(): Promise<void> {
     const { store, chainConfig, log } = this.#parts;
-    while (!this.#stopped) {
+    while (!this.#stopping.signal.aborted) {
       try {
         await store.whenReady();
         await bindAccounts(store, this.accounts, chainConfig);
@@ -191,7 +190,7 @@ export class Signer {
         this.#backfill = backfillPayments(store, log, this.#stopping.signal);
         return;
       } catch (error) {
-        if (this.#stopped) return;
+        if (this.#stopping.signal.aborted) return;
         if (!(error instanceof StoreUnavailableError)) this.#refusal = error as Error;
         log.error({ err: error }, 'the accounts cannot be used yet');
         await new Promise((resolve) => setTimeout(resolve, BIND_RETRY_MS).unref());
@@ -262,11 +261,6 @@ export class Signer {
       throw hsmUnavailable(hsm.lastError()?.code ?? 'HSM_UNAVAILABLE', true, hsm.lastError());
   }
 
-  #fillerTools() {
-    const { store, hsm, chainConfig, privates } = this.#parts;
-    return { store, hsm, audit: this.#audit, chainId: chainConfig.chainId, facts: this.context.facts.get, privates };
-  }
-
   status(): SignerStatus {
     const { hsm, store } = this.#parts;
     const keys = new Map(hsm.keys().map((key) => [key.id.toLowerCase(), key.address.toLowerCase()]));
@@ -307,7 +301,6 @@ export class Signer {
 
   /** Waits until sent transactions are marked. The caller stops the HSM and the database. */
   async stop(): Promise<void> {
-    this.#stopped = true;
     this.context.policies?.history.stop();
     this.#stopping.abort();
     await this.#backfill;
