@@ -25,8 +25,8 @@ import { gatewayService } from '@quorum-operator/operator/controllers/quorum-nod
 import { nodeStatefulSet } from '@quorum-operator/operator/controllers/quorum-node/build/stateful-set.ts';
 import { tesseraStatefulSet } from '@quorum-operator/operator/controllers/tessera-node/build/stateful-set.ts';
 import { nodeNetworkPolicy } from '@quorum-operator/operator/domain/network/node-policy.ts';
+import { budgetAsApplied } from '@quorum-operator/operator/domain/rollout/disruption-budget.ts';
 import type { NodeParent } from '@quorum-operator/operator/domain/workload/children/node-parent.ts';
-import { budgetAsApplied } from '@quorum-operator/operator/domain/workload/disruption/disruption-budget.ts';
 import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-template/pod-settings.ts';
 import { withRequestedImages } from '@quorum-operator/operator/domain/workload/pod-template/requested-images.ts';
 

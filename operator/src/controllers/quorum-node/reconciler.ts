@@ -33,8 +33,8 @@ import { aboveRejections, type Progress, report, reportRemoval } from './report.
 import { readLiveClaims, volumesOf } from './retention.ts';
 import { Rollouts } from './rollout/rollouts.ts';
 import { Stops } from './rollout/stops.ts';
+import { TesseraHold } from './rollout/tessera-hold.ts';
 import { SUSPENDED, unobservedStatus, verdict } from './status.ts';
-import { TesseraHold } from './tessera-hold.ts';
 import { ValidatorMembership } from './validator-membership.ts';
 
 export class QuorumNodeReconciler {

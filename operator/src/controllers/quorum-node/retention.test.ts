@@ -11,7 +11,7 @@ import { HOLD_FILE } from './build/geth-containers.ts';
 import type { NodeObservation } from './observation.ts';
 import { matchesRemnants } from './retention.ts';
 import { Rollouts } from './rollout/rollouts.ts';
-import { TesseraHold } from './tessera-hold.ts';
+import { TesseraHold } from './rollout/tessera-hold.ts';
 
 const NAME = 'alpha-validator';
 

@@ -28,9 +28,9 @@ import { readDatabase } from './gather-database.ts';
 import { readNodesCa } from './nodes-ca.ts';
 import type { TesseraObservation } from './observation.ts';
 import { organizationNamespaceOf } from './organization-namespace.ts';
-import { observeOtherTesseras, type Workload } from './other-tesseras.ts';
 import { readPendingLoad } from './restore.ts';
 import { readRetained } from './retained.ts';
+import { observeOtherTesseras, type Workload } from './rollout/other-tesseras.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 

@@ -17,7 +17,7 @@ import { nodesCaSecret } from '../../domain/tessera/secrets.ts';
 import { decide } from './decide.ts';
 import { readNodesCa, rotateNodesCa } from './nodes-ca.ts';
 import { parentOf } from './plan.ts';
-import { configSecretNameOf } from './rollout.ts';
+import { configSecretNameOf } from './rollout/decide.ts';
 import { status } from './status.ts';
 
 const MINUTE = 60_000;

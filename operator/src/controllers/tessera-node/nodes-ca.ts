@@ -15,7 +15,7 @@ import { readSecret } from '../../domain/tessera/gather-keys.ts';
 import { nodesCaName } from '../../domain/tessera/secrets.ts';
 import { NODES_CA_FILE } from './build/tessera-config.ts';
 import type { NodesCaReading, TesseraObservation } from './observation.ts';
-import { configSecretNameOf } from './rollout.ts';
+import { configSecretNameOf } from './rollout/decide.ts';
 
 // Rotation of the nodes' CA in Secret `<tessera>-nodes-ca`, by the same steps as an organization's CA (see
 // `decideRotation`). Tessera trusts the new CA before it issues certificates, and the old CA until no node presents one

@@ -8,7 +8,7 @@ import { generationName } from '../../domain/tessera/key-names.ts';
 import { surgeSince, withSurge } from './build/stateful-set.ts';
 import { keysAtStart, keysInUse } from './lineage.ts';
 import { payloadAccess, payloadAnnotations } from './payloads.ts';
-import { rollout } from './rollout.ts';
+import { rollout } from './rollout/decide.ts';
 
 /** Simulates a Tessera whose cluster can change arbitrarily between reconciles of a stateless operator. */
 class Cluster {

@@ -24,7 +24,6 @@ import {
 } from '../../domain/workload/sizing/setting-warnings.ts';
 import { getCondition, readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { headline } from '../../runtime/finding.ts';
-import { nextBaseline } from './baseline.ts';
 import { surgeSince } from './build/stateful-set.ts';
 import {
   databaseReachable,
@@ -37,14 +36,15 @@ import {
 } from './conditions.ts';
 import { pinnedPublicKey, removedKeys } from './decide-keys.ts';
 import { remnantProblem } from './decide-remnants.ts';
-import { drain } from './drain.ts';
 import { externalEndpoint } from './exposure.ts';
 import type { Finding } from './finding.ts';
 import { keysInUse } from './lineage.ts';
 import { nodesCaCertificate, nodesCaRecreatedMessage, nodesCaRotationMessage } from './nodes-ca.ts';
 import type { TesseraObservation } from './observation.ts';
 import { parentOf, peersOf } from './plan.ts';
-import type { Rollout } from './rollout.ts';
+import { nextBaseline } from './rollout/baseline.ts';
+import type { Rollout } from './rollout/decide.ts';
+import { drain } from './rollout/drain.ts';
 import { startFailure } from './start-failure.ts';
 
 const progressing = (reason: Reason, message: string): Verdict => ({ kind: 'progressing', reason, message });

@@ -31,7 +31,7 @@ import { secretText } from '../../domain/pki/secrets.ts';
 import { publicKeyOf } from '../../domain/tessera/keys.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { tesseraNodeController } from './controller.ts';
-import { configSecretNameOf } from './rollout.ts';
+import { configSecretNameOf } from './rollout/decide.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `tn${unique}`;

@@ -3,7 +3,7 @@ import { PODDISRUPTIONBUDGETS, PODS } from '@quorum-operator/common/kube/resourc
 import { keyOf, keyString, parseKey } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { LockHolder } from '../../../domain/rollout/consortium-lock.ts';
-import { isBudgetOpen } from '../../../domain/workload/disruption/disruption-budget.ts';
+import { isBudgetOpen } from '../../../domain/rollout/disruption-budget.ts';
 import { podIsReady, podRevision } from '../../../domain/workload/pod-status/pod.ts';
 import type { NodeObservation } from '../observation.ts';
 

@@ -7,6 +7,7 @@ import type { ControllerDeps } from '../../../domain/deps.ts';
 import { isBeingRemoved } from '../../../domain/node-drain.ts';
 import { terminatingClaims } from '../../../domain/retention/risks.ts';
 import { ConsortiumLock, type LockHolder } from '../../../domain/rollout/consortium-lock.ts';
+import { applyBudget, isBudgetOpen } from '../../../domain/rollout/disruption-budget.ts';
 import { declaresOneNode, gethRuns, onlyGatewayCrashes } from '../../../domain/rollout/other-nodes.ts';
 import { PairedStops } from '../../../domain/rollout/paired-stops.ts';
 import {
@@ -16,7 +17,6 @@ import {
   rollout,
   tesseraRestartingMessage,
 } from '../../../domain/rollout/rules.ts';
-import { applyBudget, isBudgetOpen } from '../../../domain/workload/disruption/disruption-budget.ts';
 import { podIsReady, podName, podRevision } from '../../../domain/workload/pod-status/pod.ts';
 import { disruptionBudget } from '../build/disruption-budget.ts';
 import { isFresh } from '../health.ts';

@@ -1,8 +1,8 @@
 import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
 import { PODDISRUPTIONBUDGETS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
-import type { OperatorConfig } from '../../../base/config.ts';
-import type { ControllerDeps } from '../../deps.ts';
+import type { OperatorConfig } from '../../base/config.ts';
+import type { ControllerDeps } from '../deps.ts';
 
 export function isBudgetOpen(budget: PodDisruptionBudget | undefined): boolean {
   return Number(budget?.spec?.maxUnavailable) > 0;

@@ -8,8 +8,8 @@ import type { Key } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { objectsIn } from '../../../test/kube/objects.ts';
-import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import { objectsIn } from '../../../../test/kube/objects.ts';
+import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import {
   createAlphaNamespace,
   podOf,
@@ -18,12 +18,12 @@ import {
   type TestOperator,
   testConsortium,
   testMember,
-} from '../../../test/workload/operator-testing.ts';
-import { secretData, secretText } from '../../domain/pki/secrets.ts';
-import { PairedStops } from '../../domain/rollout/paired-stops.ts';
-import { PASSWORD_ANNOTATION, PASSWORD_RECORD_ANNOTATION } from './build/stateful-set.ts';
-import { tesseraNodeController } from './controller.ts';
-import { payloadAccess } from './payloads.ts';
+} from '../../../../test/workload/operator-testing.ts';
+import { secretData, secretText } from '../../../domain/pki/secrets.ts';
+import { PairedStops } from '../../../domain/rollout/paired-stops.ts';
+import { PASSWORD_ANNOTATION, PASSWORD_RECORD_ANNOTATION } from '../build/stateful-set.ts';
+import { tesseraNodeController } from '../controller.ts';
+import { payloadAccess } from '../payloads.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `tr${unique}`;

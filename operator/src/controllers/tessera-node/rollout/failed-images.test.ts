@@ -1,14 +1,14 @@
 import type { ContainerStatus, Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
-import { mirrored } from '../../../test/kube/mutating-webhook.ts';
-import { NOW } from '../../../test/quorum-node/testing.ts';
-import { tesseraNode } from '../../../test/tessera-node/testing.ts';
-import { withRequestedImages } from '../../domain/workload/pod-template/requested-images.ts';
+import { mirrored } from '../../../../test/kube/mutating-webhook.ts';
+import { NOW } from '../../../../test/quorum-node/testing.ts';
+import { tesseraNode } from '../../../../test/tessera-node/testing.ts';
+import { withRequestedImages } from '../../../domain/workload/pod-template/requested-images.ts';
 import { type Baseline, nextBaseline } from './baseline.ts';
+import { turnIsOver } from './decide.ts';
 import { failedImages, type OtherTessera, suspectImage } from './failed-images.ts';
 import { observeOtherTesseras } from './other-tesseras.ts';
-import { turnIsOver } from './rollout.ts';
 
 const OLD = 'sidecar:1';
 const NEW = 'sidecar:2';

@@ -1,13 +1,13 @@
 import type { Pod, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
-import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
-import { hasFailed, isStranded, POD_WAIT_MS } from '../../domain/tessera/pod-state.ts';
-import { podIsReady, podName, podProblem, podRevision, readySince } from '../../domain/workload/pod-status/pod.ts';
-import { requestedImages } from '../../domain/workload/pod-template/requested-images.ts';
+import { CERTIFICATE_ANNOTATION, TRUSTS_ANNOTATION } from '../../../domain/pki/annotations.ts';
+import { hasFailed, isStranded, POD_WAIT_MS } from '../../../domain/tessera/pod-state.ts';
+import { podIsReady, podName, podProblem, podRevision, readySince } from '../../../domain/workload/pod-status/pod.ts';
+import { requestedImages } from '../../../domain/workload/pod-template/requested-images.ts';
+import { PASSWORD_ANNOTATION, surgeSince } from '../build/stateful-set.ts';
+import type { TesseraObservation } from '../observation.ts';
+import { mayServeBeside } from '../payloads.ts';
 import { isStillDown } from './baseline.ts';
-import { PASSWORD_ANNOTATION, surgeSince } from './build/stateful-set.ts';
 import { suspectImage } from './failed-images.ts';
-import type { TesseraObservation } from './observation.ts';
-import { mayServeBeside } from './payloads.ts';
 
 export { failedImages } from './failed-images.ts';
 

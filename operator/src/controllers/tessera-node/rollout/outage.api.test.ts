@@ -8,9 +8,9 @@ import type { Condition, ResourceType } from '@quorum-operator/common/kube/types
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { untilCached } from '../../../test/kube/cached.ts';
-import { objectsIn } from '../../../test/kube/objects.ts';
-import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import { untilCached } from '../../../../test/kube/cached.ts';
+import { objectsIn } from '../../../../test/kube/objects.ts';
+import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import {
   createAlphaNamespace,
   podOf,
@@ -19,17 +19,17 @@ import {
   type TestOperator,
   testConsortium,
   testMember,
-} from '../../../test/workload/operator-testing.ts';
-import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
-import { certificatesOf } from '../../domain/pki/inspect.ts';
-import { secretText } from '../../domain/pki/secrets.ts';
-import { PairedStops } from '../../domain/rollout/paired-stops.ts';
-import { getCondition } from '../../runtime/conditions.ts';
-import { HOLD_FILE } from '../quorum-node/build/geth-containers.ts';
-import { quorumNodeController } from '../quorum-node/controller.ts';
-import { tesseraNodeController } from './controller.ts';
-import { FORGET_KEY_ANNOTATION } from './decide-keys.ts';
-import { configSecretNameOf } from './rollout.ts';
+} from '../../../../test/workload/operator-testing.ts';
+import { TRUSTS_ANNOTATION } from '../../../domain/pki/annotations.ts';
+import { certificatesOf } from '../../../domain/pki/inspect.ts';
+import { secretText } from '../../../domain/pki/secrets.ts';
+import { PairedStops } from '../../../domain/rollout/paired-stops.ts';
+import { getCondition } from '../../../runtime/conditions.ts';
+import { HOLD_FILE } from '../../quorum-node/build/geth-containers.ts';
+import { quorumNodeController } from '../../quorum-node/controller.ts';
+import { tesseraNodeController } from '../controller.ts';
+import { FORGET_KEY_ANNOTATION } from '../decide-keys.ts';
+import { configSecretNameOf } from './decide.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `to${unique}`;

@@ -1,9 +1,9 @@
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { containersOf, hasFailed } from '../../domain/tessera/pod-state.ts';
-import { containerStatuses, podIsReady, podProblem } from '../../domain/workload/pod-status/pod.ts';
-import { requestedImages } from '../../domain/workload/pod-template/requested-images.ts';
+import { containersOf, hasFailed } from '../../../domain/tessera/pod-state.ts';
+import { containerStatuses, podIsReady, podProblem } from '../../../domain/workload/pod-status/pod.ts';
+import { requestedImages } from '../../../domain/workload/pod-template/requested-images.ts';
+import type { TesseraObservation } from '../observation.ts';
 import type { Baseline } from './baseline.ts';
-import type { TesseraObservation } from './observation.ts';
 
 /** A Tessera whose pods are evidence for or against their images. */
 export interface OtherTessera {

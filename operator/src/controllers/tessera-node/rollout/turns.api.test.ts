@@ -5,8 +5,8 @@ import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { objectsIn } from '../../../test/kube/objects.ts';
-import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import { objectsIn } from '../../../../test/kube/objects.ts';
+import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import {
   createAlphaNamespace,
   podOf,
@@ -16,9 +16,9 @@ import {
   type TestOperator,
   testConsortium,
   testMember,
-} from '../../../test/workload/operator-testing.ts';
-import { getCondition } from '../../runtime/conditions.ts';
-import { tesseraNodeController } from './controller.ts';
+} from '../../../../test/workload/operator-testing.ts';
+import { getCondition } from '../../../runtime/conditions.ts';
+import { tesseraNodeController } from '../controller.ts';
 
 const unique = Date.now().toString(36);
 const consortium = `tt${unique}`;

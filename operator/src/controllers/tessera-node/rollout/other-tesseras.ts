@@ -1,14 +1,14 @@
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { Pod, PodDisruptionBudget, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
-import { isRestarting, isServing, isStranded, isUnschedulable } from '../../domain/tessera/pod-state.ts';
-import { isBudgetOpen } from '../../domain/workload/disruption/disruption-budget.ts';
-import { podRevision } from '../../domain/workload/pod-status/pod.ts';
-import { getCondition } from '../../runtime/conditions.ts';
+import { isBudgetOpen } from '../../../domain/rollout/disruption-budget.ts';
+import { isRestarting, isServing, isStranded, isUnschedulable } from '../../../domain/tessera/pod-state.ts';
+import { podRevision } from '../../../domain/workload/pod-status/pod.ts';
+import { getCondition } from '../../../runtime/conditions.ts';
+import type { OtherTesserasObservation } from '../observation.ts';
 import { isStillDown } from './baseline.ts';
+import { isSurging } from './decide.ts';
 import { failedImages, type OtherTessera } from './failed-images.ts';
-import type { OtherTesserasObservation } from './observation.ts';
-import { isSurging } from './rollout.ts';
 
 export interface Workload {
   readonly tessera: TesseraNode;

@@ -1,8 +1,8 @@
 import type { TesseraNodeStatus } from '@quorum-operator/common/api/tessera-node.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { containersOf, isServing, isUnchangedForLong } from '../../domain/tessera/pod-state.ts';
-import { podIsReady } from '../../domain/workload/pod-status/pod.ts';
-import type { TesseraObservation } from './observation.ts';
+import { containersOf, isServing, isUnchangedForLong } from '../../../domain/tessera/pod-state.ts';
+import { podIsReady } from '../../../domain/workload/pod-status/pod.ts';
+import type { TesseraObservation } from '../observation.ts';
 
 /**
  * `status.baseline`: the images that a Tessera ran, and whether it was healthy. A replaced pod leaves no other record

@@ -1,13 +1,13 @@
 import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
-import { NOW, pod, statefulSet } from '../../../test/quorum-node/testing.ts';
-import { observe } from '../../../test/tessera-node/testing.ts';
-import { withSurge } from './build/stateful-set.ts';
-import type { TesseraObservation } from './observation.ts';
-import { payloadAnnotations } from './payloads.ts';
-import { endsService, isSurging, rollout, rolloutEventMessage, turnIsOver } from './rollout.ts';
-import { verdict } from './status.ts';
+import { NOW, pod, statefulSet } from '../../../../test/quorum-node/testing.ts';
+import { observe } from '../../../../test/tessera-node/testing.ts';
+import { withSurge } from '../build/stateful-set.ts';
+import type { TesseraObservation } from '../observation.ts';
+import { payloadAnnotations } from '../payloads.ts';
+import { verdict } from '../status.ts';
+import { endsService, isSurging, rollout, rolloutEventMessage, turnIsOver } from './decide.ts';
 
 /** These tests restart a single-replica Tessera with a shared database. Revision `two` is the desired one. */
 const DESIRED_KEYS = ['new', 'old'];

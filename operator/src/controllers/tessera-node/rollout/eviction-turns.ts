@@ -1,11 +1,11 @@
 import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
 import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
-import type { RolloutLock } from '../../domain/workload/disruption/rollout-lock.ts';
-import { disruptionBudget } from './build/disruption-budget.ts';
-import { surgeSince } from './build/stateful-set.ts';
+import type { RolloutLock } from '../../../domain/rollout/tessera-lock.ts';
+import { disruptionBudget } from '../build/disruption-budget.ts';
+import { surgeSince } from '../build/stateful-set.ts';
+import type { TesseraObservation } from '../observation.ts';
+import { parentOf } from '../plan.ts';
 import { drain } from './drain.ts';
-import type { TesseraObservation } from './observation.ts';
-import { parentOf } from './plan.ts';
 
 /** Requeue delay for a TesseraNode that has or awaits an eviction turn. */
 export const TURN_POLL_SECONDS = 3;

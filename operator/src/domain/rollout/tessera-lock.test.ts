@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { RolloutLock } from './rollout-lock.ts';
+import { RolloutLock } from './tessera-lock.ts';
 
 describe('the rollout lock', () => {
   let time = 0;

@@ -1,22 +1,22 @@
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
-import { terminatingClaims } from '../../domain/retention/risks.ts';
-import { gethRuns } from '../../domain/rollout/other-nodes.ts';
-import { ENDPOINT_PROPAGATION_MS } from '../../domain/rollout/paired-stops.ts';
-import type { TesseraOutages } from '../../domain/rollout/tessera-outages.ts';
-import type { TesseraRef } from '../../domain/tessera/node-link.ts';
-import { isServing, isUnchangedForLong, podsOf } from '../../domain/tessera/pod-state.ts';
-import { readySince } from '../../domain/workload/pod-status/pod.ts';
-import { getCondition } from '../../runtime/conditions.ts';
-import { APPLIED } from '../../runtime/rejected-status.ts';
-import { HOLD_FILE, WAIT_FOR_TESSERA } from './build/geth-containers.ts';
-import type { Finding } from './finding.ts';
-import type { NodeObservation } from './observation.ts';
-import { readLiveClaims, risksOf } from './retention.ts';
-import { pausedBy } from './rollout/rollouts.ts';
-import { tesseraIn } from './tessera-connection.ts';
+import type { ControllerDeps } from '../../../domain/deps.ts';
+import { terminatingClaims } from '../../../domain/retention/risks.ts';
+import { gethRuns } from '../../../domain/rollout/other-nodes.ts';
+import { ENDPOINT_PROPAGATION_MS } from '../../../domain/rollout/paired-stops.ts';
+import type { TesseraOutages } from '../../../domain/rollout/tessera-outages.ts';
+import type { TesseraRef } from '../../../domain/tessera/node-link.ts';
+import { isServing, isUnchangedForLong, podsOf } from '../../../domain/tessera/pod-state.ts';
+import { readySince } from '../../../domain/workload/pod-status/pod.ts';
+import { getCondition } from '../../../runtime/conditions.ts';
+import { APPLIED } from '../../../runtime/rejected-status.ts';
+import { HOLD_FILE, WAIT_FOR_TESSERA } from '../build/geth-containers.ts';
+import type { Finding } from '../finding.ts';
+import type { NodeObservation } from '../observation.ts';
+import { readLiveClaims, risksOf } from '../retention.ts';
+import { tesseraIn } from '../tessera-connection.ts';
+import { pausedBy } from './rollouts.ts';
 
 type HoldDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
 

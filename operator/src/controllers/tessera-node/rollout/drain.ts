@@ -1,7 +1,7 @@
-import { isServing, isStranded } from '../../domain/tessera/pod-state.ts';
-import { surgeSince } from './build/stateful-set.ts';
+import { isServing, isStranded } from '../../../domain/tessera/pod-state.ts';
+import { surgeSince } from '../build/stateful-set.ts';
+import type { TesseraObservation } from '../observation.ts';
 import { suspectImage } from './failed-images.ts';
-import type { TesseraObservation } from './observation.ts';
 
 /** Eviction state of a serving pod on a cordoned Kubernetes node. Budgets never protect a pod that is not Ready. */
 export type Drain =

@@ -1,15 +1,15 @@
 import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
-import { NOW, statefulSet } from '../../../test/quorum-node/testing.ts';
-import { observe, tesseraNode } from '../../../test/tessera-node/testing.ts';
-import { RolloutLock } from '../../domain/workload/disruption/rollout-lock.ts';
-import { withSurge } from './build/stateful-set.ts';
+import { NOW, statefulSet } from '../../../../test/quorum-node/testing.ts';
+import { observe, tesseraNode } from '../../../../test/tessera-node/testing.ts';
+import { RolloutLock } from '../../../domain/rollout/tessera-lock.ts';
+import { withSurge } from '../build/stateful-set.ts';
+import type { TesseraObservation } from '../observation.ts';
+import { turnIsOver } from './decide.ts';
 import { drain } from './drain.ts';
 import { EvictionTurns, TURN_POLL_SECONDS } from './eviction-turns.ts';
-import type { TesseraObservation } from './observation.ts';
 import { observeOtherTesseras, type Workload } from './other-tesseras.ts';
-import { turnIsOver } from './rollout.ts';
 
 type State = 'ready' | 'starting' | 'pending';
 
