@@ -2,7 +2,7 @@ import { cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/p
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { CHECK_DESTINATION_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/destination-checks.ts';
+import { CHECK_DESTINATION_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/probes/destination-checks.ts';
 import { getField, getIfExists, getItems, kubectlWithin, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { waitForCrds } from '@quorum-operator/common/test/established-crds.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { PROBE_REQUEST_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/observe/ingress-probe.ts';
+import { PROBE_REQUEST_ANNOTATION } from '@quorum-operator/operator/controllers/checklist/probes/ingress-probe.ts';
 import { getField, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images, imageOf, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';

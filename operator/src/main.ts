@@ -11,7 +11,7 @@ import { quorumBackupController } from './controllers/backup/controller.ts';
 import { backupMetrics } from './controllers/backup/metrics.ts';
 import { checklistController } from './controllers/checklist/controller.ts';
 import { consortiumController } from './controllers/consortium/controller.ts';
-import { RemoteValidatorVotes, validatorsController } from './controllers/consortium/validators/controller.ts';
+import { RemoteValidatorVotes, validatorsController } from './controllers/consortium/voting/controller.ts';
 import { hsmSignerController } from './controllers/hsm-signer/controller.ts';
 import { issuersControllers } from './controllers/issuers/controller.ts';
 import { protectionController } from './controllers/protection/controller.ts';

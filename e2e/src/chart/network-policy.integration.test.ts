@@ -1,4 +1,4 @@
-import { ingressProbeJob } from '@quorum-operator/operator/controllers/checklist/observe/ingress-probe-job.ts';
+import { ingressProbeJob } from '@quorum-operator/operator/controllers/checklist/probes/ingress-probe-job.ts';
 import { findHelm, render } from '@quorum-operator/tools/chart/helm.ts';
 import { describe, expect, test } from 'vitest';
 

@@ -5,7 +5,7 @@ import type { NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts'
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { memberDirectory } from '../../src/controllers/consortium/members.ts';
-import { RemoteValidatorVotes } from '../../src/controllers/consortium/validators/controller.ts';
+import { RemoteValidatorVotes } from '../../src/controllers/consortium/voting/controller.ts';
 import type { ControllerDeps } from '../../src/domain/deps.ts';
 import { type MemberDirectory, renderDirectory } from '../../src/domain/directory/directory.ts';
 import type { RemovalLock } from '../../src/domain/voting/removal-lock.ts';

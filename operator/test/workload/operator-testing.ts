@@ -17,7 +17,7 @@ import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { pino } from 'pino';
 import { readConfig } from '../../src/base/config.ts';
 import { consortiumController } from '../../src/controllers/consortium/controller.ts';
-import { RemoteValidatorVotes, validatorsController } from '../../src/controllers/consortium/validators/controller.ts';
+import { RemoteValidatorVotes, validatorsController } from '../../src/controllers/consortium/voting/controller.ts';
 import type { ControllerDeps } from '../../src/domain/deps.ts';
 import { GatewayClient } from '../../src/domain/gateway-client/client.ts';
 import { Informers } from '../../src/domain/informers.ts';

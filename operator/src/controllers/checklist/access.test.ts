@@ -3,8 +3,8 @@ import { injectFault } from '../../../test/checklist/faults-testing.ts';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { evaluate, type Row } from './evaluate.ts';
 import type { Observations } from './observations.ts';
-import { Enforcement } from './observe/enforcement.ts';
-import { targetsOf } from './observe/ingress-probe.ts';
+import { Enforcement } from './probes/enforcement.ts';
+import { targetsOf } from './probes/ingress-probe.ts';
 
 function changed(changes: Record<string, unknown>): Observations {
   const observed = passingObservations();

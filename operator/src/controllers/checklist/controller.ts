@@ -39,12 +39,12 @@ import type {
   ReplicaObservation,
   TesseraObservation,
 } from './observations.ts';
-import { Enforcement } from './observe/enforcement.ts';
 import { observe } from './observe/gather.ts';
-import { IngressProbe } from './observe/ingress-probe.ts';
-import { ProbeResults } from './observe/probe-results.ts';
 import { Readings } from './observe/readings.ts';
 import { refreshPods } from './observe/refresh-pods.ts';
+import { Enforcement } from './probes/enforcement.ts';
+import { IngressProbe } from './probes/ingress-probe.ts';
+import { ProbeResults } from './probes/probe-results.ts';
 import { ChecklistRejections } from './rejections.ts';
 import {
   expandMergedRows,

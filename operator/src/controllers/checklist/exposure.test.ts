@@ -8,8 +8,8 @@ import { declaredListeners } from './controls/gateway-exposure.ts';
 import { CONTROLS } from './controls/index.ts';
 import { evaluate } from './evaluate.ts';
 import type { Observations } from './observations.ts';
-import { targetsOf } from './observe/ingress-probe.ts';
 import { parseMetrics } from './observe/metrics-text.ts';
+import { targetsOf } from './probes/ingress-probe.ts';
 
 const behind = (proxy: object) => ({ type: 'Proxy', proxy: { clientAddress: 'ProxyProtocol', ...proxy } });
 const TRAEFIK = behind({ pods: [{ namespace: 'traefik' }] });

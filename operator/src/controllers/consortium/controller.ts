@@ -48,7 +48,7 @@ import { rotateCas } from './rotate.ts';
 import { statusOf, statusOfFailure, statusOfSuspended, validatorsAgreed, verdictOf } from './status.ts';
 import { transitionMetrics } from './transitions/metrics.ts';
 import { awaitsTransition, TRANSITION_READY, transitionReady } from './transitions/status.ts';
-import { RemoteValidatorVotes, type VoteState } from './validators/controller.ts';
+import { RemoteValidatorVotes, type VoteState } from './voting/controller.ts';
 
 type ConsortiumDeps = ControllerDeps & { readonly rejections: Rejections };
 

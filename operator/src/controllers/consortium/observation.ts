@@ -10,7 +10,7 @@ import type { OperatorCa } from '../../domain/pki/operator-ca.ts';
 import type { ObjectHead } from '../../domain/retention/risks.ts';
 import type { ClusterDns } from '../../domain/workload/networking/dns.ts';
 import type { GenesisValidators } from './genesis-validators.ts';
-import type { VoteState } from './validators/controller.ts';
+import type { VoteState } from './voting/controller.ts';
 
 /** State of a Secret that holds a key. `value` is public data, never the private key. */
 export type SecretState<T> =

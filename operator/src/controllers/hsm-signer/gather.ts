@@ -27,7 +27,7 @@ import { importRefusal } from './imported-keys.ts';
 import { jobNeeded, type SignerObservation } from './observation.ts';
 import { pinVersion, pinVersionKeyName } from './pin-version.ts';
 import { PIN_KEYS, type PinReading, type TokenReading } from './readings.ts';
-import { readRetained } from './retained.ts';
+import { readRetained } from './retention.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
 type SecretReader = (name: string) => Promise<Secret | undefined>;

@@ -31,7 +31,7 @@ import { type GatewayPolicyWatch, isSettled } from './gateway-policies.ts';
 import { gather } from './gather.ts';
 import type { DeploymentObservation, SignerObservation } from './observation.ts';
 import { parentOf, signerLabels } from './parent.ts';
-import { applyDeletionPolicy, embeddedDatabaseNodes, recordKeys, volumesOf } from './retained.ts';
+import { applyDeletionPolicy, embeddedDatabaseNodes, recordKeys, volumesOf } from './retention.ts';
 import { status, tokenStatus, verdict } from './status.ts';
 
 /** Requeue delay while waiting for an unwatched object, such as a user's Secret or an EndpointSlice. */

@@ -29,7 +29,7 @@ import { readNodesCa } from './nodes-ca.ts';
 import type { TesseraObservation } from './observation.ts';
 import { organizationNamespaceOf } from './organization-namespace.ts';
 import { readPendingLoad } from './restore.ts';
-import { readRetained } from './retained.ts';
+import { readRetained } from './retention.ts';
 import { observeOtherTesseras, type Workload } from './rollout/other-tesseras.ts';
 
 type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;

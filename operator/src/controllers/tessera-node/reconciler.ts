@@ -50,7 +50,7 @@ import { organizationNamespaceOf } from './organization-namespace.ts';
 import { readPasswordVersion } from './password-version.ts';
 import { accessOf, parentOf, planOf, podPlanOf } from './plan.ts';
 import { createClaimToLoad } from './restore.ts';
-import { applyDeletionPolicy, readTerminatingClaim, recordKeys, volumesOf } from './retained.ts';
+import { applyDeletionPolicy, readTerminatingClaim, recordKeys, volumesOf } from './retention.ts';
 import { endsService, type Restart, type Rollout, rollout, rolloutEventMessage, turnIsOver } from './rollout/decide.ts';
 import { EvictionTurns, TURN_POLL_SECONDS } from './rollout/eviction-turns.ts';
 import { status, verdict } from './status.ts';

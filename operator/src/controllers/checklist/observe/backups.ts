@@ -3,7 +3,7 @@ import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { listAccepted } from '../../../domain/directory/accepted.ts';
 import type { BackupObservation } from '../observations.ts';
-import { observeDestination } from './destination-checks.ts';
+import { observeDestination } from '../probes/destination-checks.ts';
 import type { Readings } from './readings.ts';
 
 export function observeBackups(

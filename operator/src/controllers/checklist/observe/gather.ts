@@ -22,6 +22,7 @@ import type {
   TesseraObservation,
   TesseraPodObservation,
 } from '../observations.ts';
+import type { ProbeResults } from '../probes/probe-results.ts';
 import { observeBackups } from './backups.ts';
 import { observeCluster } from './cluster.ts';
 import { observeDatabase } from './database.ts';
@@ -32,7 +33,6 @@ import { observeLeftoverKeys } from './leftover-keys.ts';
 import { withNetworkAccess } from './network-access.ts';
 import { observeCas } from './organization-cas.ts';
 import { hasEnded, podObservation } from './pods.ts';
-import type { ProbeResults } from './probe-results.ts';
 import type { Readings } from './readings.ts';
 import { observeTesseraKeys } from './tessera-keys.ts';
 import { observeCredentials } from './vault-credentials.ts';

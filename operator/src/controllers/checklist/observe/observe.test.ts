@@ -2,11 +2,11 @@ import type { PersistentVolume, Pod } from '@quorum-operator/common/kube/manifes
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import { NOW, passingObservations } from '../../../../test/checklist/testing.ts';
-import { findingsByPod, targetsOf, vaultsOf } from './ingress-probe.ts';
-import { ingressProbeJob, PROBED_CONSORTIUM_LABEL } from './ingress-probe-job.ts';
+import { findingsByPod, targetsOf, vaultsOf } from '../probes/ingress-probe.ts';
+import { ingressProbeJob, PROBED_CONSORTIUM_LABEL } from '../probes/ingress-probe-job.ts';
+import { forbidden, permitted } from '../probes/probe-results.ts';
 import { parseMetrics } from './metrics-text.ts';
 import { podObservation } from './pods.ts';
-import { forbidden, permitted } from './probe-results.ts';
 import { volumeObservation } from './volumes.ts';
 
 const metadata = { name: 'x', namespace: 'ns' };

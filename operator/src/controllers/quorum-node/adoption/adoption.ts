@@ -5,12 +5,12 @@ import { parseReport } from '../../../domain/chain-data/report.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { isStuckWithOldSettings, jobProblem, jobStall, waitingSince } from '../../../domain/workload/jobs/stuck-job.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
-import type { Adoption } from '../adoption-verdict.ts';
 import type { NodeObservation } from '../observation.ts';
 import { gethImage, podSettingsOf } from '../observation.ts';
 import { parentOf } from '../plan.ts';
 import { evaluateAdoption, lostPermissions, wasStarted } from './decide.ts';
 import { type AdoptionPlan, adoptionJob, adoptionJobName } from './job.ts';
+import type { Adoption } from './verdict.ts';
 
 /** Minutes without a running container after which the wait is reported, and the Job is created again from the spec. */
 const WAIT_MINUTES = { report: 2, replace: 10 } as const;
