@@ -1,4 +1,4 @@
-import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { QuorumNode, QuorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
 import { GATEWAY, labels } from '@quorum-operator/common/base/names.ts';
 import type { PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CONTROLLERREVISIONS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
@@ -27,22 +27,42 @@ export function imagesIn(pod: PodTemplateSpec | undefined): string {
   return imagesKey({ geth: images.get('geth') ?? '', sidecar: images.get(GATEWAY) ?? '' });
 }
 
-/** Hashes the user's settings for the pod. Certificate renewals and similar changes do not affect the hash. */
+/** Fields that do not end a rollback when they change. Moving a field in or out changes released hashes. */
+type Unhashed =
+  | 'consortiumRef'
+  | 'organization'
+  | 'environment'
+  | 'role'
+  | 'tesseraRef'
+  | 'signerRef'
+  | 'exposure'
+  | 'storage'
+  | 'adopt'
+  | 'rollout'
+  | 'deletionPolicy'
+  | 'suspend';
+type UnhashedRpc = 'clients' | 'cors' | 'issuers' | 'limits' | 'exposure';
+
+/** Every other field, so that a new one does not compile until it is hashed or listed above. */
+type Hashed = Exclude<keyof QuorumNodeSpec, Unhashed | 'rpc'> | Exclude<keyof QuorumNodeSpec['rpc'], UnhashedRpc>;
+
+/**
+ * Hashes the user's settings for the pod. Certificate renewals and similar changes do not affect the hash. A new field
+ * must be undefined while it is unused, so that a node keeps the hash already in its status.
+ */
 export function templateKey(observation: Requested): string {
-  const { extraArgs, resources, gcMode, logging, gateway } = observation.node.spec;
-  // Spread below, so that a node without pod settings keeps the hash already in its status.
-  const pod = podSettingsOf(observation);
-  const { tracing } = observation.node.spec.rpc;
-  const requested = {
+  const { extraArgs, resources, gcMode, logging, gateway, rpc } = observation.node.spec;
+  const { image, pod, ...settings } = {
+    image: imagesOf(observation),
+    pod: podSettingsOf(observation),
     extraArgs,
     resources,
     gcMode,
     logging,
-    ...pod,
-    ...(gateway ? { gateway } : {}),
-    ...(tracing?.enabled ? { tracing } : {}),
-  };
-  return shortHash(stableJson({ images: imagesOf(observation), ...requested }));
+    gateway,
+    tracing: rpc.tracing?.enabled ? rpc.tracing : undefined,
+  } satisfies Record<Hashed, unknown>;
+  return shortHash(stableJson({ images: image, ...settings, ...pod }));
 }
 
 export function isRolledBack(observation: Requested): boolean {

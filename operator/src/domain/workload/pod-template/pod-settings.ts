@@ -52,7 +52,7 @@ export function mergePodSettings(...layers: readonly (PodSettings | undefined)[]
       ],
       priorityClassName: above.priorityClassName ?? below.priorityClassName,
       imagePullSecrets: union(below.imagePullSecrets, above.imagePullSecrets),
-    };
+    } satisfies Record<keyof PodSettings, unknown>;
   }, {});
   return Object.fromEntries(Object.entries(merged).filter(([, value]) => value && Object.keys(value).length > 0));
 }
