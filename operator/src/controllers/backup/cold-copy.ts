@@ -7,6 +7,7 @@ import { timestamp } from '../../base/timestamp.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { haltReasons, PROGRESS_CONDITION } from '../../domain/reasons/consortium.ts';
+import { chainDataClaim } from '../../domain/retention/objects.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { resourcesInUse } from '../../domain/workload/sizing/setting-warnings.ts';
 import { getCondition } from '../../runtime/conditions.ts';
@@ -121,16 +122,12 @@ export function chainCopySource(observation: BackupObservation, node: QuorumNode
   const { adopt } = node.spec;
   return {
     node: node.metadata.name,
-    claimName: chainClaim(node),
+    claimName: chainDataClaim(node),
     ...(adopt?.mode === 'InPlace' && adopt.path ? { folder: adopt.path } : {}),
     block,
     image: imageOf(observation, node)!,
     resources: resourcesInUse(node) as ChainCopy['resources'],
   };
-}
-
-export function chainClaim({ metadata, spec: { adopt } }: QuorumNode): string {
-  return adopt?.mode === 'InPlace' ? adopt.claimName : `data-${podName(metadata.name)}`;
 }
 
 /** Reads from the API server, because the cache may not yet show that the node was restarted. */

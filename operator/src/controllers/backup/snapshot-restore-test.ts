@@ -1,7 +1,6 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
-import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { ContainerStatus, Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import { JOBS, PERSISTENTVOLUMECLAIMS, PODS } from '@quorum-operator/common/kube/resources.ts';
@@ -11,12 +10,14 @@ import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import { type DataReport, parseReport } from '../../domain/chain-data/report.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
+import { chainDataClaim } from '../../domain/retention/objects.ts';
+import { deleteJob, ensureJob } from '../../domain/workload/jobs/job.ts';
 import { podProblem } from '../../domain/workload/pod-status/pod.ts';
 import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import { stallOf } from '../../domain/workload/pod-template/stall-watchdog.ts';
 import { waiting } from '../../runtime/finding.ts';
 import { RESTORE_TEST_COMPONENT, restoreTestName, snapshotRestoreTestJob } from './build/snapshot-restore-test.ts';
-import { chainClaim, chainCopySource } from './cold-copy.ts';
+import { chainCopySource } from './cold-copy.ts';
 import type { Finding } from './decide.ts';
 import type { BackupObservation, VolumeSnapshot } from './observation.ts';
 import { blockOf } from './snapshot.ts';
@@ -59,10 +60,7 @@ export async function testSnapshot(
       snapshotRestoreTestJob(parentOf(backup), plan),
       backupPodSettings(deps, backup),
     );
-    await deps.client.create(JOBS, restoreTest).catch((error: unknown) => {
-      // The Job may have just been created and not be cached yet.
-      if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;
-    });
+    await ensureJob(deps.client, restoreTest);
     return { finding };
   }
   const pod = podOf(deps, job);
@@ -90,7 +88,7 @@ export async function testSnapshot(
 
 async function planOf(deps: Deps, observation: BackupObservation, snapshot: VolumeSnapshot, node: QuorumNode) {
   const { name, namespace } = snapshot.metadata;
-  const claim = await deps.client.get(PERSISTENTVOLUMECLAIMS, { namespace, name: chainClaim(node) });
+  const claim = await deps.client.get(PERSISTENTVOLUMECLAIMS, { namespace, name: chainDataClaim(node) });
   const storageClassName = claim?.spec?.storageClassName;
   const size =
     snapshot.status?.restoreSize ?? claim?.status?.capacity?.storage ?? claim?.spec?.resources?.requests?.storage;
@@ -154,14 +152,11 @@ export function evaluateSnapshot(
 /** Deletes restore test Jobs and their ephemeral volumes, except for the snapshot that is being tested. */
 export async function removeRestoreTests(deps: Deps, backup: QuorumBackup, except: string | undefined): Promise<void> {
   const { name, namespace } = backup.metadata;
-  for (const { metadata } of deps.informers.of(JOBS).list(namespace)) {
+  for (const job of deps.informers.of(JOBS).list(namespace)) {
+    const { metadata } = job;
     const isRestoreTest =
       metadata.labels?.[labels.component] === RESTORE_TEST_COMPONENT && metadata.labels[labels.instance] === name;
     if (!isRestoreTest || metadata.deletionTimestamp || (except && metadata.name === restoreTestName(except))) continue;
-    await deps.client.delete(
-      JOBS,
-      { namespace, name: metadata.name },
-      { uid: metadata.uid!, propagationPolicy: 'Background' },
-    );
+    await deleteJob(deps.client, job);
   }
 }

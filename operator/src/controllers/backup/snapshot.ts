@@ -6,8 +6,8 @@ import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { backupLabels, backupSelector, parentOf } from '../../domain/backup/parent.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
+import { chainDataClaim } from '../../domain/retention/objects.ts';
 import { waiting } from '../../runtime/finding.ts';
-import { chainClaim } from './cold-copy.ts';
 import { type Finding, nextBackupName } from './decide.ts';
 import type { BackupObservation, VolumeSnapshot } from './observation.ts';
 
@@ -112,7 +112,7 @@ function snapshotOf(backup: QuorumBackup, name: string, node: QuorumNode): Volum
     },
     spec: {
       ...(volumeSnapshotClassName ? { volumeSnapshotClassName } : {}),
-      source: { persistentVolumeClaimName: chainClaim(node) },
+      source: { persistentVolumeClaimName: chainDataClaim(node) },
     },
   };
 }

@@ -12,9 +12,9 @@ import {
   QUORUMNODES,
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
-import { GROUP, labels, objectNames, VERSION } from '@quorum-operator/common/base/names.ts';
+import { GROUP, labels, VERSION } from '@quorum-operator/common/base/names.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { CONFIGMAPS, NAMESPACES, PODS } from '@quorum-operator/common/kube/resources.ts';
+import { NAMESPACES, PODS } from '@quorum-operator/common/kube/resources.ts';
 import {
   type Key,
   type KubeObject,
@@ -24,7 +24,7 @@ import {
 } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { organizationNamespace } from '../../domain/directory/claims.ts';
-import type { GatewayTarget } from '../../domain/gateway-client/client.ts';
+import { podTarget } from '../../domain/workload/pod-status/gateway-target.ts';
 import { Controller, type Outcome } from '../../runtime/controller.ts';
 import { rejectionOf } from '../../runtime/rejection.ts';
 import { clearRejected } from './clear-rejected.ts';
@@ -32,13 +32,7 @@ import { MAX_AGE } from './control.ts';
 import { evaluate, type Row } from './evaluate.ts';
 import { causeEventsOf, eventsOf } from './events.ts';
 import { checklistMetrics } from './metrics.ts';
-import type {
-  NodeObservation,
-  Observations,
-  PodObservation,
-  ReplicaObservation,
-  TesseraObservation,
-} from './observations.ts';
+import type { Observations, ReplicaObservation } from './observations.ts';
 import { observe } from './observe/gather.ts';
 import { Readings } from './observe/readings.ts';
 import { refreshPods } from './observe/refresh-pods.ts';
@@ -206,7 +200,7 @@ export class Checklist {
     await this.#probeResults.probeEgress(
       observed,
       (target, targets) => gateways.reach(target, targets),
-      (subject, pod) => this.#target(subject, pod),
+      (subject, pod) => podTarget(this.#deps.informers, subject, pod.address),
     );
     return startedAt;
   }
@@ -236,16 +230,6 @@ export class Checklist {
       if (rejectionOf(error)) rejections.record(error);
       this.#deps.log.warn({ err: error, consortium: observed.consortium.name }, 'Cannot run the network probe Job');
     }
-  }
-
-  #target(
-    { namespace, name }: NodeObservation | TesseraObservation,
-    { address }: PodObservation,
-  ): GatewayTarget | undefined {
-    const ca = this.#deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
-    const caBundle = ca?.data?.['ca.crt'];
-    if (caBundle === undefined || address === undefined) return undefined;
-    return { address, servername: `${name}.${namespace}.svc`, caBundle };
   }
 
   async #writeReport(

@@ -27,6 +27,7 @@ import {
 } from '../../domain/pki/certificate.ts';
 import { patchMetadata } from '../../domain/retention/objects.ts';
 import { applyChild } from '../../domain/workload/children/apply.ts';
+import { deleteJob } from '../../domain/workload/jobs/job.ts';
 import { serviceNames } from '../../domain/workload/networking/service-names.ts';
 import { annotatePod } from '../../domain/workload/pod-status/annotate-pod.ts';
 import { podName, podRevision } from '../../domain/workload/pod-status/pod.ts';
@@ -145,11 +146,6 @@ function tokenPlan(observation: SignerObservation): TokenPlan {
   };
 }
 
-export async function deleteJob(deps: ChildDeps, job: Job): Promise<void> {
-  const { name, namespace, uid } = job.metadata;
-  await deps.client.delete(JOBS, { name, namespace }, { uid: uid!, propagationPolicy: 'Background' });
-}
-
 /**
  * Deletes the token Job and its supporting objects. The Job goes last, because cleanup is retried only while it exists,
  * and the permission to write the token Secret must not be left behind.
@@ -162,7 +158,7 @@ export async function removeTokenJob(deps: ChildDeps, observation: SignerObserva
   await remove(ROLEBINDINGS);
   await Promise.all([ROLES, SERVICEACCOUNTS, NETWORKPOLICIES, CONFIGMAPS].map(remove));
   await deps.applier.remove(SECRETS, pinVersionKeyName(name), sibling);
-  await deleteJob(deps, job);
+  await deleteJob(deps.client, job);
 }
 
 export async function applyDatabase(deps: ChildDeps, observation: SignerObservation): Promise<EnsuredCertificate[]> {

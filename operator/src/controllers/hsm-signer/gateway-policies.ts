@@ -1,12 +1,13 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { CLOSE_DATABASE } from '@quorum-operator/common/api/signer-database.ts';
-import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import { policiesHash, policySettings } from '@quorum-operator/common/policies/document.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { GatewayWatch } from '../../domain/gateway-client/gateway-watch.ts';
 import { crashOf } from '../../domain/workload/pod-status/crash.ts';
+import { podTarget } from '../../domain/workload/pod-status/gateway-target.ts';
 import type { GatewayPolicies } from './policies.ts';
 
 /** Cache lifetime of a gateway's response, in milliseconds. Shorter until the gateway is settled. */
@@ -34,27 +35,23 @@ export class GatewayPolicyWatch {
 
   async read(signer: HsmSigner): Promise<GatewayPolicies[]> {
     const { name, namespace } = signer.metadata;
-    const caConfigMap = this.#deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
-    const caBundle = caConfigMap?.data?.['ca.crt'];
-    if (typeof caBundle !== 'string') return [];
     const pods = this.#deps.informers
       .of(PODS)
       .list(namespace)
       .filter(({ metadata }) => metadata.labels?.[labels.signer] === name && !metadata.deletionTimestamp);
-    const read = pods.map((pod) => this.#query(signer, pod, caBundle));
+    const read = pods.map((pod) => this.#query(signer, pod));
     return (await Promise.all(read)).flatMap((gateway) => gateway ?? []);
   }
 
-  async #query(signer: HsmSigner, pod: Pod, caBundle: string): Promise<GatewayPolicies | undefined> {
+  async #query(signer: HsmSigner, pod: Pod): Promise<GatewayPolicies | undefined> {
     const { name, namespace } = signer.metadata;
     const { metadata, status } = pod;
-    const address = status?.podIP;
-    if (typeof address !== 'string') return undefined;
     const isNode = metadata.labels?.[labels.component] === 'node';
     const instance = metadata.labels?.[labels.instance] ?? metadata.name;
+    const target = podTarget(this.#deps.informers, { namespace, name: isNode ? instance : name }, status?.podIP);
+    if (!target) return undefined;
     const key = `${namespace}/${metadata.name}`;
     const last = this.#watch.last(key, metadata.uid)?.status?.signer;
-    const target = { address, servername: `${isNode ? instance : name}.${namespace}.svc`, caBundle };
     const reading = await this.#watch.read(
       key,
       metadata.uid!,

@@ -44,7 +44,7 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     if (isEarly && error instanceof KubeApiError && error.isForbidden) return undefined;
     throw error;
   };
-  const read: SecretReader = (child) => secret(deps, namespace, child).catch(unlessEarly);
+  const read: SecretReader = (child) => readObject(deps, SECRETS, { namespace, name: child }).catch(unlessEarly);
   const tokenSecret = await read(objectNames.token(name));
   const token = readToken(tokenSecret, isSoftHsm(signer));
   const pins = await read(pinSecretName(signer));
@@ -94,12 +94,6 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
       pod: cached(PODS, podName(objectNames.postgres(name))),
     },
   };
-}
-
-/** Falls back to the API server, so that a lagging cache does not make a key appear lost or get generated twice. */
-async function secret(deps: GatherDeps, namespace: string, name: string): Promise<Secret | undefined> {
-  const key = { namespace, name };
-  return readObject(deps, SECRETS, key);
 }
 
 async function readUserCertificate(

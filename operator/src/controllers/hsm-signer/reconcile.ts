@@ -6,23 +6,18 @@ import { applyExposure } from '../../domain/gateway-exposure/apply.ts';
 import { exposureEvents, withExposure, withExposurePoll } from '../../domain/gateway-exposure/status.ts';
 import { CaMissingError, type EnsuredCertificate } from '../../domain/pki/certificate.ts';
 import { secondsUntil } from '../../domain/pki/inspect.ts';
+import { readyEvents } from '../../domain/ready-event.ts';
 import { type Finding, reasons } from '../../domain/reasons/hsm-signer.ts';
 import { requireRestoredNode, requireRestoredVolumes } from '../../domain/retention/restored-volumes.ts';
 import { riskEvents } from '../../domain/retention/risks.ts';
 import { followNamespace } from '../../domain/workload/children/follow.ts';
 import { requireName } from '../../domain/workload/children/require-name.ts';
+import { deleteJob } from '../../domain/workload/jobs/job.ts';
 import { settingEvents } from '../../domain/workload/sizing/setting-warnings.ts';
-import { getCondition } from '../../runtime/conditions.ts';
 import type { Outcome } from '../../runtime/controller.ts';
+import { waiting } from '../../runtime/finding.ts';
 import { Rejections } from '../../runtime/rejections.ts';
-import {
-  applyBaseObjects,
-  applyDatabase,
-  createTokenJob,
-  deleteJob,
-  recordDatabase,
-  removeTokenJob,
-} from './children.ts';
+import { applyBaseObjects, applyDatabase, createTokenJob, recordDatabase, removeTokenJob } from './children.ts';
 import { custodyEvents, tokenEvents } from './custody-events.ts';
 import { decide, type TokenStep, tokenStep } from './decide.ts';
 import { applyDeployment, applySignerPolicy } from './deployment/children.ts';
@@ -105,7 +100,7 @@ async function takeTokenStep(deps: ControllerDeps, observation: SignerObservatio
   await applyBaseObjects(deps, observation);
   const { job } = observation;
   if (step.kind === 'make') await createTokenJob(deps, observation);
-  if (step.kind === 'retry' && step.afterSeconds === 0 && job) await deleteJob(deps, job);
+  if (step.kind === 'retry' && step.afterSeconds === 0 && job) await deleteJob(deps.client, job);
   if (step.kind === 'cleanUp' && job) await removeTokenJob(deps, observation, job);
 }
 
@@ -122,12 +117,7 @@ async function withCertificates(
     return { certificates: await apply() };
   } catch (error) {
     if (!(error instanceof CaMissingError)) throw error;
-    findings.push({
-      kind: 'waiting',
-      reason: reasons.CertificateNotReady,
-      message: `${error.message}.`,
-      blocks: scope,
-    });
+    findings.push(waiting(scope, reasons.CertificateNotReady, `${error.message}.`));
     return { certificateProblem: error.message };
   }
 }
@@ -173,23 +163,18 @@ async function writeStatus(
   step: TokenStep,
 ): Promise<void> {
   const { signer } = observation;
-  const before = getCondition(signer.status?.conditions, 'Ready');
   const next = status(observation, findings, step, deps.now());
   const result = verdict(observation, findings, step);
   const reported = await deps.rejections.report(next, result);
-  const reason = result.reason ?? reasons.Usable;
   for (const event of [
     ...tokenEvents(signer, next),
     ...custodyEvents(signer.status, next),
     ...settingEvents(signer.status, next),
     ...riskEvents(signer.status, next),
     ...exposureEvents(signer.status, next),
+    ...(reported ? readyEvents(signer.status?.conditions, result, reasons.Usable) : []),
   ])
     deps.events.event(signer, event);
-  if (reported && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {
-    const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
-    deps.events.event(signer, { type, reason, message: result.message });
-  }
 }
 
 function next(

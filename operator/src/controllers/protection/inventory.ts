@@ -6,6 +6,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Job, PersistentVolumeClaim, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { hostedOrganizations, organizationNamespace } from '../../domain/directory/claims.ts';
+import { chainDataClaim } from '../../domain/retention/objects.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { databasePasswordName, tesseraSecrets } from '../../domain/tessera/secrets.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
@@ -41,9 +42,7 @@ export function keySecrets(contents: NamespaceContents): string[] {
 export function dataClaims({ nodes, signers, tesseras, backups, claims }: NamespaceContents): string[] {
   const dataClaim = (statefulSet: string): string => `data-${podName(statefulSet)}`;
   return unique([
-    ...nodes.flatMap(({ metadata, spec }) =>
-      spec.adopt?.mode === 'InPlace' ? spec.adopt.claimName : dataClaim(metadata.name),
-    ),
+    ...nodes.map(chainDataClaim),
     ...signers.flatMap(({ metadata, spec }) =>
       spec.database.provision ? dataClaim(objectNames.postgres(metadata.name)) : [],
     ),

@@ -11,12 +11,11 @@ import { PERSISTENTVOLUMECLAIMS, SECRETS, SERVICES, STATEFULSETS } from '@quorum
 import { controllerReference, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { followDeletionPolicy } from '../../domain/retention/deletion-policy.ts';
-import { patchMetadata } from '../../domain/retention/objects.ts';
+import { chainDataClaim, patchMetadata } from '../../domain/retention/objects.ts';
 import { wasCreatedFor } from '../../domain/retention/remnants.ts';
 import type { ObjectHead } from '../../domain/retention/risks.ts';
 import { deletesDataAtOnce, type NodeObservation } from './observation.ts';
 import { embeddedDatabaseClaim } from './plan.ts';
-import { chainDataClaim } from './retention.ts';
 
 type PolicyDeps = Pick<ControllerDeps, 'client' | 'informers'>;
 

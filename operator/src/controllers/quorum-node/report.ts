@@ -2,6 +2,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { exposureEvents, withExposurePoll } from '../../domain/gateway-exposure/status.ts';
 import { secondsUntil } from '../../domain/pki/inspect.ts';
+import { readyEvents } from '../../domain/ready-event.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import { riskEvents } from '../../domain/retention/risks.ts';
 import type { Rollout } from '../../domain/rollout/rules.ts';
@@ -95,14 +96,10 @@ async function writeStatus(
   const before = getCondition(node.status?.conditions, 'Ready');
   const next = status(observation, result, deps.now(), decision, serves, rejections.first !== undefined);
   const reported = await rejections.report(next, vote ? aboveRejections(result) : result);
-  const reason = result.reason ?? reasons.Serving;
-  const changed = before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready');
   if (node.metadata.deletionTimestamp) recordRemovalEvent(deps, node, vote ?? result);
   // Kubernetes emits its own events for the creation of the first pod.
-  else if (reported && changed && !(before === undefined && reason === reasons.PodStarting)) {
-    const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
-    deps.events.event(node, { type, reason, message: result.message });
-  }
+  else if (reported && !(before === undefined && result.reason === reasons.PodStarting))
+    for (const event of readyEvents(node.status?.conditions, result, reasons.Serving)) deps.events.event(node, event);
   if (reportsUndeclared({ ...node, status: next }) && !reportsUndeclared(node)) {
     const { reason, message } = permissioningCondition(observation)!;
     deps.events.event(node, { type: 'Warning', reason, message, action: 'Observe' });

@@ -7,7 +7,7 @@ import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { readHeads, recordUsedKeys } from '../../domain/retention/objects.ts';
+import { chainDataClaim, readHeads, recordUsedKeys } from '../../domain/retention/objects.ts';
 import { remnantFinding, usedKeys, wasCreatedFor } from '../../domain/retention/remnants.ts';
 import type { Volumes } from '../../domain/retention/restored-volumes.ts';
 import {
@@ -18,16 +18,11 @@ import {
   terminatingClaims,
   volumeReasons,
 } from '../../domain/retention/risks.ts';
-import { podName } from '../../domain/workload/pod-status/pod.ts';
 import type { Policy } from './finding.ts';
 import type { NodeObservation } from './observation.ts';
 import { embeddedDatabaseClaim } from './plan.ts';
 
 type RetentionDeps = Pick<ControllerDeps, 'client' | 'informers'>;
-
-export function chainDataClaim({ metadata, spec }: QuorumNode): string {
-  return spec.adopt?.mode === 'InPlace' ? spec.adopt.claimName : `data-${podName(metadata.name)}`;
-}
 
 function ownClaims(node: QuorumNode): string[] {
   return [chainDataClaim(node), embeddedDatabaseClaim(node.metadata.name)];

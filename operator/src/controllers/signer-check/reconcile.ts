@@ -6,11 +6,12 @@ import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { ConfigMap, Job, Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, NETWORKPOLICIES, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { modulePlan } from '../../domain/gateway/module.ts';
 import { pinSecretName } from '../../domain/gateway/token-names.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
+import { deleteJob } from '../../domain/workload/jobs/job.ts';
 import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import type { Outcome } from '../../runtime/controller.ts';
 import { NameConflictError } from '../../runtime/ownership.ts';
@@ -60,7 +61,7 @@ export async function reconcileCheck(deps: ControllerDeps, key: Key): Promise<Ou
     return REQUEUE;
   }
   if (isReported(await check.read(CONFIGMAPS, checkNames.report(key.name)))) return DONE;
-  if (job?.metadata.annotations?.[REQUEST_ANNOTATION] !== undefined) await deleteJob(deps, job);
+  if (job?.metadata.annotations?.[REQUEST_ANNOTATION] !== undefined) await deleteJob(deps.client, job);
   else await start(check, memory, request);
   return REQUEUE;
 }
@@ -146,7 +147,7 @@ async function pollRun(check: Check, memory: PinMemory, run: CheckRun, found: Jo
     ? { ...rejected(rejection.message), stop: true }
     : checkOutcome(job, pod, deps.now());
   if (!outcome) return;
-  if (outcome.stop && job) await deleteJob(deps, job);
+  if (outcome.stop && job) await deleteJob(deps.client, job);
   await finish(check, memory, run, outcome);
 }
 
@@ -169,8 +170,4 @@ async function finish(check: Check, memory: PinMemory, run: CheckRun, outcome: C
 
 async function publish({ deps, signer }: Check, request: string, findings: readonly CheckFinding[]): Promise<void> {
   await deps.applier.apply(CONFIGMAPS, reportConfigMap(signer, request, reportOf(signer, findings, deps.now())));
-}
-
-async function deleteJob({ client }: ControllerDeps, job: Job): Promise<void> {
-  await client.delete(JOBS, keyOf(job), { uid: job.metadata.uid!, propagationPolicy: 'Background' });
 }

@@ -2,7 +2,6 @@ import { membershipFinding } from '@quorum-operator/common/api/membership.ts';
 import { CONSORTIUMS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import {
   CONFIGMAPS,
   PODDISRUPTIONBUDGETS,
@@ -13,7 +12,7 @@ import {
 import { type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { isAccepted, standing } from '../../domain/directory/accepted.ts';
-import { MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../../domain/directory/directory.ts';
+import { readDirectory } from '../../domain/gateway/inputs.ts';
 import { MEMBER_CAS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { stableTrustBundle } from '../../domain/pki/ca.ts';
 import { recordedKeys } from '../../domain/retention/objects.ts';
@@ -124,11 +123,6 @@ function namesakeOf({ metadata, spec }: TesseraNode, tesseras: readonly TesseraN
       age(other.metadata) < age(metadata),
   );
   return older && keyString(keyOf(older));
-}
-
-function readDirectory(configMap: ConfigMap | undefined): MemberDirectory | undefined {
-  const text = configMap?.data?.[MEMBERS_KEY];
-  return typeof text === 'string' ? parseDirectory(text) : undefined;
 }
 
 function workloadOf(deps: Pick<GatherDeps, 'informers'>, tessera: TesseraNode): Workload {

@@ -13,6 +13,7 @@ import {
   keepCertificate,
 } from '../../domain/pki/certificate.ts';
 import { secondsUntil } from '../../domain/pki/inspect.ts';
+import { readyEvents } from '../../domain/ready-event.ts';
 import { reasons } from '../../domain/reasons/tessera-node.ts';
 import { requireRestoredVolumes } from '../../domain/retention/restored-volumes.ts';
 import { riskEvents } from '../../domain/retention/risks.ts';
@@ -30,8 +31,9 @@ import { withRequestedImages } from '../../domain/workload/pod-template/requeste
 import { growVolume } from '../../domain/workload/sizing/grow-volume.ts';
 import { withRunningResources } from '../../domain/workload/sizing/running-resources.ts';
 import { settingEvents } from '../../domain/workload/sizing/setting-warnings.ts';
-import { getCondition, type Verdict } from '../../runtime/conditions.ts';
+import type { Verdict } from '../../runtime/conditions.ts';
 import type { Outcome } from '../../runtime/controller.ts';
+import { waiting } from '../../runtime/finding.ts';
 import { OwnWrites } from '../../runtime/own-writes.ts';
 import { Rejections } from '../../runtime/rejections.ts';
 import { CONFIG_LABEL, configSecret, tesseraFiles } from './build/config.ts';
@@ -181,12 +183,7 @@ export class TesseraNodeReconciler {
       certificates = await this.#ensureCertificates(before);
     } catch (error) {
       if (!(error instanceof CaMissingError)) throw error;
-      const finding: Finding = {
-        kind: 'waiting',
-        reason: reasons.CertificateNotReady,
-        message: `${error.message}.`,
-        blocks: 'template',
-      };
+      const finding: Finding = waiting('template', reasons.CertificateNotReady, `${error.message}.`);
       return { observation: { ...before, certificateProblem: error.message }, findings: [...foundBefore, finding] };
     }
     const renewSeconds = Math.min(
@@ -363,16 +360,14 @@ export class TesseraNodeReconciler {
     rejections: Rejections,
   ): Promise<void> {
     const { tessera } = observation;
-    const before = getCondition(tessera.status?.conditions, 'Ready');
     const next = status(observation, result, this.#deps.now());
     const reported = await rejections.report(next, result);
-    for (const event of [...settingEvents(tessera.status, next), ...riskEvents(tessera.status, next)])
+    for (const event of [
+      ...settingEvents(tessera.status, next),
+      ...riskEvents(tessera.status, next),
+      ...(reported ? readyEvents(tessera.status?.conditions, result, reasons.Serving) : []),
+    ])
       this.#deps.events.event(tessera, event);
-    const reason = result.reason ?? reasons.Serving;
-    if (reported && (before?.reason !== reason || (before.status === 'True') !== (result.kind === 'ready'))) {
-      const type = result.kind === 'stalled' || result.kind === 'failing' ? 'Warning' : 'Normal';
-      this.#deps.events.event(tessera, { type, reason, message: result.message });
-    }
     const message = rolloutEventMessage(decision);
     if (message)
       this.#deps.events.event(tessera, { type: 'Normal', reason: reasons.RolloutUnderway, message, action: 'Restart' });

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { CONFIGMAPS, PERSISTENTVOLUMECLAIMS, SECRETS, SERVICES } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
+import { podName } from '../workload/pod-status/pod.ts';
 import { isLeaving, USED_KEYS_ANNOTATION, type UsedKeys, usedKeys, withUsedKeys } from './remnants.ts';
 import type { ClaimHead, ObjectHead, Risks } from './risks.ts';
 
@@ -74,4 +76,8 @@ export async function patchMetadata(
   } catch (error) {
     if (!(error instanceof KubeApiError && error.isNotFound)) throw error;
   }
+}
+
+export function chainDataClaim({ metadata, spec }: QuorumNode): string {
+  return spec.adopt?.mode === 'InPlace' ? spec.adopt.claimName : `data-${podName(metadata.name)}`;
 }

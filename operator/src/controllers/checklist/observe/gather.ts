@@ -4,13 +4,13 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
-import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { listAccepted } from '../../../domain/directory/accepted.ts';
 import { namespacesOf, organizationNamespace } from '../../../domain/directory/claims.ts';
-import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
+import { podTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
 import { podName } from '../../../domain/workload/pod-status/pod.ts';
 import type {
   GatewayObservation,
@@ -111,18 +111,6 @@ function observePod(
   });
 }
 
-function targetOf(
-  deps: ObserveDeps,
-  namespace: string,
-  service: string,
-  pod: PodObservation,
-): GatewayTarget | undefined {
-  const ca = deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.organizationCa });
-  const caBundle = ca?.data?.['ca.crt'];
-  if (caBundle === undefined || pod.address === undefined) return undefined;
-  return { address: pod.address, servername: `${service}.${namespace}.svc`, caBundle };
-}
-
 async function observeNode(
   deps: ObserveDeps,
   readings: Readings,
@@ -133,7 +121,7 @@ async function observeNode(
   const base = { kind: 'QuorumNode', namespace, name, organization: declared.spec.organization, declared } as const;
   const pod = await observePod(deps, readings, namespace, podName(name));
   if ('error' in pod) return { ...base, pod };
-  const target = targetOf(deps, namespace, name, pod.value);
+  const target = podTarget(deps.informers, { namespace, name }, pod.value.address);
   const [gateway, volumes] = await Promise.all([
     target === undefined ? { name } : observeGateway(deps, readings, name, { owner: declared, pod: pod.value, target }),
     observeVolumes(deps, readings, namespace, pod.value),
@@ -197,7 +185,7 @@ async function observeTesseraPod(
   const pod = await observePod(deps, readings, namespace, of.pod);
   if ('error' in pod || !of.queried) return { name: of.pod, pod };
   const { uid } = pod.value;
-  const target = targetOf(deps, namespace, name, pod.value);
+  const target = podTarget(deps.informers, { namespace, name }, pod.value.address);
   const [tesseraSidecar, volumes] = await Promise.all([
     target === undefined ? {} : queryTesseraSidecar(deps.gateways, readings, { name, pod: uid, target }),
     observeVolumes(deps, readings, namespace, pod.value),
@@ -228,7 +216,7 @@ async function observeSigner(
     )
     .map(podObservation);
   const ownGateways = await mapConcurrently(pods, async (pod): Promise<GatewayObservation> => {
-    const target = targetOf(deps, namespace, name, pod);
+    const target = podTarget(deps.informers, { namespace, name }, pod.address);
     const observed = { name: pod.name, pod: { at: deps.now(), value: pod }, ...probeResults.of(pod.uid) };
     if (target === undefined) return observed;
     return { ...observed, ...(await observeGateway(deps, readings, pod.name, { owner: declared, pod, target })) };

@@ -2,9 +2,7 @@ import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 import type { StoreFindings } from '@quorum-operator/common/contracts/backup-store-check.ts';
-import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
-import type { Job } from '@quorum-operator/common/kube/manifests.ts';
-import { JOBS, NETWORKPOLICIES } from '@quorum-operator/common/kube/resources.ts';
+import { NETWORKPOLICIES } from '@quorum-operator/common/kube/resources.ts';
 import {
   CHECK_FOR_ANNOTATION,
   destinationCheckJob,
@@ -15,6 +13,7 @@ import { type DestinationCheck, destinationChecksOf } from '../../../domain/back
 import { backupPodSettings } from '../../../domain/backup/pod-settings.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { shortHash, stableJson } from '../../../domain/workload/children/hash.ts';
+import { deleteJob, ensureJob } from '../../../domain/workload/jobs/job.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import { MAX_AGE } from '../control.ts';
 
@@ -52,7 +51,7 @@ export async function observeDestination(
   const counts = observed !== undefined && now.getTime() - observed.reading.at.getTime() <= MAX_AGE.store * 1000;
   const result = counts ? observed : ended[0];
   const kept = [newest?.job, ended[0]?.job, observed?.job];
-  for (const { job } of checks) if (!kept.includes(job)) await remove(deps, job);
+  for (const { job } of checks) if (!kept.includes(job)) await deleteJob(deps.client, job);
   const trigger = triggerHash(backup);
   try {
     if (isDue(newest, trigger, now)) await startCheck(deps, backup, trigger);
@@ -88,14 +87,7 @@ async function startCheck(deps: Deps, backup: QuorumBackup, trigger: string): Pr
     backupPodSettings(deps, backup),
   );
   if (policy) await deps.applier.apply(NETWORKPOLICIES, policy);
-  await client.create(JOBS, job).catch((error: unknown) => {
-    if (!(error instanceof KubeApiError && error.isAlreadyExists)) throw error;
-  });
-}
-
-async function remove({ client }: Deps, job: Job): Promise<void> {
-  const { namespace, name, uid } = job.metadata;
-  await client.delete(JOBS, { namespace, name }, { uid: uid!, propagationPolicy: 'Background' });
+  await ensureJob(client, job);
 }
 
 /** The name is stable for a while, so a Job that is not in the cache yet is not created twice. */

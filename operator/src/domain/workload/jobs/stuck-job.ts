@@ -39,8 +39,7 @@ export function isStuckWithOldSettings(job: Job, pods: readonly Pod[], settings:
 
 /** Termination message of the Job's most recently terminated pod; empty if there is none. */
 export function lastTerminationMessage(job: Job, pods: readonly Pod[]): string {
-  const last = pods
-    .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === job.metadata.uid))
+  const last = podsOf(job, pods)
     .flatMap((pod) => pod.status?.containerStatuses?.[0]?.state?.terminated ?? [])
     .sort((one, other) => (one.finishedAt ?? '').localeCompare(other.finishedAt ?? ''))
     .at(-1);
