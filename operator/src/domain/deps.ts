@@ -22,3 +22,13 @@ export interface ControllerDeps {
   readonly rejections?: Rejections;
   now(): Date;
 }
+
+export interface ReadClient extends Pick<KubeClient, 'get' | 'list' | 'listAll'> {
+  send<T = unknown>(call: Parameters<KubeClient['send']>[0] & { method: 'GET' }): Promise<T>;
+}
+
+/** Dependencies of the gather phase, with which it cannot write an object, a status or an event. */
+export type ReadDeps<Extra extends 'config' | 'gateways' | 'log' | 'now' = never> = Pick<
+  ControllerDeps,
+  'informers' | Extra
+> & { readonly client: ReadClient };

@@ -18,7 +18,7 @@ import {
   ensureCertificates,
   removeOldCertificates,
 } from './children.ts';
-import { decide, type Finding } from './decide.ts';
+import type { Finding } from './decide.ts';
 import { type NodeObservation, orphansChildren } from './observation.ts';
 import { parentOf } from './plan.ts';
 import { matchesRemnants, recordAddress } from './retention.ts';
@@ -28,7 +28,7 @@ const PEERS_ANNOTATION = 'quorum-operator.io/peers';
 
 type ApplyDeps = ControllerDeps & { readonly rejections: Rejections };
 
-/** An observation and its findings. Applying the children adds the key, certificates and StatefulSet that were written. */
+/** An observation and its findings. Applying the children adds the certificates and StatefulSet that were written. */
 export interface Assessment {
   readonly observation: NodeObservation;
   readonly findings: readonly Finding[];
@@ -44,11 +44,14 @@ export async function applyChildren(deps: ApplyDeps, before: Assessment, rolledB
   const keepsTemplate = (assessment: Assessment): boolean =>
     rolledBack || rejections.interrupted || blocksTemplate(assessment);
 
-  const keyed = await withNodeKey(deps, before);
-  await rejections.attempt(() => applyBaseResources(deps, keyed.observation));
-  const certified = await withCertificates(deps, keyed, keepsTemplate(keyed) || keyed.observation.kept !== undefined);
+  await rejections.attempt(() => applyBaseResources(deps, before.observation));
+  const certified = await withCertificates(
+    deps,
+    before,
+    keepsTemplate(before) || before.observation.kept !== undefined,
+  );
   const { findings } = certified;
-  const exposure = await applyExposure(deps, keyed.observation.node, nodeLabels(parentOf(keyed.observation)));
+  const exposure = await applyExposure(deps, before.observation.node, nodeLabels(parentOf(before.observation)));
   const observation = withExposure(certified.observation, exposure);
   const peersHash = await rejections.attempt(() => applyPeers(deps, observation));
   if (peersHash) await refreshPeerMount(deps, observation, peersHash);
@@ -64,12 +67,11 @@ function blocksTemplate({ observation, findings }: Assessment): boolean {
   return findings.some(({ blocks }) => blocks === 'template' || (blocks === 'start' && !observation.statefulSet));
 }
 
-async function withNodeKey(deps: ApplyDeps, before: Assessment): Promise<Assessment> {
-  if (matchesRemnants(before.observation)) return before;
-  const identity = await deps.rejections.attempt(() => createNodeKey(deps, before.observation));
-  if (!identity) return before;
-  const observation = { ...before.observation, identity };
-  return { observation, findings: decide(observation) };
+/** Returns the identity if a key was created. */
+export async function applyNodeKey(deps: ApplyDeps, before: Assessment): Promise<NodeObservation['identity']> {
+  if (before.findings.some(({ blocks }) => blocks === 'children') || matchesRemnants(before.observation))
+    return undefined;
+  return deps.rejections.attempt(() => createNodeKey(deps, before.observation));
 }
 
 async function withCertificates(

@@ -6,7 +6,7 @@ import { CONSORTIUMS, HSMSIGNERS, QUORUMBACKUPS, TESSERANODES } from '@quorum-op
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { gethReadsKey, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
-import { CONFIGMAPS, PODS, SECRETS, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, JOBS, PODS, SECRETS, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { earlierConfigurations } from '../../domain/consensus/earlier-configurations.ts';
 import { isGenesisConfirmed } from '../../domain/consensus/genesis-use.ts';
@@ -46,8 +46,10 @@ export async function gather(
 ): Promise<NodeObservation> {
   const cached = <T extends KubeObject>(type: ResourceType<T>, name: string, namespace = node.metadata.namespace) =>
     deps.informers.of(type).get({ name, ...(namespace ? { namespace } : {}) });
+  const all = <T extends KubeObject>(type: ResourceType<T>): T[] =>
+    deps.informers.of(type).list(node.metadata.namespace);
   const { name } = node.metadata;
-  const { consortiumRef, signerRef, tesseraRef } = node.spec;
+  const { consortiumRef, signerRef, tesseraRef, adopt } = node.spec;
   const consortium = deps.informers.of(CONSORTIUMS).get({ name: consortiumRef.name });
   const signer = signerRef && cached(HSMSIGNERS, signerRef.name);
   const tessera = tesseraRef && cached(TESSERANODES, tesseraRef.name, tesseraRef.namespace);
@@ -58,7 +60,8 @@ export async function gather(
     defaultSofthsmImage: deps.config.defaultImages.softhsm,
     podDefaults: deps.config.podDefaults,
   };
-  const genesis = readGenesis(cached(CONFIGMAPS, chainConfigMapName(consortium, consortiumRef.name) ?? ''));
+  const genesisConfigMap = cached(CONFIGMAPS, chainConfigMapName(consortium, consortiumRef.name) ?? '');
+  const genesis = readGenesis(genesisConfigMap);
   const claims = now.prepared ? await readClaims(deps, node, cached(PODS, podName(name))) : undefined;
   const hasRemnants = (claims ?? []).length > 0 || cached(STATEFULSETS, name) !== undefined;
   const key = now.prepared ? await readNodeKey(deps, node, consortium, hasRemnants) : {};
@@ -71,12 +74,7 @@ export async function gather(
     earlierConfigurations:
       signer &&
       genesis &&
-      earlierConfigurations(
-        consortiumRef.name,
-        genesis.configMap!,
-        deps.informers.of(CONFIGMAPS).list(node.metadata.namespace),
-        consortium?.status?.transitions,
-      ),
+      earlierConfigurations(consortiumRef.name, genesis.configMap!, all(CONFIGMAPS), consortium?.status?.transitions),
     genesisValidators: readGenesisValidators(cached(CONFIGMAPS, objectNames.genesis(consortiumRef.name))),
     genesisUnconfirmed: consortium && genesis && !isGenesisConfirmed(consortium, genesis.sha256),
     directory: withoutBanned(directory, bannedKeys(consortium?.spec), key.identity?.publicKey),
@@ -87,6 +85,7 @@ export async function gather(
     },
     ...key,
     claims,
+    adoptionInputs: now.prepared && adopt ? { jobs: all(JOBS), pods: all(PODS), genesisConfigMap } : undefined,
     peerService: cached(SERVICES, objectNames.peerService(name)),
     externalService: cached(SERVICES, objectNames.externalPeerService(name)),
     signer,

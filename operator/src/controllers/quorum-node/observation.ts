@@ -6,7 +6,14 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { TesseraState } from '@quorum-operator/common/contracts/tessera-states.ts';
 import type { NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
-import type { Pod, PodTemplateSpec, Service, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import type {
+  ConfigMap,
+  Job,
+  Pod,
+  PodTemplateSpec,
+  Service,
+  StatefulSet,
+} from '@quorum-operator/common/kube/manifests.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { GenesisReading } from '../../domain/gateway/inputs.ts';
 import type { IssuerReading } from '../../domain/gateway/issuers.ts';
@@ -47,6 +54,8 @@ export interface NodeObservation {
   readonly certificateProblem?: string | undefined;
   /** Result of applying `spec.rpc.exposure`. */
   readonly exposure?: ExposureReport | undefined;
+  /** Set for a node with `spec.adopt`, once its namespace is prepared. */
+  readonly adoptionInputs?: { jobs: Job[]; pods: Pod[]; genesisConfigMap: ConfigMap | undefined } | undefined;
   readonly adoption?: Adoption | undefined;
   readonly identity?: NodeIdentity | undefined;
   readonly keySecret?: ObjectHead | undefined;

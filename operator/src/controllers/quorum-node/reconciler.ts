@@ -20,9 +20,10 @@ import { podIsReady, podName, podRevision } from '../../domain/workload/pod-stat
 import type { Verdict } from '../../runtime/conditions.ts';
 import { isTrue } from '../../runtime/conditions.ts';
 import type { Outcome, ReconcileContext } from '../../runtime/controller.ts';
+import type { EventNote } from '../../runtime/events.ts';
 import { Rejections } from '../../runtime/rejections.ts';
-import { validateAdoptedData } from './adoption/adoption.ts';
-import { type Assessment, applyChildren, removeUnused } from './apply.ts';
+import { applyAdoption, decideAdoption } from './adoption/adoption.ts';
+import { type Assessment, applyChildren, applyNodeKey, removeUnused } from './apply.ts';
 import { decide } from './decide.ts';
 import { Deletion } from './deletion.ts';
 import { copyRequest, gather } from './gather.ts';
@@ -82,20 +83,36 @@ export class QuorumNodeReconciler {
 
   /** @param removal what a deleted validator waits for */
   async #reconcile(node: QuorumNode, rejections: Rejections, log: Logger, removal?: Verdict): Promise<Outcome> {
-    const observation = await this.#gather(node, rejections);
-    const assessment = this.#decide(observation);
-    const progress = await this.#apply(assessment, rejections, log, removal);
-    return report(this.#deps, progress, rejections);
+    const deps = { ...this.#deps, rejections, log };
+    const warnings: EventNote[] = [];
+    try {
+      const gathered = await this.#gather(node, warnings);
+      await requireRestoredVolumes(deps, node, volumesOf(gathered));
+
+      // 1. The inputs that the operator creates itself: the verdict on adopted data, and the node key.
+      const step = decideAdoption(gathered, deps.now());
+      const first = assess({ ...gathered, adoption: await rejections.attempt(() => applyAdoption(deps.client, step)) });
+      const held = { ...first.observation, heldFor: this.#hold.update(first.observation, first.findings) };
+      const identity = await applyNodeKey(deps, first);
+
+      // 2. The children.
+      const keyed = identity ? assess({ ...held, identity }) : { ...first, observation: held };
+      const applied = await applyChildren(deps, keyed, this.#rollouts.templates.keepsTemplate(held));
+
+      // 3. The pod and its geth.
+      return await report(this.#deps, await this.#operate(applied, rejections, log, removal), rejections);
+    } finally {
+      // An exit is observed only once, so a failed reconcile must report it too.
+      for (const warning of warnings) deps.events.event(node, warning);
+    }
   }
 
-  async #gather(node: QuorumNode, rejections: Rejections): Promise<NodeObservation> {
+  async #gather(node: QuorumNode, warnings: EventNote[]): Promise<NodeObservation> {
     const prepared = await followNamespace(this.#deps, node.metadata.namespace);
     const objects = await gather(this.#deps, node, { gateway: await this.#readGateway(node), prepared });
-    await requireRestoredVolumes(this.#deps, node, volumesOf(objects));
     return {
       ...objects,
-      adoption: prepared ? await rejections.attempt(() => validateAdoptedData(this.#deps, objects)) : undefined,
-      lastStop: await this.#stops.observe(objects),
+      lastStop: await this.#stops.observe(objects, warnings),
       integrity: await this.#integrity.observe(objects),
       evictable: this.#rollouts.isOpen(keyString(keyOf(node)), objects.pod),
       kept: prepared ? await this.#rollouts.templates.previousTemplate(objects) : undefined,
@@ -103,21 +120,9 @@ export class QuorumNodeReconciler {
     };
   }
 
-  #decide(observation: NodeObservation): Assessment {
-    const findings = decide(observation);
-    return { observation: { ...observation, heldFor: this.#hold.decide(observation, findings) }, findings };
-  }
-
-  async #apply(assessment: Assessment, rejections: Rejections, log: Logger, removal?: Verdict): Promise<Progress> {
-    // 1. The children.
-    const rolledBack = this.#rollouts.templates.keepsTemplate(assessment.observation);
-    const { observation: applied, findings } = await applyChildren(
-      { ...this.#deps, rejections, log },
-      assessment,
-      rolledBack,
-    );
-
-    // 2. The pod.
+  /** Takes the next step of a rollout and of a vote. Neither can be undone, so each decides on a fresh reading. */
+  async #operate(assessment: Assessment, rejections: Rejections, log: Logger, removal?: Verdict): Promise<Progress> {
+    const { observation: applied, findings } = assessment;
     if (!applied.stopped) await rejections.attempt(() => this.#scaleUp(applied.statefulSet));
     if (!rejections.interrupted) await rejections.attempt(() => this.#hold.stop(applied));
     const observation = await this.#refreshBeforeRestart(applied);
@@ -126,7 +131,7 @@ export class QuorumNodeReconciler {
     if (serves.kind === 'ready' && decision.kind === 'none' && !rejections.interrupted)
       await rejections.attempt(() => removeUnused(this.#deps, observation));
 
-    // 3. The running geth: its peers, and its place in the validator set.
+    // The running geth: its peers, and its place in the validator set.
     await this.#updatePeers(observation, log);
     const vote = removal ?? (serves.kind === 'ready' ? await this.#membership.reconcile(observation, log) : undefined);
     return { observation, findings, decision, serves, vote };
@@ -203,6 +208,10 @@ export class QuorumNodeReconciler {
     if (!changes && !isRestartRequested(node, pod) && cordoned === undefined && !copied) return observation;
     return { ...observation, gateway: await this.#readGateway(node, 0), claims: await readLiveClaims(this.#deps, pod) };
   }
+}
+
+function assess(observation: NodeObservation): Assessment {
+  return { observation, findings: decide(observation) };
 }
 
 function gatewayRuns(pod: Pod): boolean {

@@ -1,9 +1,8 @@
 import type { Job } from '@quorum-operator/common/kube/manifests.ts';
-import { JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, it, vi } from 'vitest';
 import { NOW, observeServing, quorumNode } from '../../../../test/quorum-node/testing.ts';
-import { validateAdoptedData } from './adoption.ts';
+import { applyAdoption, decideAdoption } from './adoption.ts';
 
 /** Creates the Job, and checks it again `minutes` later with its container in the given state. */
 async function checkAfter(minutes: number, state: object, status: Job['status'] = {}) {
@@ -19,14 +18,13 @@ async function checkAfter(minutes: number, state: object, status: Job['status'] 
       job = { ...created, metadata: { ...created.metadata, uid: 'job', creationTimestamp }, status };
     },
   };
-  const of = (type: ResourceType) => ({
-    get: () => (type === JOBS ? job : undefined),
-    list: () => (type === PODS ? [pod] : []),
-  });
-  const deps = { client, informers: { of }, now: () => NOW } as unknown as Parameters<typeof validateAdoptedData>[0];
-  await validateAdoptedData(deps, observation);
+  const reconcile = () => {
+    const adoptionInputs = { jobs: job ? [job] : [], pods: [pod as never], genesisConfigMap: undefined };
+    return applyAdoption(client as never, decideAdoption({ ...observation, adoptionInputs }, NOW));
+  };
+  await reconcile();
   expect(job!.spec.activeDeadlineSeconds).toBeUndefined();
-  return { ...(await validateAdoptedData(deps, observation)), deleted: client.delete.mock.calls.length > 0 };
+  return { ...(await reconcile()), deleted: client.delete.mock.calls.length > 0 };
 }
 
 describe('the Job that validates adopted data', () => {

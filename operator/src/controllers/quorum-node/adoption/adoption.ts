@@ -1,41 +1,43 @@
 import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { CONFIGMAPS, JOBS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import { timestamp } from '../../../base/timestamp.ts';
 import { parseReport } from '../../../domain/chain-data/report.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import { deleteJob, ensureJob } from '../../../domain/workload/jobs/job.ts';
 import { isStuckWithOldSettings, jobProblem, jobStall, waitingSince } from '../../../domain/workload/jobs/stuck-job.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import type { NodeObservation } from '../observation.ts';
 import { gethImage, podSettingsOf } from '../observation.ts';
 import { parentOf } from '../plan.ts';
 import { evaluateAdoption, lostPermissions, wasStarted } from './decide.ts';
-import { type AdoptionPlan, adoptionJob, adoptionJobName } from './job.ts';
+import { adoptionJob, adoptionJobName } from './job.ts';
 import type { Adoption } from './verdict.ts';
 
 /** Minutes without a running container after which the wait is reported, and the Job is created again from the spec. */
 const WAIT_MINUTES = { report: 2, replace: 10 } as const;
 
-type AdoptionDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
+interface AdoptionStep {
+  /** Absent without `spec.adopt`, or while the genesis is unknown. */
+  readonly adoption?: Adoption;
+  readonly create?: Job;
+  readonly remove?: Job | undefined;
+}
 
 /**
  * Validates before the first start that the data in `spec.adopt` belongs to this network, using a Job that mounts it
  * read-only.
- * @returns undefined without `spec.adopt`, or while the genesis is unknown
  */
-export async function validateAdoptedData(
-  deps: AdoptionDeps,
-  observation: NodeObservation,
-): Promise<Adoption | undefined> {
-  const { node, genesis } = observation;
+export function decideAdoption(observation: NodeObservation, now: Date): AdoptionStep {
+  const { node, genesis, adoptionInputs } = observation;
   const image = gethImage(observation);
   const { adopt } = node.spec;
-  if (!adopt) return undefined;
+  if (!adopt || !adoptionInputs) return {};
   const { adoption: record, startedAt } = node.status ?? {};
   // The genesis can be corrected until the node starts, and a validation holds only for the genesis it used.
   if (record && (startedAt || wasStarted(observation) || record.genesisSha256 === genesis?.sha256))
-    return { kind: 'fits', record };
+    return { adoption: { kind: 'fits', record } };
   // Once the node has started, its own pod has the data open.
-  if (!genesis?.configMap || !image || wasStarted(observation)) return undefined;
+  if (!genesis?.configMap || !image || wasStarted(observation)) return {};
   const parent = parentOf(observation);
   const { claimName, path } = adopt;
   const plan = {
@@ -48,50 +50,37 @@ export async function validateAdoptedData(
     path,
   };
   const name = adoptionJobName(parent, plan);
-  const namespace = parent.namespace;
-  const job = deps.informers.of(JOBS).get({ namespace, name });
+  const { jobs, pods, genesisConfigMap } = adoptionInputs;
+  const settings = podSettingsOf(observation);
+  const job = jobs.find(({ metadata }) => metadata.name === name);
   if (!job) {
-    await createJob(deps, observation, plan);
-    return { kind: 'checking', message: `Job ${name} is validating the data in PersistentVolumeClaim ${claimName}.` };
+    const message = `Job ${name} is validating the data in PersistentVolumeClaim ${claimName}.`;
+    return { adoption: { kind: 'checking', message }, create: withPodSettings(adoptionJob(parent, plan), settings) };
   }
-  const pods = deps.informers.of(PODS).list(namespace);
-  const now = deps.now();
   const waitedMinutes = (now.getTime() - (waitingSince(job, pods) ?? now).getTime()) / 60_000;
-  if (waitedMinutes > WAIT_MINUTES.replace || isStuckWithOldSettings(job, pods, podSettingsOf(observation))) {
-    await deps.client.delete(JOBS, { namespace, name }, { uid: job.metadata.uid!, propagationPolicy: 'Background' });
-  }
-  const text = storedGenesis(deps.informers.of(CONFIGMAPS).get({ namespace, name: genesis.configMap }));
-  const report = reportOf(deps, namespace, name);
+  const remove = waitedMinutes > WAIT_MINUTES.replace || isStuckWithOldSettings(job, pods, settings) ? job : undefined;
+  const text = storedGenesis(genesisConfigMap);
+  const report = reportOf(pods, name);
   const parsed = report === undefined ? undefined : parseReport(report);
-  if (!parsed || text === undefined) return unfinished(job, pods, claimName, waitedMinutes);
+  if (!parsed || text === undefined) return { adoption: unfinished(job, pods, claimName, waitedMinutes), remove };
   const verdict = evaluateAdoption(parsed, text);
-  if (verdict.kind !== 'fits') return verdict;
+  if (verdict.kind !== 'fits') return { adoption: verdict, remove };
   const lost = lostPermissions(parsed, adopt.mode, observation.consortium?.spec);
-  if (lost) return { kind: 'refused', message: `${lost} Nothing was written.` };
+  if (lost) return { adoption: { kind: 'refused', message: `${lost} Nothing was written.` }, remove };
   const { genesisHash, head, message } = verdict;
-  const time = deps
-    .now()
-    .toISOString()
-    .replace(/\.\d{3}Z$/, 'Z');
-  return {
-    kind: 'fits',
-    record: { time, genesisHash, genesisSha256: genesis.sha256, block: head, message: message.slice(0, 1024) },
-  };
+  const found = { genesisHash, genesisSha256: genesis.sha256, block: head, message: message.slice(0, 1024) };
+  return { adoption: { kind: 'fits', record: { time: timestamp(now), ...found } }, remove };
 }
 
-async function createJob(deps: AdoptionDeps, observation: NodeObservation, plan: AdoptionPlan): Promise<void> {
-  const parent = parentOf(observation);
-  try {
-    await deps.client.create(JOBS, withPodSettings(adoptionJob(parent, plan), podSettingsOf(observation)));
-  } catch (error) {
-    if (!(error as { isAlreadyExists?: boolean }).isAlreadyExists) throw error;
-  }
+/** Returns the step's verdict, which holds only once its Job is written. */
+export async function applyAdoption(client: KubeClient, step: AdoptionStep): Promise<Adoption | undefined> {
+  if (step.create) await ensureJob(client, step.create);
+  if (step.remove) await deleteJob(client, step.remove);
+  return step.adoption;
 }
 
-function reportOf(deps: AdoptionDeps, namespace: string, job: string): string | undefined {
-  const ended = deps.informers
-    .of(PODS)
-    .list(namespace)
+function reportOf(pods: readonly Pod[], job: string): string | undefined {
+  const ended = pods
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ kind, name }) => kind === 'Job' && name === job))
     .flatMap((pod) => {
       const [status] = pod.status?.containerStatuses ?? [];

@@ -2,7 +2,7 @@ import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { pino } from 'pino';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
@@ -57,7 +57,6 @@ describe('head verification after an unclean exit', () => {
   const deps = {
     now: () => NOW,
     log: pino({ level: 'silent' }),
-    events: { event: (_: KubeObject, note: EventNote) => events.push(note) },
     informers: {
       of: (type: ResourceType) => ({
         onChange: (handler: typeof changed) => {
@@ -105,8 +104,11 @@ describe('head verification after an unclean exit', () => {
 
   it('starts with a warning event and records the last known block', async () => {
     const stops = new Stops(deps);
-    await stops.observe(observeServing({ node: quorumNode({}, { name: own }) }, { blockNumber: 1234 }));
-    const last = await stops.observe(observeAfterKill({ lastBlock: { number: 1200, time: '' } }, { reachable: false }));
+    await stops.observe(observeServing({ node: quorumNode({}, { name: own }) }, { blockNumber: 1234 }), events);
+    const last = await stops.observe(
+      observeAfterKill({ lastBlock: { number: 1200, time: '' } }, { reachable: false }),
+      events,
+    );
     expect(last).toMatchObject({ graceful: false, block: 1234, headVerified: false });
     expect(events).toMatchObject([{ type: 'Warning', reason: 'UngracefulStop' }]);
   });
@@ -117,7 +119,10 @@ describe('head verification after an unclean exit', () => {
     const status = { startedAt: before, lastBlock: { number: 1200, time: '' } };
     const observeWith = (more: object) => {
       const node = { ...quorumNode({}, { name: own, uid: `uid-${own}` }), status: { ...status, ...more } };
-      return new Stops(deps).observe(observeServing({ node: node as never, pod: running }, { reachable: false }));
+      return new Stops(deps).observe(
+        observeServing({ node: node as never, pod: running }, { reachable: false }),
+        events,
+      );
     };
     const unseen = await observeWith({});
     expect(unseen).toMatchObject({ time: finishedAt, block: 1200, headVerified: false });
@@ -135,22 +140,28 @@ describe('head verification after an unclean exit', () => {
     const behind = { reachable: true, blockNumber: 900 };
     const owed = { time: later, graceful: true, block: 1000, headVerified: false };
     const recorded = { ...observeAfterKill({ lastStop: uncleanStop }, behind), pod: cleanly };
-    expect(await new Stops(deps).observe(recorded)).toMatchObject(owed);
+    expect(await new Stops(deps).observe(recorded, events)).toMatchObject(owed);
     const stops = new Stops(deps);
     const unrecorded = observeAfterKill({ lastBlock: { number: 1000, time: '' } }, behind);
-    await stops.observe(unrecorded);
+    await stops.observe(unrecorded, events);
     const stopped = { ...unrecorded, pod: cleanly };
-    expect(await stops.observe(stopped)).toMatchObject(owed);
+    expect(await stops.observe(stopped, events)).toMatchObject(owed);
     const back = observeAfterKill({ lastBlock: { number: 900, time: '' } }, { blockNumber: 1001 });
-    expect(await stops.observe({ ...back, pod: cleanly })).toMatchObject({ graceful: true, headVerified: true });
+    expect(await stops.observe({ ...back, pod: cleanly }, events)).toMatchObject({
+      graceful: true,
+      headVerified: true,
+    });
   });
 
   it('also follows a clean shutdown, but only if the head is lower afterwards', async () => {
     const afterCleanStop = (status: object, gatewayStatus: object) =>
-      new Stops(deps).observe({
-        ...observeAfterKill(status, gatewayStatus),
-        pod: pod({ geth: { lastState: ended(0) } }),
-      });
+      new Stops(deps).observe(
+        {
+          ...observeAfterKill(status, gatewayStatus),
+          pod: pod({ geth: { lastState: ended(0) } }),
+        },
+        events,
+      );
     const lastStop = await afterCleanStop({ lastBlock: { number: 94, time: '' } }, { reachable: false });
     expect(await afterCleanStop({ lastStop }, { blockNumber: 94 })).not.toHaveProperty('headVerified');
     expect(events).toEqual([]);
@@ -163,13 +174,16 @@ describe('head verification after an unclean exit', () => {
   it('keeps the higher required block after a second unclean exit', async () => {
     const again = pod({ geth: { lastState: { terminated: { exitCode: 137, finishedAt: '2026-03-01T11:59:30Z' } } } });
     const status = { lastStop: uncleanStop, lastBlock: { number: 900, time: '' } };
-    const last = await new Stops(deps).observe({ ...observeAfterKill(status, { reachable: false }), pod: again });
+    const last = await new Stops(deps).observe(
+      { ...observeAfterKill(status, { reachable: false }), pod: again },
+      events,
+    );
     expect(last).toMatchObject({ block: 1000, headVerified: false });
   });
 
   it("passes once the node's head matches the other nodes'", async () => {
     expect(
-      await new Stops(deps).observe(observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001 })),
+      await new Stops(deps).observe(observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001 }), events),
     ).toMatchObject({
       headVerified: true,
     });
@@ -179,15 +193,15 @@ describe('head verification after an unclean exit', () => {
   it('fails while the head is below the previous one, and reports that once', async () => {
     const stops = new Stops(deps);
     const behind = observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 900 });
-    expect(await stops.observe(behind)).toMatchObject({ headVerified: false });
-    expect(await stops.observe(behind)).toMatchObject({ headVerified: false });
+    expect(await stops.observe(behind, events)).toMatchObject({ headVerified: false });
+    expect(await stops.observe(behind, events)).toMatchObject({ headVerified: false });
     expect(events).toMatchObject([{ reason: 'HeadLost', message: expect.stringMatching(/\b900\b.*\b1000\b/) }]);
   });
 
   it('fails while most other nodes have a different block at that height', async () => {
     hashes[own] = '0xdead';
     expect(
-      await new Stops(deps).observe(observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001 })),
+      await new Stops(deps).observe(observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001 }), events),
     ).toMatchObject({
       headVerified: false,
     });
@@ -197,24 +211,24 @@ describe('head verification after an unclean exit', () => {
   it('fails while geth cannot read the state of its head, and reports that once', async () => {
     const stops = new Stops(deps);
     const withoutState = observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001, headState: false });
-    expect(await stops.observe(withoutState)).toMatchObject({ headVerified: false });
-    expect(await stops.observe(withoutState)).toMatchObject({ headVerified: false });
+    expect(await stops.observe(withoutState, events)).toMatchObject({ headVerified: false });
+    expect(await stops.observe(withoutState, events)).toMatchObject({ headVerified: false });
     expect(events).toMatchObject([{ reason: 'HeadLost', message: expect.stringContaining('state') }]);
     const again = observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1002, headState: true });
-    expect(await stops.observe(again)).toMatchObject({ headVerified: true });
+    expect(await stops.observe(again, events)).toMatchObject({ headVerified: true });
   });
 
   it('ignores a gateway status from before the exit', async () => {
     const before = observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001, time: '2026-03-01T11:58:59.900Z' });
-    expect(await new Stops(deps).observe(before)).toMatchObject({ headVerified: false });
+    expect(await new Stops(deps).observe(before, events)).toMatchObject({ headVerified: false });
   });
 
   it('needs another node to have the block, unless no other node serves', async () => {
     Object.assign(hashes, { bravo: undefined, charlie: undefined });
     const back = observeAfterKill({ lastStop: uncleanStop }, { blockNumber: 1001 });
-    expect(await new Stops(deps).observe(back)).toMatchObject({ headVerified: false });
+    expect(await new Stops(deps).observe(back, events)).toMatchObject({ headVerified: false });
     othersServe = false;
-    expect(await new Stops(deps).observe(back)).toMatchObject({ headVerified: true });
+    expect(await new Stops(deps).observe(back, events)).toMatchObject({ headVerified: true });
     expect(events).toEqual([]);
   });
 
@@ -225,6 +239,7 @@ describe('head verification after an unclean exit', () => {
     changed({ type: 'deleted', object } as ChangeEvent<Pod>);
     const last = await stops.observe(
       observeServing({ node: quorumNode({}, { name: own }), pod: undefined, gateway: undefined }),
+      events,
     );
     expect(last).toMatchObject({
       graceful: false,

@@ -5,13 +5,14 @@ import type { ContainerStatus, Pod } from '@quorum-operator/common/kube/manifest
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import { timestamp } from '../../../base/timestamp.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
 import { nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import { BlockNotFoundError, block } from '../../../domain/rollout/seals.ts';
 import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
 import { podIsReady, podName } from '../../../domain/workload/pod-status/pod.ts';
+import type { EventNote } from '../../../runtime/events.ts';
 import type { LastStop, NodeObservation } from '../observation.ts';
 import { withoutLostBlocks } from '../sealing-hold.ts';
 
@@ -83,7 +84,7 @@ function later(one: LastStop | undefined, other: LastStop | undefined): LastStop
 
 /** Tracks geth's exits. After an unclean or unobserved exit, or one that lowered the head, verifies that the node still has its blocks. */
 export class Stops {
-  readonly #deps: ControllerDeps;
+  readonly #deps: ReadDeps<'gateways' | 'log' | 'now'>;
   /** Observed exits that are not in the status yet, by node. */
   readonly #observed = new Map<string, Stop>();
   /** Latest result per node. Kept in memory because the cached status lags. */
@@ -92,7 +93,7 @@ export class Stops {
   readonly #blocks = new Map<string, number>();
   readonly #headLostReported = new Set<string>();
 
-  constructor(deps: ControllerDeps) {
+  constructor(deps: ReadDeps<'gateways' | 'log' | 'now'>) {
     this.#deps = deps;
     deps.informers.of(PODS).onChange(({ type, object }) => {
       const { labels: podLabels = {}, namespace } = object.metadata;
@@ -109,7 +110,8 @@ export class Stops {
     this.#headLostReported.delete(id);
   }
 
-  async observe(observation: NodeObservation): Promise<LastStop | undefined> {
+  /** @param warnings collects the events that the caller must report */
+  async observe(observation: NodeObservation, warnings: EventNote[]): Promise<LastStop | undefined> {
     const { node, gateway, pod } = observation;
     const id = keyString(keyOf(node));
     if (pod) {
@@ -118,7 +120,7 @@ export class Stops {
       const unobserved = unobservedStop(node, pod, this.#observed.get(id));
       if (unobserved) this.#record(id, unobserved);
     }
-    const last = withoutLostBlocks(this.#last(id, node), observation.consortium);
+    const last = withoutLostBlocks(this.#last(id, node, warnings), observation.consortium);
     if (last) this.#latest.set(id, last);
     const reported = gateway?.status?.reachable ? gateway.status : undefined;
     const head = reported?.blockNumber;
@@ -132,6 +134,7 @@ export class Stops {
         observation,
         { ...last, headVerified: false },
         { head, hasState: reported.headState !== false },
+        warnings,
       );
     }
     this.#blocks.set(id, Math.max(head, this.#blocks.get(id) ?? 0));
@@ -143,7 +146,7 @@ export class Stops {
     if (!known || Date.parse(stop.time) >= Date.parse(known.time)) this.#observed.set(id, stop);
   }
 
-  #last(id: string, node: QuorumNode): LastStop | undefined {
+  #last(id: string, node: QuorumNode, warnings: EventNote[]): LastStop | undefined {
     const known = later(node.status?.lastStop, this.#latest.get(id));
     const observed = this.#observed.get(id);
     if (!observed || (known && Date.parse(known.time) >= Date.parse(observed.time))) return known;
@@ -154,7 +157,7 @@ export class Stops {
     if (observed.graceful === false) {
       const isLost = observed.exitCode === TESSERA_LOST;
       const reason = isLost ? reasons.TransactionManagerLost : reasons.UngracefulStop;
-      this.#deps.events.event(node, { type: 'Warning', reason, message: observed.message, action: 'Stop' });
+      warnings.push({ type: 'Warning', reason, message: observed.message, action: 'Stop' });
     }
     return { ...stop, headVerified: blocks === 0 };
   }
@@ -165,6 +168,7 @@ export class Stops {
     { node }: NodeObservation,
     last: LastStop,
     { head, hasState }: { head: number; hasState: boolean },
+    warnings: EventNote[],
   ): Promise<LastStop> {
     const number = last.block ?? 0;
     if (head < number || !hasState) {
@@ -173,7 +177,7 @@ export class Stops {
         const message = hasState
           ? `After a restart, the node's head is block ${head} instead of ${number}. It syncs the lost blocks if a peer has them.`
           : `After a restart, geth cannot read the state of its head block, ${head}.`;
-        this.#deps.events.event(node, { type: 'Warning', reason: reasons.HeadLost, message, action: 'Verify' });
+        warnings.push({ type: 'Warning', reason: reasons.HeadLost, message, action: 'Verify' });
       }
       return last;
     }
@@ -182,7 +186,7 @@ export class Stops {
     const same = hashes.others.filter((hash) => hash === hashes.own).length;
     if (2 * same < hashes.others.length) {
       const message = `Block ${head} has hash ${hashes.own} on this node, but a different hash on ${hashes.others.length - same} of ${hashes.others.length} other nodes.`;
-      this.#deps.events.event(node, { type: 'Warning', reason: reasons.HeadDiffers, message, action: 'Verify' });
+      warnings.push({ type: 'Warning', reason: reasons.HeadDiffers, message, action: 'Verify' });
       return last;
     }
     this.#headLostReported.delete(id);

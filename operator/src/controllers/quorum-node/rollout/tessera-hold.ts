@@ -45,8 +45,8 @@ export class TesseraHold {
     this.#outages.setObjection(node, 'its spec.suspend is true');
   }
 
-  /** @returns the Tessera that geth must wait for, if any */
-  decide(observation: NodeObservation, findings: readonly Finding[]): TesseraRef | undefined {
+  /** Records the node's objection to a stop, and returns the Tessera that geth must wait for, if any. */
+  update(observation: NodeObservation, findings: readonly Finding[]): TesseraRef | undefined {
     const { node, pod, statefulSet } = observation;
     const tessera = tesseraIn(pod ?? statefulSet?.spec?.template, observation);
     const objection = tessera && objectionToStop(observation, findings);
