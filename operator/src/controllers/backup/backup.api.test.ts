@@ -32,7 +32,7 @@ import { backupSelector } from '../../domain/backup/parent.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { observeDestination } from '../checklist/probes/destination-checks.ts';
-import { abortJob } from './cold-copy.ts';
+import { decideAbort } from './cold-copy.ts';
 import { quorumBackupController } from './controller.ts';
 import { gather } from './gather.ts';
 
@@ -304,7 +304,7 @@ describe('a QuorumBackup', () => {
       await expect.poll(cachedVersion).toBe(patched.metadata.resourceVersion);
       return gather(operator.deps, backup, true);
     };
-    expect(await abortJob(operator.deps, await observe({ running: {} }), after(100))).toBeUndefined();
+    expect(decideAbort(await observe({ running: {} }), after(100))).toBeUndefined();
     const stalled = await observe({ terminated: { exitCode: 124, message: 'no progress\n' } });
     expect(stalled.jobs[0]!.outcome).toEqual({
       ok: false,
@@ -312,9 +312,9 @@ describe('a QuorumBackup', () => {
       message: 'container write made no progress',
     });
     const waiting = await observe({ terminated: { exitCode: 0, finishedAt: after(100).toISOString() } });
-    expect(await abortJob(operator.deps, waiting, after(105.9))).toBeUndefined();
-    expect(await abortJob(operator.deps, waiting, after(106.1))).toMatchObject({
-      gone: key.name,
+    expect(decideAbort(waiting, after(105.9))).toBeUndefined();
+    expect(decideAbort(waiting, after(106.1))).toMatchObject({
+      job: { name: key.name },
       lastFailure: { reason: 'BackupFailed', message: expect.stringContaining('6 hours') },
     });
   });

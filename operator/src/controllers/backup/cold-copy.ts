@@ -1,8 +1,7 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
-import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
-import { JOBS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { timestamp } from '../../base/timestamp.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
@@ -172,26 +171,18 @@ export function harmfulCopy(observation: BackupObservation): JobObservation | un
   return jobs.find(({ copy }) => copy === 'pending' || copy === 'running');
 }
 
-/**
- * Deletes a Job that must no longer keep its node stopped, or that cannot start.
- * @returns the failure to record in the status.
- */
-export async function abortJob(
-  { client }: Deps,
-  observation: BackupObservation,
-  now: Date,
-): Promise<{ lastFailure: Failure; gone: string } | undefined> {
+interface Abort {
+  readonly job: JobObservation;
+  readonly lastFailure: Failure;
+}
+
+/** Finds a Job that must no longer keep its node stopped, or that cannot start, and the failure to record for it. */
+export function decideAbort(observation: BackupObservation, now: Date): Abort | undefined {
   const { backup, jobs } = observation;
   const harmful = harmfulCopy(observation);
   const stopsNode = harmful ?? stuckCopy(jobs, now);
   const job = stopsNode ?? jobs.find(({ outdated }) => outdated) ?? stuckJob(jobs, now);
   if (!job) return undefined;
-  try {
-    const key = { namespace: backup.metadata.namespace, name: job.name };
-    await client.delete(JOBS, key, { uid: job.uid, propagationPolicy: 'Background' });
-  } catch (error) {
-    if (!(error instanceof KubeApiError && error.isNotFound)) throw error;
-  }
   const cause = harmful
     ? CHAIN_HALTED
     : `the backup pod did not start copying within ${startTimeoutSeconds(job) / 60} minutes`;
@@ -201,5 +192,5 @@ export async function abortJob(
       ? `${cause}, so the node is being restarted`
       : `the backup pod has waited ${WAIT_HOURS} hours for a container to start`;
   const message = `${description}${!harmful && job.trouble ? `: ${job.trouble}` : ''}`;
-  return { gone: job.name, lastFailure: failureOf(backup, job.name, { reason: reasons.BackupFailed, message }, now) };
+  return { job, lastFailure: failureOf(backup, job.name, { reason: reasons.BackupFailed, message }, now) };
 }

@@ -26,7 +26,7 @@ import { rejectionOf } from '../../runtime/rejection.ts';
 import { Rejections } from '../../runtime/rejections.ts';
 import { ensureNetworkPolicy, ensureOwnCertificate } from './access.ts';
 import { backupConfigMap, backupJob } from './build/job.ts';
-import { abortJob, activeStopRequest, jobRefused, requestNodeStop } from './cold-copy.ts';
+import { activeStopRequest, decideAbort, jobRefused, requestNodeStop } from './cold-copy.ts';
 import { decide, type Finding, findings, nextBackupName, type Step } from './decide.ts';
 import { gather, instanceOf } from './gather.ts';
 import { holdOf } from './hold.ts';
@@ -86,10 +86,9 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
   const now = deps.now();
   const gathered = await gather(deps, found, prepared);
   if (prepared) await rejections.attempt(() => ensureServiceAccount(deps, found));
-  const aborted = await rejections.attempt(() => abortJob(deps, gathered, now));
-  const observation = aborted
-    ? { ...gathered, jobs: gathered.jobs.filter(({ name }) => name !== aborted.gone) }
-    : gathered;
+  const abort = decideAbort(gathered, now);
+  const aborted = abort && (await rejections.attempt(() => removeJob(deps, found, abort.job).then(() => abort)));
+  const observation = aborted ? { ...gathered, jobs: gathered.jobs.filter((job) => job !== aborted.job) } : gathered;
   // Record the last Job's result first: it determines when the next backup is due.
   const record = {
     ...recorded(found, observation.jobs, now),
@@ -236,12 +235,14 @@ async function createJob(
   };
 }
 
+async function removeJob({ client }: ControllerDeps, backup: QuorumBackup, job: JobObservation): Promise<void> {
+  await client.delete(JOBS, { ...keyOf(backup), name: job.name }, { uid: job.uid });
+}
+
 /** Deletes earlier Jobs and their ConfigMaps. They are kept for their logs until the next backup starts. */
 async function deletePreviousJobs(deps: ControllerDeps, { backup, jobs }: BackupObservation): Promise<void> {
   const { namespace, name } = backup.metadata;
-  for (const job of jobs) {
-    await deps.client.delete(JOBS, { namespace, name: job.name }, { uid: job.uid, propagationPolicy: 'Background' });
-  }
+  for (const job of jobs) await removeJob(deps, backup, job);
   const selector = Object.entries(backupSelector({ name }));
   for (const { metadata } of deps.informers.of(CONFIGMAPS).list(namespace)) {
     if (!selector.every(([key, value]) => metadata.labels?.[key] === value)) continue;

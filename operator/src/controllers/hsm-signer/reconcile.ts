@@ -53,43 +53,57 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayP
   // Wait for the caches. After a restart they are empty, which would look like an unprepared organization.
   await followNamespace(deps, namespace);
 
-  let observation = await gather(deps, signer);
+  const observation = await gather(deps, signer);
   await rejections.attempt(() => applyDeletionPolicy(deps, observation));
   await requireName(deps, signer);
   await requireRestoredVolumes(deps, signer, volumesOf(observation));
   requireRestoredNode(embeddedDatabaseNodes(deps, signer));
   const findings = decide(observation);
   const step = tokenStep(observation, findings, deps.now());
-  let renewSeconds = Number.POSITIVE_INFINITY;
-  if (!blocked(findings, 'children')) {
-    observation = { ...observation, gateways: await gateways.read(signer) };
-    // Before the status shows the token, which changes what a missing record means.
-    if (!blocked(findings, 'token')) await rejections.attempt(() => recordDatabase(deps, observation));
-    // First, so that a new pod finds its certificate.
-    const exposure = await applyExposure(deps, signer, signerLabels(parentOf(signer), 'signer'));
-    const [, database, pods] = await Promise.all([
-      rejections.attempt(() => takeTokenStep(deps, observation, step)),
-      rejections.attempt(() => withCertificates(findings, 'database', () => applyDatabase(deps, observation))),
-      rejections.attempt(() => reconcilePods(deps, observation, findings)),
-    ]);
-    // Report certificates only if both steps ran, or the status would drop the other step's certificates.
-    const certificateResult = database && pods ? mergeCertificateResults(database, pods) : {};
-    observation = {
-      ...withExposure({ ...observation, ...certificateResult }, exposure),
-      pods: pods?.pods ?? observation.pods,
-    };
-    renewSeconds = Math.min(
-      ...(observation.certificates ?? []).map(({ renewAt }) => secondsUntil(renewAt, deps.now())),
-      // User-supplied Secrets and the database's claim are not watched.
-      observation.postgres ? CLAIM_REQUEUE_SECONDS : USER_SECRET_REQUEUE_SECONDS,
-      ...(observation.gateways ?? []).map(({ signing }) =>
-        isSettled(signer, signing) ? GATEWAY_POLL_SECONDS.same : GATEWAY_POLL_SECONDS.other,
-      ),
-    );
-  }
-  if (!blocked(findings, 'children')) await rejections.attempt(() => recordKeys(deps, observation, findings));
-  await writeStatus(deps, observation, findings, step);
-  return withExposurePoll(next(findings, observation, step, renewSeconds), observation.exposure);
+  const isBlocked = blocked(findings, 'children');
+  const polled = isBlocked ? observation : { ...observation, gateways: await gateways.read(signer) };
+  const applied = isBlocked ? observation : await apply(deps, polled, findings, step);
+  await writeStatus(deps, applied, findings, step);
+  const renewSeconds = isBlocked ? Number.POSITIVE_INFINITY : secondsUntilDue(applied, deps.now());
+  return withExposurePoll(next(findings, applied, step, renewSeconds), applied.exposure);
+}
+
+async function apply(
+  deps: SignerDeps,
+  observation: SignerObservation,
+  findings: Finding[],
+  step: TokenStep,
+): Promise<SignerObservation> {
+  const { rejections } = deps;
+  const { signer } = observation;
+  // Before the status shows the token, which changes what a missing record means.
+  if (!blocked(findings, 'token')) await rejections.attempt(() => recordDatabase(deps, observation));
+  // First, so that a new pod finds its certificate.
+  const exposure = await applyExposure(deps, signer, signerLabels(parentOf(signer), 'signer'));
+  const [, database, pods] = await Promise.all([
+    rejections.attempt(() => takeTokenStep(deps, observation, step)),
+    rejections.attempt(() => withCertificates(findings, 'database', () => applyDatabase(deps, observation))),
+    rejections.attempt(() => reconcilePods(deps, observation, findings)),
+  ]);
+  // Report certificates only if both steps ran, or the status would drop the other step's certificates.
+  const certificateResult = database && pods ? mergeCertificateResults(database, pods) : {};
+  const applied = withExposure(
+    { ...observation, ...certificateResult, pods: pods?.pods ?? observation.pods },
+    exposure,
+  );
+  await rejections.attempt(() => recordKeys(deps, applied, findings));
+  return applied;
+}
+
+function secondsUntilDue({ signer, certificates = [], postgres, gateways = [] }: SignerObservation, now: Date): number {
+  return Math.min(
+    ...certificates.map(({ renewAt }) => secondsUntil(renewAt, now)),
+    // User-supplied Secrets and the database's claim are not watched.
+    postgres ? CLAIM_REQUEUE_SECONDS : USER_SECRET_REQUEUE_SECONDS,
+    ...gateways.map(({ signing }) =>
+      isSettled(signer, signing) ? GATEWAY_POLL_SECONDS.same : GATEWAY_POLL_SECONDS.other,
+    ),
+  );
 }
 
 function blocked(findings: readonly Finding[], scope: Finding['blocks']): boolean {

@@ -131,7 +131,7 @@ export class TesseraNodeReconciler {
     await requireRestoredVolumes(this.#deps, tessera, volumesOf(gathered));
     const found = decide(gathered);
     const blocked = found.some((finding) => finding.blocks === 'children');
-    const written = blocked ? undefined : await rejections.attempt(() => this.#apply(gathered, found, rejections));
+    const written = blocked ? undefined : await rejections.attempt(() => this.#converge(gathered, found, rejections));
     const applied: Applied = written ?? { observation: gathered, findings: found };
     const { findings, renewSeconds } = applied;
     const decision = (await rejections.attempt(() => this.#rollOut(id, applied))) ?? this.#giveUpTurn(id);
@@ -168,16 +168,10 @@ export class TesseraNodeReconciler {
     return statefulSet && written ? { ...observation, statefulSet: written.value } : observation;
   }
 
-  async #apply(before: TesseraObservation, foundBefore: Finding[], rejections: Rejections): Promise<Applied> {
-    const parent = parentOf(before);
-    const baseObjects = Promise.all([
-      applyChild(this.#deps, SERVICES, tesseraService(parent)),
-      applyExternalService(this.#deps, before),
-      applyChild(this.#deps, NETWORKPOLICIES, tesseraNetworkPolicy(parent, accessOf(before))),
-      applyBudget(this.#deps, this.#evictions.budget(before)),
-    ]);
-    // Certificates are renewed even when one of these is rejected.
-    await rejections.attempt(() => baseObjects);
+  /** Applies the children in two rounds, because the checks of the workload need the Secrets of the first. */
+  async #converge(before: TesseraObservation, foundBefore: Finding[], rejections: Rejections): Promise<Applied> {
+    // 1. Base objects and Secrets. Certificates are renewed even when a base object is rejected.
+    await rejections.attempt(() => this.#applyBaseObjects(before));
     let certificates: EnsuredCertificate[];
     try {
       certificates = await this.#ensureCertificates(before);
@@ -189,15 +183,32 @@ export class TesseraNodeReconciler {
     const renewSeconds = Math.min(
       ...certificates.map((certificate) => secondsUntil(certificate.renewAt, this.#deps.now())),
     );
+    const isStale = await this.#createSecrets(before, foundBefore);
+
+    // 2. The workload. Gather again, because another process may have created the Secrets first.
+    const gathered = isStale ? await this.#gather(before.tessera, true) : before;
     // Keep the earlier Service: an address assigned since then is not in the certificate yet.
     const { externalService } = before;
-    const observation = { ...(await this.#createSecrets(before, foundBefore)), externalService, certificates };
+    const observation = { ...gathered, externalService, certificates };
+    return { ...(await this.#applyWorkload(observation, decide(observation), rejections)), renewSeconds };
+  }
+
+  async #applyBaseObjects(observation: TesseraObservation): Promise<void> {
+    const parent = parentOf(observation);
+    await Promise.all([
+      applyChild(this.#deps, SERVICES, tesseraService(parent)),
+      applyExternalService(this.#deps, observation),
+      applyChild(this.#deps, NETWORKPOLICIES, tesseraNetworkPolicy(parent, accessOf(observation))),
+      applyBudget(this.#deps, this.#evictions.budget(observation)),
+    ]);
+  }
+
+  async #applyWorkload(observation: TesseraObservation, findings: Finding[], rejections: Rejections): Promise<Applied> {
     await rotateNodesCa(this.#deps, observation);
-    const findings = decide(observation);
     if (findings[0]?.reason === reasons.DatabaseLoading) await createClaimToLoad(this.#deps, observation);
     const blocked = findings.some((finding) => finding.blocks === 'template' || !observation.statefulSet);
-    if (blocked || rejections.interrupted) return { observation, findings, renewSeconds };
-    const declared = await this.#declareWorkload(observation, certificates[0]!);
+    if (blocked || rejections.interrupted) return { observation, findings };
+    const declared = await this.#declareWorkload(observation, observation.certificates![0]!);
     const surge = observation.tessera.spec.replicas === 1 ? surgeSince(observation.statefulSet) : undefined;
     const statefulSet = await this.#applyStatefulSet(withSurge(declared, surge), observation.statefulSet);
     const { spec } = observation.tessera;
@@ -209,12 +220,12 @@ export class TesseraNodeReconciler {
         dataClaimName(observation.tessera),
         spec.storage.size,
       );
-    return { observation: { ...observation, statefulSet }, findings, renewSeconds, declared };
+    return { observation: { ...observation, statefulSet }, findings, declared };
   }
 
-  /** Gathers again afterwards, because another process may have created the Secrets first. */
-  async #createSecrets(observation: TesseraObservation, findings: readonly Finding[]): Promise<TesseraObservation> {
-    if (findings.some((finding) => finding.kind === 'stalled') || remnantProblem(observation)) return observation;
+  /** Returns whether a new Secret makes the observation stale. */
+  async #createSecrets(observation: TesseraObservation, findings: readonly Finding[]): Promise<boolean> {
+    if (findings.some((finding) => finding.kind === 'stalled') || remnantProblem(observation)) return false;
     const { any, rotated } = await createSecrets(this.#deps, observation);
     for (const { name, why } of rotated) {
       const message = `Generated key ${name}: ${why}. It is used once every Tessera pod has loaded it. Earlier keys remain available for decryption.`;
@@ -231,7 +242,7 @@ export class TesseraNodeReconciler {
       database.authentication.kind === 'certificate' &&
       database.authentication.issued &&
       !database.authentication.credentials;
-    return any || issued ? this.#gather(observation.tessera, true) : observation;
+    return any || issued;
   }
 
   async #ensureCertificates(observation: TesseraObservation): Promise<EnsuredCertificate[]> {
