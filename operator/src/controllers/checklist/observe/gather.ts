@@ -22,8 +22,8 @@ import type {
   TesseraObservation,
   TesseraPodObservation,
 } from '../observations.ts';
+import { observeBackups } from '../probes/backups.ts';
 import type { ProbeResults } from '../probes/probe-results.ts';
-import { observeBackups } from './backups.ts';
 import { observeCluster } from './cluster.ts';
 import { observeDatabase } from './database.ts';
 import { observeGateway } from './gateway-access.ts';

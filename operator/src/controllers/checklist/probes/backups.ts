@@ -3,8 +3,8 @@ import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { listAccepted } from '../../../domain/directory/accepted.ts';
 import type { BackupObservation } from '../observations.ts';
-import { observeDestination } from '../probes/destination-checks.ts';
-import type { Readings } from './readings.ts';
+import type { Readings } from '../observe/readings.ts';
+import { observeDestination } from './destination-checks.ts';
 
 export function observeBackups(
   deps: Pick<ControllerDeps, 'applier' | 'client' | 'informers' | 'config' | 'now'>,
