@@ -14,7 +14,7 @@ import { DESTINATION_CHECK_COMPONENT } from '../../domain/backup/destination-che
 import { lastDestinationObservation } from '../../domain/backup/destination-checks.ts';
 import { backupSelector } from '../../domain/backup/parent.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ReadDeps } from '../../domain/deps.ts';
 import { isAccepted, standing } from '../../domain/directory/accepted.ts';
 import { readObject } from '../../domain/read-object.ts';
 import { terminatingClaims } from '../../domain/retention/risks.ts';
@@ -32,7 +32,7 @@ import { type BackupSource, backupSources, type GeneratedObjectNames, isTransiti
 
 const JOB_NAME_LABEL = 'batch.kubernetes.io/job-name';
 
-type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
+type GatherDeps = ReadDeps<'config'>;
 
 /** Reads user-owned objects from the API server, and the rest from the caches. */
 export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: boolean): Promise<BackupObservation> {

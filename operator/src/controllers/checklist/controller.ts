@@ -36,6 +36,7 @@ import type { Observations, ReplicaObservation } from './observations.ts';
 import { observe } from './observe/gather.ts';
 import { Readings } from './observe/readings.ts';
 import { refreshPods } from './observe/refresh-pods.ts';
+import { probeBackups } from './probes/backups.ts';
 import { Enforcement } from './probes/enforcement.ts';
 import { IngressProbe } from './probes/ingress-probe.ts';
 import { ProbeResults } from './probes/probe-results.ts';
@@ -146,7 +147,8 @@ export class Checklist {
     if ((consortium.status?.observedGeneration ?? -1) < 0) return { kind: 'requeue', afterSeconds: INTERVAL_SECONDS };
     if (!this.#hasCaches(consortium)) return { kind: 'requeue', afterSeconds: 2 };
     const rejections = new ChecklistRejections();
-    const observed = await this.#observe(consortium, rejections);
+    const read = await (this.#options.observe ?? observe)(this.#deps, this.#readings, this.#probeResults, consortium);
+    const observed = await this.#probe(read, rejections);
     const live = await this.#deps.client.get(CHECKLISTREPORTS, { name });
     const found = evaluate(observed);
     const before = this.#latest.get(name) ?? (live && expandMergedRows(live, found));
@@ -179,8 +181,8 @@ export class Checklist {
       .every((one) => informers.isFollowing(organizationNamespace(consortium, one)));
   }
 
-  async #observe(consortium: Consortium, rejections: ChecklistRejections): Promise<Observations> {
-    const first = await (this.#options.observe ?? observe)(this.#deps, this.#readings, this.#probeResults, consortium);
+  async #probe(read: Observations, rejections: ChecklistRejections): Promise<Observations> {
+    const first = await probeBackups(this.#deps, this.#readings, read);
     let egressAt = await this.#probeEgress(first);
     this.#withProbes(first, egressAt);
     await this.#probeIngress(first, rejections);

@@ -2,7 +2,7 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ControllerDeps, ReadDeps } from '../../domain/deps.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import { ISSUER_PROBE_NAME } from '../../domain/pki/annotations.ts';
 import { bundle } from '../../domain/pki/ca.ts';
@@ -54,7 +54,7 @@ export async function applyProbes(deps: ManagedDeps, consortium: Consortium, cla
  * @param namespaces the organization's namespace, which holds the probe, then its Tessera namespace
  */
 export async function gatherCertManagerCa(
-  deps: Pick<ManagedDeps, 'client' | 'informers' | 'now'>,
+  deps: ReadDeps<'now'>,
   namespaces: readonly string[],
   issuer: NonNullable<Consortium['spec']['issuerRef']>,
 ): Promise<CertManagerCa> {

@@ -2,7 +2,7 @@ import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ReadDeps } from '../../domain/deps.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { type CaState, caState } from '../../domain/pki/ca.ts';
@@ -12,7 +12,7 @@ import { secretText } from '../../domain/pki/secrets.ts';
 import { TESSERA_TLS_VOLUME } from '../../domain/tessera/node-link.ts';
 import type { ObservedRotation } from './observation.ts';
 
-type GatherDeps = Pick<ControllerDeps, 'informers'>;
+type GatherDeps = Pick<ReadDeps, 'informers'>;
 
 /**
  * Finds, from the caches, the objects that do not trust the next CA yet or still use a certificate of the previous CA.

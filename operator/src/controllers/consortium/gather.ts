@@ -19,7 +19,7 @@ import {
 import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { forkKeys } from '../../domain/consensus/forks.ts';
 import { isProvisional } from '../../domain/consensus/genesis-use.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ReadDeps } from '../../domain/deps.ts';
 import { isAccepted, listPeerTesseras } from '../../domain/directory/accepted.ts';
 import { type Claim, decideClaims, namespacesOf } from '../../domain/directory/claims.ts';
 import { storedDirectory } from '../../domain/directory/directory.ts';
@@ -31,7 +31,7 @@ import { gatherRotation } from './gather-rotation.ts';
 import { GENESIS_VALIDATORS_KEY, parseGenesisValidators } from './genesis-validators.ts';
 import type { ImportSource, Observation, ObservedNode, ObservedOrganization, SecretState } from './observation.ts';
 
-export type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
+export type GatherDeps = ReadDeps<'config' | 'now'>;
 
 export async function gatherClaims(deps: GatherDeps, consortium: Consortium): Promise<Claim[]> {
   const namespaces = new Map<string, Namespace>();

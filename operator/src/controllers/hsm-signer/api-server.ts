@@ -1,9 +1,9 @@
-import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { ENDPOINTSLICES, SERVICES } from '@quorum-operator/common/kube/resources.ts';
+import type { ReadClient } from '../../domain/deps.ts';
 import type { ApiServerAddress } from './observation.ts';
 
-type Client = Pick<KubeClient, 'get' | 'send'>;
+type Client = Pick<ReadClient, 'get' | 'send'>;
 
 /**
  * Returns the endpoints and cluster IPs of Service default/kubernetes, because network plugins differ in which of them

@@ -9,7 +9,7 @@ import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { Job, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ReadDeps } from '../../domain/deps.ts';
 import { nodesOfSigner } from '../../domain/gateway/database-node.ts';
 import { readGenesis } from '../../domain/gateway/inputs.ts';
 import { isSoftHsm } from '../../domain/gateway/module.ts';
@@ -29,7 +29,7 @@ import { pinVersion, pinVersionKeyName } from './pin-version.ts';
 import { PIN_KEYS, type PinReading, type TokenReading } from './readings.ts';
 import { readRetained } from './retention.ts';
 
-type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
+type GatherDeps = ReadDeps<'config' | 'now'>;
 type SecretReader = (name: string) => Promise<Secret | undefined>;
 
 export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<SignerObservation> {

@@ -6,7 +6,7 @@ import { HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.t
 import { isEmbedded } from '@quorum-operator/common/api/signer-database.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, PERSISTENTVOLUMECLAIMS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ControllerDeps, ReadDeps } from '../../domain/deps.ts';
 import { pinSecretName } from '../../domain/gateway/token-names.ts';
 import type { Finding } from '../../domain/reasons/hsm-signer.ts';
 import { databaseRecord, databaseRecordName } from '../../domain/retention/database-record.ts';
@@ -30,7 +30,7 @@ export function volumesOf({ signer, retained }: SignerObservation): Volumes {
   return { statefulSet: objectNames.postgres(signer.metadata.name), claims, observed: retained?.claims };
 }
 
-export async function readRetained(deps: Deps, signer: HsmSigner): Promise<Retained> {
+export async function readRetained(deps: ReadDeps, signer: HsmSigner): Promise<Retained> {
   const { name } = signer.metadata;
   const { namespace } = signer.metadata;
   const { provision, postgres } = signer.spec.database;
@@ -68,7 +68,7 @@ export function embeddedDatabaseNodes({ informers }: Pick<Deps, 'informers'>, si
 }
 
 /** Lists the nodes' claims that hold the signer's embedded database, including those of deleted nodes. */
-function embeddedClaims({ informers }: Deps, signer: HsmSigner): string[] {
+function embeddedClaims({ informers }: ReadDeps, signer: HsmSigner): string[] {
   const { namespace } = signer.metadata;
   const mounted = embeddedDatabaseNodes({ informers }, signer).map(
     ({ metadata }) => `${metadata.name}-signer-database`,

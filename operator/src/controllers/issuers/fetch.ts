@@ -1,6 +1,6 @@
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
-import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { type Dispatcher, EnvHttpProxyAgent, request } from 'undici';
+import type { ReadClient } from '../../domain/deps.ts';
 import { type IssuerSpec, readConfigMapText } from '../../domain/gateway/issuers.ts';
 import type { Jwks } from '../../domain/gateway/jwks.ts';
 import { allowedUrl, discoveryUrl, displayUrl, FetchError, jwksUriOf, signatureKeysOf } from './documents.ts';
@@ -20,7 +20,7 @@ export interface HttpsOptions {
 
 /** @throws FetchError, or an error of the Kubernetes client */
 export async function fetchKeys(
-  client: KubeClient,
+  client: ReadClient,
   namespace: string,
   spec: IssuerSpec,
   allowedHosts: readonly string[],
@@ -37,7 +37,7 @@ export async function fetchKeys(
 }
 
 /** Ignores the document's `jwks_uri`, so the operator's credentials go to the API server only. */
-async function fetchClusterKeys(client: KubeClient, issuer: string): Promise<Jwks> {
+async function fetchClusterKeys(client: ReadClient, issuer: string): Promise<Jwks> {
   const call = { method: 'GET', signal: AbortSignal.timeout(TIMEOUT_MS) } as const;
   jwksUriOf(await client.send({ ...call, path: '/.well-known/openid-configuration' }), issuer);
   return signatureKeysOf(await client.send({ ...call, path: '/openid/v1/jwks', accept: 'application/jwk-set+json' }));

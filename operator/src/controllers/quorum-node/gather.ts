@@ -10,7 +10,7 @@ import { CONFIGMAPS, JOBS, PODS, SECRETS, SERVICES, STATEFULSETS } from '@quorum
 import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { earlierConfigurations } from '../../domain/consensus/earlier-configurations.ts';
 import { isGenesisConfirmed } from '../../domain/consensus/genesis-use.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ReadDeps } from '../../domain/deps.ts';
 import { databaseNode, nodesOfSigner } from '../../domain/gateway/database-node.ts';
 import { gatewaysOf, readDirectory, readGenesis, readGenesisValidators } from '../../domain/gateway/inputs.ts';
 import { nodeIssuers, readIssuers } from '../../domain/gateway/issuers.ts';
@@ -33,7 +33,7 @@ import { otherNodes } from './rollout/other-nodes.ts';
 import { tesseraIn } from './tessera-connection.ts';
 
 type NodeKeyReading = Pick<NodeObservation, 'identity' | 'keySecret' | 'keyProblem' | 'keyNeedsCleaning'>;
-type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
+type GatherDeps = ReadDeps<'config'>;
 
 /**
  * Reads from the caches, except for user-owned objects such as JWK Set ConfigMaps.

@@ -6,7 +6,7 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ControllerDeps, ReadDeps } from '../../domain/deps.ts';
 import { chainDataClaim, readHeads, recordUsedKeys } from '../../domain/retention/objects.ts';
 import { remnantFinding, usedKeys, wasCreatedFor } from '../../domain/retention/remnants.ts';
 import type { Volumes } from '../../domain/retention/restored-volumes.ts';
@@ -33,7 +33,7 @@ function mountedClaims(pod: Pod | undefined): string[] {
 }
 
 /** Asks the API server only for an uncached claim that is mounted or adopted, so most nodes cost no request. */
-export function readClaims(deps: RetentionDeps, node: QuorumNode, pod: Pod | undefined): Promise<ObjectHead[]> {
+export function readClaims(deps: ReadDeps, node: QuorumNode, pod: Pod | undefined): Promise<ObjectHead[]> {
   const cache = deps.informers.of(PERSISTENTVOLUMECLAIMS);
   const own = ownClaims(node).filter(
     (name) => name === node.spec.adopt?.claimName || cache.get({ ...keyOf(node), name }),
@@ -42,7 +42,7 @@ export function readClaims(deps: RetentionDeps, node: QuorumNode, pod: Pod | und
 }
 
 /** Reads the claims of a pod that is about to be stopped. The cache may not show their deletion yet. */
-export async function readLiveClaims({ client }: Pick<RetentionDeps, 'client'>, pod: Pod): Promise<ObjectHead[]> {
+export async function readLiveClaims({ client }: ReadDeps, pod: Pod): Promise<ObjectHead[]> {
   const claims = await Promise.all(
     mountedClaims(pod).map((name) => client.get(PERSISTENTVOLUMECLAIMS, { ...keyOf(pod), name })),
   );

@@ -3,7 +3,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ReadDeps } from '../../domain/deps.ts';
 import { secretText, tlsPair } from '../../domain/pki/secrets.ts';
 import { userCertificate } from '../../domain/pki/user-certificate.ts';
 import { readObject } from '../../domain/read-object.ts';
@@ -11,7 +11,7 @@ import { readSecret } from '../../domain/tessera/gather-keys.ts';
 import { databasePasswordName } from '../../domain/tessera/secrets.ts';
 import type { DatabaseReading, PostgresReading } from './observation.ts';
 
-type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
+type GatherDeps = ReadDeps<'now'>;
 type Database = TesseraNode['spec']['database'];
 
 export async function readDatabase(deps: GatherDeps, tessera: TesseraNode): Promise<DatabaseReading> {

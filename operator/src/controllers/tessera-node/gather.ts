@@ -10,7 +10,7 @@ import {
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import { type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ReadDeps } from '../../domain/deps.ts';
 import { isAccepted, standing } from '../../domain/directory/accepted.ts';
 import { readDirectory } from '../../domain/gateway/inputs.ts';
 import { MEMBER_CAS_ANNOTATION } from '../../domain/pki/annotations.ts';
@@ -31,7 +31,7 @@ import { readPendingLoad } from './restore.ts';
 import { readRetained } from './retention.ts';
 import { observeOtherTesseras, type Workload } from './rollout/other-tesseras.ts';
 
-type GatherDeps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
+type GatherDeps = ReadDeps<'config' | 'now'>;
 
 /** Index of TesseraNodes by Consortium name, registered by the controller. */
 export const BY_CONSORTIUM = 'consortium';

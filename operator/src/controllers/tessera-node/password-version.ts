@@ -1,5 +1,5 @@
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ReadDeps } from '../../domain/deps.ts';
 import type { EnsuredCertificate } from '../../domain/pki/certificate.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { tlsPair } from '../../domain/pki/secrets.ts';
@@ -12,7 +12,7 @@ import type { TesseraObservation } from './observation.ts';
  * only with the certificate, which restarts Tessera anyway.
  */
 export async function readPasswordVersion(
-  { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
+  { client, informers }: ReadDeps,
   { tessera, database, statefulSet }: TesseraObservation,
   { secretName, fingerprint, renewed }: EnsuredCertificate,
 ): Promise<ContentVersion | undefined> {

@@ -3,7 +3,7 @@
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { CONFIGMAPS, PERSISTENTVOLUMECLAIMS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
-import type { ControllerDeps } from '../../domain/deps.ts';
+import type { ControllerDeps, ReadDeps } from '../../domain/deps.ts';
 import { databaseRecord, databaseRecordName } from '../../domain/retention/database-record.ts';
 import { followDeletionPolicy } from '../../domain/retention/deletion-policy.ts';
 import { readHeads, recordUsedKeys } from '../../domain/retention/objects.ts';
@@ -26,7 +26,7 @@ export function volumesOf({ tessera, retained }: TesseraObservation): Volumes {
   return { statefulSet: tessera.metadata.name, claims, cluster: clusterRef?.name, observed: retained?.claims };
 }
 
-export async function readRetained(deps: Deps, tessera: TesseraNode): Promise<TesseraObservation['retained']> {
+export async function readRetained(deps: ReadDeps, tessera: TesseraNode): Promise<TesseraObservation['retained']> {
   const { namespace } = tessera.metadata;
   const { embedded, postgres } = tessera.spec.database;
   const isNew = !hasRecordedKeys(tessera);

@@ -4,9 +4,8 @@ import { type TokenRules, tokenRulesOf } from '@quorum-operator/common/api/token
 import { audience, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
-import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { ControllerDeps } from '../deps.ts';
+import type { ReadClient, ReadDeps } from '../deps.ts';
 import { type FetchOutcome, storedIssuers } from './issuers-secret.ts';
 import { type JwksReading, readJwks } from './jwks.ts';
 
@@ -54,7 +53,7 @@ function declared(
 
 /** Contacts no issuer. Fetched keys come from the Secret that the issuers controller writes. */
 export function readIssuers(
-  { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
+  { client, informers }: ReadDeps,
   { metadata }: QuorumNode | HsmSigner,
   issuers: readonly DeclaredIssuer[],
 ): Promise<IssuerReading[]> {
@@ -73,7 +72,7 @@ export function readIssuers(
   );
 }
 
-export async function readSuppliedKeys(client: KubeClient, namespace: string, spec: IssuerSpec): Promise<JwksReading> {
+export async function readSuppliedKeys(client: ReadClient, namespace: string, spec: IssuerSpec): Promise<JwksReading> {
   const reference = spec.jwksConfigMapRef;
   if (!reference) return readJwks(spec.jwks ?? '', 'The field jwks');
   const source = `ConfigMap ${reference.name}, key ${reference.key}`;
@@ -83,7 +82,7 @@ export async function readSuppliedKeys(client: KubeClient, namespace: string, sp
 
 /** Reads a ConfigMap key as text. kubectl puts a UTF-16 file, as PowerShell writes it, into `binaryData`. */
 export async function readConfigMapText(
-  client: KubeClient,
+  client: ReadClient,
   namespace: string,
   { name, key }: { readonly name: string; readonly key: string },
 ): Promise<string | undefined> {

@@ -4,7 +4,7 @@ import { FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { CONFIGMAPS, PERSISTENTVOLUMECLAIMS, SECRETS, SERVICES } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
-import type { ControllerDeps } from '../deps.ts';
+import type { ControllerDeps, ReadDeps } from '../deps.ts';
 import { podName } from '../workload/pod-status/pod.ts';
 import { isLeaving, USED_KEYS_ANNOTATION, type UsedKeys, usedKeys, withUsedKeys } from './remnants.ts';
 import type { ClaimHead, ObjectHead, Risks } from './risks.ts';
@@ -34,7 +34,7 @@ export function recordedKeys(resource: ObjectHead, retained: Retained | undefine
 
 /** Reads the objects that exist, and the spec and status of claims. Falls back to the API server, because only labelled objects are cached. */
 export async function readHeads(
-  { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
+  { client, informers }: ReadDeps,
   type: ResourceType,
   namespace: string,
   names: readonly string[],

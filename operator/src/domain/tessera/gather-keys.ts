@@ -8,18 +8,17 @@ import { parseKeyPair } from '@quorum-operator/common/formats/key-file.ts';
 import { sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
-import type { ControllerDeps } from '../deps.ts';
+import type { ReadDeps } from '../deps.ts';
 import { secretText } from '../pki/secrets.ts';
 import { readObject } from '../read-object.ts';
 import { baseSecretName, generationName, generationOf, KEY_LABEL, ROTATED_FOR_ANNOTATION } from './key-names.ts';
 import { vaultSecrets } from './vaults.ts';
 
-type GatherDeps = Pick<ControllerDeps, 'client' | 'informers'>;
-type KeyDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
+type KeyDeps = ReadDeps<'now'>;
 type SpecKey = TesseraNode['spec']['keys'][number];
 
 /** Falls back to the API server, so that an uncached Secret is not reported as missing. */
-export async function readSecret(deps: GatherDeps, namespace: string, name: string): Promise<Secret | undefined> {
+export async function readSecret(deps: ReadDeps, namespace: string, name: string): Promise<Secret | undefined> {
   return readObject(deps, SECRETS, { namespace, name });
 }
 
@@ -38,7 +37,7 @@ export async function readKeys(
 
 /** Like `readKeys`, but uses only the Secrets, so a vault key has no creation time. */
 export async function readKeySecrets(
-  deps: GatherDeps,
+  deps: ReadDeps,
   tessera: TesseraNode,
   used: readonly string[] = [],
 ): Promise<KeyReading[]> {
@@ -57,7 +56,7 @@ function knownSince({ status }: TesseraNode, key: KeyInUse, now: Date): string {
 }
 
 async function readLineage(
-  deps: GatherDeps,
+  deps: ReadDeps,
   tessera: TesseraNode,
   key: SpecKey,
   used: readonly string[],
@@ -70,7 +69,7 @@ async function readLineage(
 
 /** Returns all generations up to the newest one in the cached Secrets or the status, so that a gap is detected. */
 function knownGenerations(
-  deps: GatherDeps,
+  deps: ReadDeps,
   tessera: TesseraNode,
   name: string,
   base: string,
@@ -93,7 +92,7 @@ function knownGenerations(
 }
 
 async function readGeneration(
-  deps: GatherDeps,
+  deps: ReadDeps,
   tessera: TesseraNode,
   spec: SpecKey,
   { base, generation }: { readonly base: string; readonly generation: number },
@@ -159,7 +158,7 @@ function sealedPublicKey(secret: Secret, { metadata, spec }: TesseraNode, name: 
 }
 
 /** Checks the Secrets that the pod mounts for a vault and cannot start without. Does not contact the vault. */
-async function readVault(deps: GatherDeps, tessera: TesseraNode, { name, vault }: SpecKey): Promise<KeyReading> {
+async function readVault(deps: ReadDeps, tessera: TesseraNode, { name, vault }: SpecKey): Promise<KeyReading> {
   const of = { name, lineage: name, generation: 1, source: 'vault' } as const;
   for (const { secretName, keys } of vaultSecrets(vault!)) {
     const secret = await readSecret(deps, tessera.metadata.namespace, secretName);
@@ -173,7 +172,7 @@ async function readVault(deps: GatherDeps, tessera: TesseraNode, { name, vault }
 
 /** @param namespace the organization's namespace */
 export function readSigners(
-  deps: Pick<GatherDeps, 'informers'>,
+  deps: Pick<ReadDeps, 'informers'>,
   tessera: TesseraNode,
   namespace: string,
 ): Record<string, SignerReading> {

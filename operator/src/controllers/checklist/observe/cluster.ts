@@ -3,7 +3,7 @@ import { NAMESPACES, NODES, PODS } from '@quorum-operator/common/kube/resources.
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { HostAgentSelector } from '../../../base/config.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import { declaredEmergency, type Emergency } from '../../../domain/emergency.ts';
 import { podIsReady } from '../../../domain/workload/pod-status/pod.ts';
 import type {
@@ -14,7 +14,7 @@ import type {
 } from '../observations.ts';
 import type { Readings } from './readings.ts';
 
-type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config' | 'now'>;
+type Deps = ReadDeps<'config' | 'now'>;
 
 /**
  * Name of a pod and a Kubernetes node that never exist. The operator may exec only into these, so its test requests

@@ -3,7 +3,7 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import { namespacesOf } from '../../../domain/directory/claims.ts';
 import { databasePods } from '../../../domain/workload/networking/database-pods.ts';
 import type { DatabasePodObservation } from '../observations.ts';
@@ -16,7 +16,7 @@ import { observeVolumes } from './volumes.ts';
  * outside the organization's namespaces, where the operator has no permission or has it for another organization.
  */
 export async function observeDatabase(
-  deps: Pick<ControllerDeps, 'client' | 'informers'>,
+  deps: ReadDeps,
   readings: Readings,
   consortium: Consortium,
   { metadata, spec }: TesseraNode | HsmSigner,

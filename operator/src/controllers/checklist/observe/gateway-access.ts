@@ -9,7 +9,7 @@ import {
 } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import { GATEWAY_CONFIG_LABEL } from '../../../domain/gateway/config.ts';
 import { nodeIssuers, readIssuers, signerIssuers } from '../../../domain/gateway/issuers.ts';
 import { ISSUERS_KEY } from '../../../domain/gateway/issuers-secret.ts';
@@ -22,7 +22,7 @@ import { currentSpecs } from './current-specs.ts';
 import { queryGateway } from './gateways.ts';
 import type { Readings } from './readings.ts';
 
-type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'gateways'>;
+type Deps = ReadDeps<'gateways'>;
 type RunningConfig = Pick<GatewayConfig, 'issuers' | 'tracing' | 'signer' | 'external'>;
 
 interface RunningGateway {

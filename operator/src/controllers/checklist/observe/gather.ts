@@ -7,7 +7,7 @@ import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import { listAccepted } from '../../../domain/directory/accepted.ts';
 import { namespacesOf, organizationNamespace } from '../../../domain/directory/claims.ts';
 import { podTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
@@ -22,7 +22,6 @@ import type {
   TesseraObservation,
   TesseraPodObservation,
 } from '../observations.ts';
-import { observeBackups } from '../probes/backups.ts';
 import type { ProbeResults } from '../probes/probe-results.ts';
 import { observeCluster } from './cluster.ts';
 import { observeDatabase } from './database.ts';
@@ -38,7 +37,7 @@ import { observeTesseraKeys } from './tessera-keys.ts';
 import { observeCredentials } from './vault-credentials.ts';
 import { observeVolumes } from './volumes.ts';
 
-export type ObserveDeps = Pick<ControllerDeps, 'applier' | 'client' | 'informers' | 'config' | 'gateways' | 'now'>;
+export type ObserveDeps = ReadDeps<'config' | 'gateways' | 'now'>;
 
 export async function observe(
   deps: ObserveDeps,
@@ -60,7 +59,7 @@ export async function observe(
   const [nodes, tesseras, organizations, cluster, keyAccess] = await Promise.all([
     mapConcurrently(declaredNodes, (node) => observeNode(deps, readings, probeResults, node)),
     mapConcurrently(own(TESSERANODES), (tessera) => observeTessera(deps, readings, probeResults, consortium, tessera)),
-    Promise.all(consortium.spec.organizations.map((one) => observeOrganization(deps, readings, consortium, one))),
+    consortium.spec.organizations.map((one) => observeOrganization(deps, consortium, one)),
     observeCluster(deps, readings, namespaces),
     observeKeyAccess(deps, readings, consortium),
   ]);
@@ -137,11 +136,9 @@ async function observeTessera(
   declared: TesseraNode,
 ): Promise<TesseraObservation> {
   const { name, namespace = '' } = declared.metadata;
-  const { organization, segment } = declared.spec;
+  const { organization } = declared.spec;
   const keys = await observeTesseraKeys(deps, readings, declared);
   const own = {
-    // A backup covers only its own namespace.
-    ...(segment === 'Namespace' ? { backups: await observeBackups(deps, readings, namespace, organization) } : {}),
     ...(await observeDatabase(deps, readings, consortium, declared)),
     ...(await observeCredentials(deps, readings, declared)),
     keys,
@@ -240,20 +237,14 @@ async function observeSigner(
   };
 }
 
-async function observeOrganization(
+function observeOrganization(
   deps: ObserveDeps,
-  readings: Readings,
   consortium: Consortium,
   declared: Consortium['spec']['organizations'][number],
-): Promise<OrganizationObservation> {
+): OrganizationObservation {
   const { name } = declared;
   const base = { kind: 'Organization', namespace: '', name, organization: name, declared } as const;
   if (!declared.hosted) return base;
   const namespace = organizationNamespace(consortium, declared);
-  return {
-    ...base,
-    namespace,
-    cas: observeCas(deps, namespace),
-    backups: await observeBackups(deps, readings, namespace, name),
-  };
+  return { ...base, namespace, cas: observeCas(deps, namespace) };
 }

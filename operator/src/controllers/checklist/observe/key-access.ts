@@ -12,7 +12,7 @@ import {
   SECRETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import { listAccepted } from '../../../domain/directory/accepted.ts';
 import { namespacesOf } from '../../../domain/directory/claims.ts';
 import {
@@ -27,8 +27,6 @@ import {
 } from '../../../domain/key-access/exposures.ts';
 import type { Readings } from './readings.ts';
 
-type Deps = Pick<ControllerDeps, 'client' | 'informers'>;
-
 /** Minimum interval between listings: once per round, however often pods change. */
 const INTERVAL_SECONDS = 15;
 
@@ -37,7 +35,7 @@ const OTHER_PODS = `${labels.managedBy}!=${MANAGED_BY},!${labels.component}`;
 
 /** Finds the pods and bindings that expose keys, by organization. An organization that is not prepared yet is omitted. */
 export async function observeKeyAccess(
-  deps: Deps,
+  deps: ReadDeps,
   readings: Readings,
   consortium: Consortium,
 ): Promise<Map<string, Reading<KeyExposure[]>>> {
@@ -59,7 +57,7 @@ export async function observeKeyAccess(
   return new Map((await Promise.all(entries)).flat());
 }
 
-function guardedIn({ informers }: Deps, namespace: string): Guarded {
+function guardedIn({ informers }: ReadDeps, namespace: string): Guarded {
   const resources = [
     ...listAccepted(informers, QUORUMNODES, namespace),
     ...listAccepted(informers, HSMSIGNERS, namespace),
@@ -72,7 +70,7 @@ function guardedIn({ informers }: Deps, namespace: string): Guarded {
 
 /** Finished pods count, because they are all that a CronJob shows between its runs. */
 async function readExposures(
-  { client, informers }: Deps,
+  { client, informers }: ReadDeps,
   rbac: RbacReader,
   guarded: Guarded,
   ownNamespaces: readonly string[],
@@ -94,11 +92,11 @@ async function readExposures(
 
 /** Reads RBAC for one round. Cluster-scoped objects are read once for all organizations. */
 class RbacReader {
-  readonly #client: Deps['client'];
+  readonly #client: ReadDeps['client'];
   readonly #clusterRules = new Map<string, Promise<readonly Rule[]>>();
   #clusterBindings: Promise<{ items: Binding[] }> | undefined;
 
-  constructor(client: Deps['client']) {
+  constructor(client: ReadDeps['client']) {
     this.#client = client;
   }
 

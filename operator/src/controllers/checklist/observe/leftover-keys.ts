@@ -4,7 +4,7 @@ import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
 import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import { generationOf, KEY_LABEL } from '../../../domain/tessera/key-names.ts';
 import { publicKeyOf } from '../../../domain/tessera/keys.ts';
 import type { Declared, KeyObservation } from '../observations.ts';
@@ -22,7 +22,7 @@ const KEY = /(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{43}=(?!=)/g;
  * @param keys the keys that the Tessera should serve
  */
 export function observeLeftoverKeys(
-  { client }: Pick<ControllerDeps, 'client'>,
+  { client }: Pick<ReadDeps, 'client'>,
   readings: Readings,
   tessera: Declared<TesseraNode>,
   keys: Reading<readonly KeyObservation[]>,

@@ -4,7 +4,7 @@ import { labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { NetworkPolicy, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { NAMESPACES, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import { allowedConnections, type SelectablePod } from '../../../domain/network/allowed-connections.ts';
 import { beyondSpec } from '../../../domain/network/declared-policies.ts';
 import { openToOthers } from '../../../domain/network/open-access.ts';
@@ -17,7 +17,7 @@ import { mapConcurrently } from './gateways.ts';
 import { hasEnded } from './pods.ts';
 import type { Readings } from './readings.ts';
 
-type Deps = Pick<ControllerDeps, 'client' | 'informers' | 'config'>;
+type Deps = ReadDeps<'config'>;
 type PoliciesIn = (namespace: string) => Promise<readonly NetworkPolicy[]>;
 
 const COMPONENTS = { QuorumNode: 'node', TesseraNode: 'tessera', HsmSigner: 'signer' } as const;

@@ -1,6 +1,6 @@
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import type { Observations, PodObservation } from '../observations.ts';
 import { podObservation } from './pods.ts';
 
@@ -8,10 +8,7 @@ import { podObservation } from './pods.ts';
  * Refreshes the pods at the end of a round. A round takes seconds, and a pod that starts terminating meanwhile stops
  * responding. Its earlier state would make that look like a failure.
  */
-export function refreshPods(
-  { informers, now }: Pick<ControllerDeps, 'informers' | 'now'>,
-  observed: Observations,
-): Observations {
+export function refreshPods({ informers, now }: ReadDeps<'now'>, observed: Observations): Observations {
   const refresh = <T extends { readonly pod?: Reading<PodObservation> }>(namespace: string, of: T): T => {
     if (of.pod === undefined || 'error' in of.pod) return of;
     const { at, value } = of.pod;

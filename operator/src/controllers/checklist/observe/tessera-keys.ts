@@ -1,6 +1,6 @@
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import { readKeySecrets } from '../../../domain/tessera/gather-keys.ts';
 import type { KeyObservation } from '../observations.ts';
 import type { Readings } from './readings.ts';
@@ -9,7 +9,7 @@ import type { Readings } from './readings.ts';
 const INTERVAL_SECONDS = 15;
 
 export function observeTesseraKeys(
-  deps: Pick<ControllerDeps, 'client' | 'informers'>,
+  deps: ReadDeps,
   readings: Readings,
   { status: _, ...declared }: TesseraNode,
 ): Promise<Reading<readonly KeyObservation[]>> {

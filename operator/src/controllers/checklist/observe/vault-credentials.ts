@@ -2,7 +2,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import { secretText } from '../../../domain/pki/secrets.ts';
 import { readSecret } from '../../../domain/tessera/gather-keys.ts';
 import { vaultCredentials, vaultKind } from '../../../domain/tessera/vaults.ts';
@@ -17,7 +17,7 @@ const KEY = randomBytes(32);
 
 /** Fingerprints a Tessera's vault credentials. The values are not kept. */
 export async function observeCredentials(
-  deps: Pick<ControllerDeps, 'client' | 'informers'>,
+  deps: ReadDeps,
   readings: Readings,
   { metadata, spec }: TesseraNode,
 ): Promise<{ credentials?: Reading<CredentialObservation[]> }> {

@@ -2,7 +2,7 @@ import type { PersistentVolume } from '@quorum-operator/common/kube/manifests.ts
 import { PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import type { PodObservation, VolumeObservation } from '../observations.ts';
 import type { Readings } from './readings.ts';
 
@@ -23,7 +23,7 @@ const HOST = 'kubernetes.io/hostname';
 const ZONE = /\/zone$/;
 
 export function observeVolumes(
-  { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
+  { client, informers }: ReadDeps,
   readings: Readings,
   namespace: string,
   pod: PodObservation,

@@ -2,16 +2,32 @@ import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { listAccepted } from '../../../domain/directory/accepted.ts';
-import type { BackupObservation } from '../observations.ts';
+import type { BackupObservation, Observations } from '../observations.ts';
 import type { Readings } from '../observe/readings.ts';
 import { observeDestination } from './destination-checks.ts';
 
-export function observeBackups(
-  deps: Pick<ControllerDeps, 'applier' | 'client' | 'informers' | 'config' | 'now'>,
+/** Adds the backups to the observations, and starts the destination checks that are due. */
+export async function probeBackups(
+  deps: ControllerDeps,
   readings: Readings,
-  namespace: string,
-  organization: string,
-): Promise<Reading<BackupObservation[]>> {
+  observed: Observations,
+): Promise<Observations> {
+  const probe = async <T extends Owner>(one: T): Promise<T> => ({
+    ...one,
+    backups: await backupsOf(deps, readings, one),
+  });
+  const [organizations, tesseras] = await Promise.all([
+    Promise.all(observed.organizations.map((one) => (one.declared.hosted ? probe(one) : one))),
+    // A backup covers only its own namespace.
+    Promise.all(observed.tesseras.map((one) => (one.declared.spec.segment === 'Namespace' ? probe(one) : one))),
+  ]);
+  return { ...observed, organizations, tesseras };
+}
+
+type Owner = Observations['organizations' | 'tesseras'][number];
+
+function backupsOf(deps: ControllerDeps, readings: Readings, owner: Owner): Promise<Reading<BackupObservation[]>> {
+  const { namespace, organization } = owner;
   return readings.read(`backups ${namespace} ${organization}`, async () => {
     const backups = listAccepted(deps.informers, QUORUMBACKUPS, namespace).filter(
       ({ metadata, spec }) => spec.organization === organization && !metadata.deletionTimestamp,

@@ -3,17 +3,15 @@ import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, DEPLOYMENTS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
-import type { ControllerDeps } from '../../../domain/deps.ts';
+import type { ReadDeps } from '../../../domain/deps.ts';
 import { listAccepted } from '../../../domain/directory/accepted.ts';
 import { gatewaysOf, readDirectory, readGenesis } from '../../../domain/gateway/inputs.ts';
 import { readIssuers, signerIssuers } from '../../../domain/gateway/issuers.ts';
 import { readTesseraStates } from '../../../domain/tessera/network-states.ts';
 import type { DeploymentObservation } from '../observation.ts';
 
-type Deps = Pick<ControllerDeps, 'client' | 'informers'>;
-
 export async function readDeployment(
-  deps: Deps,
+  deps: ReadDeps,
   signer: HsmSigner,
   prepared: boolean,
 ): Promise<DeploymentObservation | undefined> {
