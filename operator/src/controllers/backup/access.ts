@@ -3,11 +3,11 @@ import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { namespaceOf, organizationOf } from '@quorum-operator/common/api/membership.ts';
 import { certificateUri } from '@quorum-operator/common/base/names.ts';
 import { NETWORKPOLICIES } from '@quorum-operator/common/kube/resources.ts';
-import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { backupLabels, parentOf } from '../../domain/backup/parent.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { CaMissingError, ensureCertificate } from '../../domain/pki/certificate.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
+import { applyChild } from '../../domain/workload/children/apply.ts';
 import { waiting } from '../../runtime/finding.ts';
 import { backupNetworkPolicy } from './build/job.ts';
 import type { Finding } from './decide.ts';
@@ -45,7 +45,5 @@ export async function ensureNetworkPolicy(
   backup: QuorumBackup,
   plan: Pick<BackupPlan, 'egress'>,
 ): Promise<void> {
-  const policy = backupNetworkPolicy(parentOf(backup), plan);
-  const live = deps.informers.of(NETWORKPOLICIES).get(keyOf(policy));
-  await deps.applier.apply(NETWORKPOLICIES, policy, live ?? null);
+  await applyChild(deps, NETWORKPOLICIES, backupNetworkPolicy(parentOf(backup), plan));
 }

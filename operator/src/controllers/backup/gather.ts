@@ -21,7 +21,7 @@ import { terminatingClaims } from '../../domain/retention/risks.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
 import { instanceKeys } from '../../domain/workload/children/labels.ts';
-import { isStuckWithOldSettings, waitingSince } from '../../domain/workload/jobs/stuck-job.ts';
+import { isStuckWithOldSettings, jobCondition, waitingSince } from '../../domain/workload/jobs/stuck-job.ts';
 import { containerStatuses, podProblem } from '../../domain/workload/pod-status/pod.ts';
 import { stallOf } from '../../domain/workload/pod-template/stall-watchdog.ts';
 import { COPY_CONTAINER } from './build/job.ts';
@@ -263,10 +263,8 @@ async function podOfJob({ client }: GatherDeps, job: Job, cached: readonly Pod[]
 }
 
 function jobReading(job: Job, pod: Pod | undefined): JobObservation {
-  const conditions = job.status?.conditions ?? [];
-  const has = (type: string) => conditions.find((condition) => condition.type === type && condition.status === 'True');
-  const failed = has('Failed');
-  const state = has('Complete') ? 'succeeded' : failed ? 'failed' : 'running';
+  const failed = jobCondition(job, 'Failed');
+  const state = jobCondition(job, 'Complete') ? 'succeeded' : failed ? 'failed' : 'running';
   const outcome = pod && terminationOutcome(pod);
   const result: Outcome | undefined =
     outcome ??

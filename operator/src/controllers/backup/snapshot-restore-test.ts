@@ -12,6 +12,7 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { chainDataClaim } from '../../domain/retention/objects.ts';
 import { deleteJob, ensureJob } from '../../domain/workload/jobs/job.ts';
+import { jobCondition } from '../../domain/workload/jobs/stuck-job.ts';
 import { podProblem } from '../../domain/workload/pod-status/pod.ts';
 import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import { stallOf } from '../../domain/workload/pod-template/stall-watchdog.ts';
@@ -108,8 +109,7 @@ function stateOf(pod: Pod | undefined): ContainerStatus['state'] {
 
 /** Returns why the restore test cannot finish, or undefined if it still can. */
 function stuck(job: Job, pod: Pod | undefined, now: Date): string | undefined {
-  const conditions = job.status?.conditions ?? [];
-  const failed = conditions.find(({ type, status }) => type === 'Failed' && status === 'True');
+  const failed = jobCondition(job, 'Failed');
   if (failed) return failed.message ?? 'the restore test Job failed';
   const age = now.getTime() - Date.parse(job.metadata.creationTimestamp!);
   const minutes = startTimeoutMinutes(job);

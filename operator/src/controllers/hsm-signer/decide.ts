@@ -10,6 +10,7 @@ import type { Job } from '@quorum-operator/common/kube/manifests.ts';
 import { isSoftHsm } from '../../domain/gateway/module.ts';
 import { pinSecretName, tokenLabel } from '../../domain/gateway/token-names.ts';
 import { type Finding, type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
+import { jobCondition } from '../../domain/workload/jobs/stuck-job.ts';
 import { stalled, waiting } from '../../runtime/finding.ts';
 import { databasePasswordProvided } from './database-password.ts';
 import { remnantProblem } from './decide-remnants.ts';
@@ -369,9 +370,4 @@ const jobBlockingReasons = new Set<Reason>([
 
 function running(job: Job): boolean {
   return !jobCondition(job, 'Complete') && !jobCondition(job, 'Failed');
-}
-
-function jobCondition(job: Job | undefined, type: string) {
-  const conditions = job?.status?.conditions ?? [];
-  return conditions.find((condition) => condition.type === type && condition.status === 'True');
 }

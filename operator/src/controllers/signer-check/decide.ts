@@ -9,8 +9,9 @@ import {
   checkProgressSchema,
   type PinOutcome,
 } from '@quorum-operator/common/contracts/signer-check.ts';
-import type { ContainerStatus, Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
-import { podProblem } from '../../domain/workload/pod-status/pod.ts';
+import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { jobCondition } from '../../domain/workload/jobs/stuck-job.ts';
+import { podProblem, type Terminated } from '../../domain/workload/pod-status/pod.ts';
 
 /** An image pull or an autoscaler may recover within this time. */
 const START_GRACE_SECONDS = 90;
@@ -21,8 +22,6 @@ export interface CheckOutcome {
   /** Set if the pod is still pending, so the Job must be deleted before it tries a PIN. */
   readonly stop?: true;
 }
-
-type Terminated = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
 
 /** @param pins `untried` only if the check container certainly never ran */
 export function podFailure(pins: PinOutcome, message: string, advice: string): CheckOutcome {
@@ -44,7 +43,7 @@ export function checkOutcome(job: Job | undefined, pod: Pod | undefined, now: Da
       'spec.module.path and each of spec.module.libraries must be a file in the image that uid 10003 can read, with a unique file name. The image must contain /bin/cp.',
     );
   }
-  const failed = job.status?.conditions?.find(({ type, status }) => type === 'Failed' && status === 'True');
+  const failed = jobCondition(job, 'Failed');
   if (failed) return podFailure('unknown', `The Job failed without a report: ${failed.message}.`, rerunAdvice);
   const age = (now.getTime() - Date.parse(job.metadata.creationTimestamp ?? '')) / 1000;
   return pod && !state?.running ? stuck(pod, age) : undefined;

@@ -4,10 +4,9 @@ import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-st
 import { type Reason, reasons } from '../../domain/reasons/tessera-node.ts';
 import { crashOf } from '../../domain/workload/pod-status/crash.ts';
 import type { NewCondition } from '../../runtime/conditions.ts';
+import { KEY_POLICIES } from './decide.ts';
 import { databaseUsable } from './decide-database.ts';
-import { keySourcesAgree, keysDiffer, keysKept, keysUsable, rotationProblem, signersUsable } from './decide-keys.ts';
-import { remnantProblem } from './decide-remnants.ts';
-import type { Policy } from './finding.ts';
+import { rotationProblem } from './decide-keys.ts';
 import { keysInUse } from './lineage.ts';
 import type { TesseraObservation } from './observation.ts';
 import { startFailure } from './start-failure.ts';
@@ -44,15 +43,6 @@ function noResponseMessage({ pods, tesseraSidecars }: TesseraObservation): strin
   const error = tesseraSidecars?.find((reading) => reading?.error)?.error;
   return error ? `The Tessera sidecar is not responding: ${error}.` : 'The Tessera sidecar has not been queried yet.';
 }
-
-const KEY_POLICIES: readonly Policy[] = [
-  keySourcesAgree,
-  remnantProblem,
-  keysUsable,
-  keysKept,
-  keysDiffer,
-  signersUsable,
-];
 
 /** KeysAvailable is true when all keys exist and the running pods have loaded them. */
 export function keysAvailable(observation: TesseraObservation): TesseraCondition {

@@ -18,7 +18,8 @@ import { headline } from '../../runtime/finding.ts';
 import { PASSWORD_ANNOTATION } from './build/stateful-set.ts';
 import { decide } from './decide.ts';
 import type { TesseraObservation } from './observation.ts';
-import { failedImages, restartIsOver, rollout } from './rollout/decide.ts';
+import { restartIsOver, rollout } from './rollout/decide.ts';
+import { failedImages } from './rollout/failed-images.ts';
 import { status, verdict } from './status.ts';
 
 const known = { ...tesseraNode(), status: { publicKeys: [PUBLIC_KEY] } };

@@ -113,6 +113,15 @@ const genesisKnown: Policy = (observation) =>
       )
     : undefined;
 
+export const KEY_POLICIES: readonly Policy[] = [
+  keySourcesAgree,
+  remnantProblem,
+  keysUsable,
+  keysKept,
+  keysDiffer,
+  signersUsable,
+];
+
 const policies: readonly Policy[] = [
   membershipHolds,
   segmentDeclared,
@@ -121,12 +130,7 @@ const policies: readonly Policy[] = [
   reachableFromOutside,
   caBundlesExist,
   nodesCaUsable,
-  keySourcesAgree,
-  remnantProblem,
-  keysUsable,
-  keysKept,
-  keysDiffer,
-  signersUsable,
+  ...KEY_POLICIES,
   databaseUsable,
   genesisKnown,
   directoryListsAll,

@@ -3,8 +3,9 @@ import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { JOBS, PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
+import { tesseraLabels } from '../../domain/tessera/parent.ts';
 import { dataClaimName, isBeingRestored, wasLoaded } from '../../domain/tessera/restore.ts';
-import { dataClaim } from './build/stateful-set.ts';
+import { dataClaim } from '../../domain/workload/sizing/data-claim.ts';
 import type { TesseraObservation } from './observation.ts';
 import { parentOf } from './plan.ts';
 
@@ -26,11 +27,11 @@ export async function createClaimToLoad(
   const { tessera, retained } = observation;
   if (!tessera.spec.database.embedded || retained?.claims.length !== 0) return;
   const { storage } = tessera.spec;
-  const template = dataClaim(parentOf(observation), { ...storage, size: String(storage.size) });
+  const template = dataClaim({ ...storage, size: String(storage.size) });
   const metadata = {
     name: dataClaimName(tessera),
     namespace: tessera.metadata.namespace,
-    labels: template.metadata!.labels!,
+    labels: tesseraLabels(parentOf(observation)),
   };
   await applier.createOnly(
     PERSISTENTVOLUMECLAIMS,

@@ -1,6 +1,6 @@
 import { type VaultKey, vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
-import type { ContainerStatus } from '@quorum-operator/common/kube/manifests.ts';
 import { quotable } from '../../domain/workload/pod-status/log-error.ts';
+import type { Terminated } from '../../domain/workload/pod-status/pod.ts';
 import { START_SECONDS } from './build/containers.ts';
 import type { TesseraObservation } from './observation.ts';
 
@@ -10,8 +10,6 @@ export interface StartFailure {
   /** `keys` also stands for an error that names no service and no database, because Tessera loads its keys first. */
   readonly subject: 'keys' | 'database' | 'other';
 }
-
-type Terminated = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
 
 /** Exit codes from this value up mean a signal, after which the log does not explain the exit. */
 const SIGNALS = 128;

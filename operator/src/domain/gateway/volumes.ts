@@ -1,4 +1,4 @@
-import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { GATEWAY, objectNames } from '@quorum-operator/common/base/names.ts';
 import { ISSUERS_FILE_VARIABLE } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { EnvVar, Volume, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRET_MODE } from '../workload/pod-template/security.ts';
@@ -25,6 +25,18 @@ export interface SignerVolumes {
   /** ConfigMap and key with the database server's CA, if it is not the organization's. */
   readonly databaseCa?: { readonly name: string; readonly key: string } | undefined;
   readonly embeddedDatabaseClaim?: string | undefined;
+}
+
+export function gatewayMounts(peersVolume: string): VolumeMount[] {
+  return [
+    { name: `${GATEWAY}-config`, mountPath: gatewayPaths.config, readOnly: true },
+    issuersMount,
+    { name: 'tls', mountPath: gatewayPaths.tls, readOnly: true },
+    { name: 'operator-ca', mountPath: gatewayPaths.operatorCa, readOnly: true },
+    { name: 'organization-ca', mountPath: gatewayPaths.organizationCa, readOnly: true },
+    { name: peersVolume, mountPath: gatewayPaths.gateways, readOnly: true },
+    { name: 'door-tmp', mountPath: '/tmp' },
+  ];
 }
 
 export function signerMounts(signer: SignerVolumes): VolumeMount[] {

@@ -17,7 +17,7 @@ export function nodesOf(informers: Caches, consortium: string): QuorumNode[] {
     .filter((node) => isAccepted(informers, node));
 }
 
-function geth(pod: Pod | undefined): ContainerStatus | undefined {
+export function geth(pod: Pod | undefined): ContainerStatus | undefined {
   return pod?.status?.containerStatuses?.find(({ name }) => name === 'geth');
 }
 

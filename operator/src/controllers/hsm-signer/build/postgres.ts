@@ -8,6 +8,7 @@ import { REPORT_ERRORS } from '../../../domain/workload/pod-status/log-error.ts'
 import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
 import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
+import { dataClaim } from '../../../domain/workload/sizing/data-claim.ts';
 import { type SignerParent, signerChild, signerLabels, signerSelector } from '../parent.ts';
 import { postgresFiles, postgresPaths } from './postgres-config.ts';
 
@@ -63,7 +64,7 @@ export function postgresStatefulSet(parent: SignerParent, plan: PostgresPlan): S
           volumes: volumes(parent),
         },
       },
-      volumeClaimTemplates: [dataClaim(plan)],
+      volumeClaimTemplates: [dataClaim(plan.storage)],
     },
   });
 }
@@ -117,15 +118,4 @@ function volumes(parent: SignerParent): Volume[] {
     { name: 'run', emptyDir: { sizeLimit: '8Mi' } },
     { name: 'tmp', emptyDir: { sizeLimit: '256Mi' } },
   ];
-}
-
-function dataClaim(plan: PostgresPlan): NonNullable<StatefulSet['spec']['volumeClaimTemplates']>[number] {
-  return {
-    metadata: { name: 'data' },
-    spec: {
-      accessModes: ['ReadWriteOnce'],
-      storageClassName: plan.storage.storageClassName || undefined,
-      resources: { requests: { storage: plan.storage.size } },
-    },
-  };
 }

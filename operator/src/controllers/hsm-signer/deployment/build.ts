@@ -31,7 +31,7 @@ import { moduleContainers } from '../../../domain/gateway/module-containers.ts';
 import { GATEWAYS_KEY, gatewaysJson, MEMBERS_KEY, membersJson } from '../../../domain/gateway/peers.ts';
 import {
   configMap,
-  issuersMount,
+  gatewayMounts,
   issuersVariable,
   issuersVolume,
   type SignerVolumes,
@@ -139,13 +139,7 @@ function podSpec(parent: SignerParent, plan: Omit<DeploymentPlan, 'gateway'>, ga
     env: [issuersVariable],
     ports: [{ name: GATEWAY, containerPort: ports.gateway }, ...(plan.external ?? []).map(listenerPort)],
     mounts: [
-      { name: `${GATEWAY}-config`, mountPath: gatewayPaths.config, readOnly: true },
-      issuersMount,
-      { name: 'tls', mountPath: gatewayPaths.tls, readOnly: true },
-      { name: 'operator-ca', mountPath: gatewayPaths.operatorCa, readOnly: true },
-      { name: 'organization-ca', mountPath: gatewayPaths.organizationCa, readOnly: true },
-      { name: `${GATEWAY}s`, mountPath: gatewayPaths.gateways, readOnly: true },
-      { name: 'door-tmp', mountPath: '/tmp' },
+      ...gatewayMounts(`${GATEWAY}s`),
       ...(plan.external ?? []).map(listenerMount),
       ...signerMounts(plan.volumes),
     ],

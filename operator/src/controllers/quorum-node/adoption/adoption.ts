@@ -4,7 +4,13 @@ import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { timestamp } from '../../../base/timestamp.ts';
 import { parseReport } from '../../../domain/chain-data/report.ts';
 import { deleteJob, ensureJob } from '../../../domain/workload/jobs/job.ts';
-import { isStuckWithOldSettings, jobProblem, jobStall, waitingSince } from '../../../domain/workload/jobs/stuck-job.ts';
+import {
+  isStuckWithOldSettings,
+  jobCondition,
+  jobProblem,
+  jobStall,
+  waitingSince,
+} from '../../../domain/workload/jobs/stuck-job.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import type { NodeObservation } from '../observation.ts';
 import { gethImage, podSettingsOf } from '../observation.ts';
@@ -93,7 +99,7 @@ function unfinished(job: Job, pods: readonly Pod[], claimName: string, waitedMin
   const { name } = job.metadata;
   const waiting = 'it is still waiting. Read the events of the Job and its pod: the volume may be attached elsewhere.';
   const problem = jobProblem(job, pods) ?? (waitedMinutes > WAIT_MINUTES.report ? waiting : undefined);
-  const failed = (job.status?.conditions ?? []).find(({ type, status }) => type === 'Failed' && status === 'True');
+  const failed = jobCondition(job, 'Failed');
   return failed
     ? {
         kind: 'refused',

@@ -16,7 +16,7 @@ import {
 import { moduleContainers } from '../../../domain/gateway/module-containers.ts';
 import {
   configMap,
-  issuersMount,
+  gatewayMounts,
   issuersVariable,
   issuersVolume,
   type SignerVolumes,
@@ -36,6 +36,7 @@ import {
 import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
 import { sidecarContainer } from '../../../domain/workload/pod-template/sidecar.ts';
+import { dataClaim } from '../../../domain/workload/sizing/data-claim.ts';
 import type { Requirements } from '../../../domain/workload/sizing/resources.ts';
 import { dataCopy, type GethPlan, genesisInit, gethContainer } from './geth-containers.ts';
 import type { PermissionPlan } from './permission-files.ts';
@@ -128,7 +129,9 @@ export function nodeStatefulSet(parent: NodeParent, plan: PodPlan): StatefulSet 
           metadata: { labels: nodeLabels(parent), annotations: annotations(plan) },
           spec: podSpec(parent, plan),
         },
-        volumeClaimTemplates: plan.adopt?.mode === 'InPlace' ? undefined : [dataClaim(parent, plan)],
+        // The claim template is immutable, so it uses only labels that never change.
+        volumeClaimTemplates:
+          plan.adopt?.mode === 'InPlace' ? undefined : [dataClaim(plan.storage, claimLabels(parent))],
       },
     },
   );
@@ -181,13 +184,7 @@ function gatewayContainer(parent: NodeParent, plan: PodPlan): Container {
     env: [issuersVariable],
     ports: [{ name: GATEWAY, containerPort: ports.gateway }, ...(plan.external ?? []).map(listenerPort)],
     mounts: [
-      { name: `${GATEWAY}-config`, mountPath: gatewayPaths.config, readOnly: true },
-      issuersMount,
-      { name: 'tls', mountPath: gatewayPaths.tls, readOnly: true },
-      { name: 'operator-ca', mountPath: gatewayPaths.operatorCa, readOnly: true },
-      { name: 'organization-ca', mountPath: gatewayPaths.organizationCa, readOnly: true },
-      { name: 'peers', mountPath: gatewayPaths.gateways, readOnly: true },
-      { name: 'door-tmp', mountPath: '/tmp' },
+      ...gatewayMounts('peers'),
       ...(plan.external ?? []).map(listenerMount),
       ...(plan.tesseraUrl
         ? [{ name: TESSERA_TLS_VOLUME, mountPath: gatewayPaths.transactionManagerTls, readOnly: true }]
@@ -223,18 +220,4 @@ function adoptedVolume({ claimName, mode }: NonNullable<PodPlan['adopt']>): Volu
   return mode === 'InPlace'
     ? { name: 'data', persistentVolumeClaim: { claimName } }
     : { name: 'adopt', persistentVolumeClaim: { claimName, readOnly: true } };
-}
-
-type ClaimTemplate = NonNullable<StatefulSet['spec']['volumeClaimTemplates']>[number];
-
-/** The claim template is immutable, so it uses only labels that never change. */
-function dataClaim(parent: NodeParent, plan: PodPlan): ClaimTemplate {
-  return {
-    metadata: { name: 'data', labels: claimLabels(parent) },
-    spec: {
-      accessModes: ['ReadWriteOnce'],
-      storageClassName: plan.storage.storageClassName || undefined,
-      resources: { requests: { storage: plan.storage.size } },
-    },
-  };
 }

@@ -1,17 +1,17 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
-import type { ContainerStatus, Pod } from '@quorum-operator/common/kube/manifests.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import { timestamp } from '../../../base/timestamp.ts';
 import type { ReadDeps } from '../../../domain/deps.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
-import { nodesOf } from '../../../domain/rollout/other-nodes.ts';
+import { geth, nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import { BlockNotFoundError, block } from '../../../domain/rollout/seals.ts';
 import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
-import { podIsReady, podName } from '../../../domain/workload/pod-status/pod.ts';
+import { podIsReady, podName, type Terminated } from '../../../domain/workload/pod-status/pod.ts';
 import type { EventNote } from '../../../runtime/events.ts';
 import type { LastStop, NodeObservation } from '../observation.ts';
 import { withoutLostBlocks } from '../sealing-hold.ts';
@@ -20,12 +20,6 @@ type Stop = Pick<LastStop, 'time' | 'exitCode' | 'graceful' | 'message'>;
 
 const TESSERA_LOST = 112;
 const KILLED = 137;
-
-type Terminated = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
-
-function geth({ status }: Pod): ContainerStatus | undefined {
-  return status?.containerStatuses?.find(({ name }) => name === 'geth');
-}
 
 export function startedAt(pod: Pod): string | undefined {
   return geth(pod)?.state?.running?.startedAt;

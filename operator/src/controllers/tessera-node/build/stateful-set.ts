@@ -5,6 +5,7 @@ import { type TesseraParent, tesseraLabels, tesseraSelector } from '../../../dom
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { podDefaults } from '../../../domain/workload/pod-template/security.ts';
+import { dataClaim } from '../../../domain/workload/sizing/data-claim.ts';
 import { payloadAnnotations } from '../payloads.ts';
 import { driverContainer, keysContainer, tesseraContainer, tesseraSidecarContainer } from './containers.ts';
 import type { TesseraPodPlan } from './pod-plan.ts';
@@ -60,7 +61,7 @@ export function tesseraStatefulSet(parent: TesseraParent, plan: TesseraPodPlan):
             volumes: volumes(parent, plan),
           },
         },
-        volumeClaimTemplates: plan.storage ? [dataClaim(parent, plan.storage)] : undefined,
+        volumeClaimTemplates: plan.storage ? [dataClaim(plan.storage, tesseraLabels(parent))] : undefined,
       },
     },
   );
@@ -77,18 +78,4 @@ export function withSurge(statefulSet: StatefulSet, since: Date | undefined): St
 export function surgeSince(statefulSet: StatefulSet | undefined): Date | undefined {
   const since = new Date(statefulSet?.metadata.annotations?.[SURGE_ANNOTATION] ?? '');
   return Number.isNaN(since.getTime()) ? undefined : since;
-}
-
-export function dataClaim(
-  parent: TesseraParent,
-  storage: NonNullable<TesseraPodPlan['storage']>,
-): NonNullable<StatefulSet['spec']['volumeClaimTemplates']>[number] {
-  return {
-    metadata: { name: 'data', labels: tesseraLabels(parent) },
-    spec: {
-      accessModes: ['ReadWriteOnce'],
-      storageClassName: storage.storageClassName || undefined,
-      resources: { requests: { storage: storage.size } },
-    },
-  };
 }

@@ -9,8 +9,6 @@ import { mayServeBeside } from '../payloads.ts';
 import { isStillDown } from './baseline.ts';
 import { suspectImage } from './failed-images.ts';
 
-export { failedImages } from './failed-images.ts';
-
 export type Rollout =
   | { readonly kind: 'none' }
   | { readonly kind: 'underway' }

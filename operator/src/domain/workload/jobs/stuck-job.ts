@@ -8,6 +8,12 @@ function podsOf(job: Job, pods: readonly Pod[]): Pod[] {
   return pods.filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === job.metadata.uid));
 }
 
+type JobCondition = NonNullable<NonNullable<Job['status']>['conditions']>[number];
+
+export function jobCondition(job: Job | undefined, type: string): JobCondition | undefined {
+  return job?.status?.conditions?.find((condition) => condition.type === type && condition.status === 'True');
+}
+
 export function jobProblem(job: Job, pods: readonly Pod[]): string | undefined {
   return podsOf(job, pods).flatMap((pod) => podProblem(pod)?.message ?? [])[0];
 }

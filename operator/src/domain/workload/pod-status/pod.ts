@@ -3,6 +3,8 @@ import type { ContainerStatus, Pod, StatefulSet } from '@quorum-operator/common/
 import { removalOfAdditions } from '../../../runtime/additions.ts';
 import { crashMessage } from './crash.ts';
 
+export type Terminated = NonNullable<NonNullable<ContainerStatus['state']>['terminated']>;
+
 export function podName(statefulSet: string): string {
   return `${statefulSet}-0`;
 }
