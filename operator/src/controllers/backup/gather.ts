@@ -27,6 +27,7 @@ import { stallOf } from '../../domain/workload/pod-template/stall-watchdog.ts';
 import { COPY_CONTAINER } from './build/job.ts';
 import { attemptOf } from './build/load-job.ts';
 import { RESTORE_TEST_COMPONENT } from './build/snapshot-restore-test.ts';
+import { wantsLoad } from './load-decide.ts';
 import type { BackupObservation, JobObservation, LoadAttempt, SourceObject } from './observation.ts';
 import { type BackupSource, backupSources, type GeneratedObjectNames, isTransitionGenesis } from './sources.ts';
 
@@ -65,6 +66,12 @@ export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: b
         backupSources({ ...members, consortium, invalid }, generatedObjectNames(deps, backup)),
       )
     : { sources: [], missing: [] };
+  const identities = new Map<HsmSigner | TesseraNode, Secret | undefined>();
+  for (const target of [...members.signers, ...members.tesseras]) {
+    if (!prepared || !wantsLoad(target, members)) continue;
+    const { name } = target.spec.database.restore!.identitySecretRef;
+    identities.set(target, await readObject(deps, SECRETS, { namespace, name }));
+  }
   const jobs = prepared ? await jobsOf(deps, backup) : [];
   return {
     ...members,
@@ -79,6 +86,7 @@ export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: b
     missing: [...read.missing, ...(prepared ? await missingReferences(deps, backup) : [])],
     jobs: jobs.filter(({ attempt }) => !attempt),
     loads: jobs.flatMap(({ attempt, ...job }) => (attempt ? [{ ...job, attempt }] : [])),
+    identities,
     restored: prepared ? restoredOwners(deps, backup) : [],
     destination: prepared ? lastDestinationObservation(deps.informers, backup) : undefined,
   };

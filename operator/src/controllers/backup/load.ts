@@ -1,10 +1,9 @@
 /** Runs the Jobs that load this QuorumBackup's backups into the databases of resources with `spec.database.restore`. */
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
-import { JOBS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
+import { JOBS } from '@quorum-operator/common/kube/resources.ts';
 import { destinationOf } from '../../domain/backup/destination.ts';
 import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { readObject } from '../../domain/read-object.ts';
 import { isBeingRestored } from '../../domain/tessera/restore.ts';
 import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import { rejectionOf } from '../../runtime/rejection.ts';
@@ -28,7 +27,7 @@ export async function reconcileLoads(
   observation: BackupObservation,
   now: Date,
 ): Promise<LoadReport[]> {
-  const { backup, loads = [], prepared } = observation;
+  const { backup, loads = [], identities } = observation;
   const { namespace } = backup.metadata;
   const existing = [...observation.signers, ...observation.tesseras];
   const waiting = existing.filter((target) => wantsLoad(target, observation));
@@ -38,11 +37,8 @@ export async function reconcileLoads(
     const target = waiting.find((each) => describeTarget(each) === name);
     const jobs = loads.filter(({ attempt }) => attempt.target === name);
     let step: LoadStep;
-    if (target) {
-      const key = { namespace, name: target.spec.database.restore!.identitySecretRef.name };
-      const identity = prepared ? await readObject(deps, SECRETS, key) : undefined;
-      step = decideLoad(observation, target, identity, jobs[0], now);
-    } else if (existing.some((each) => describeTarget(each) === name)) step = decideLeftover(jobs[0]!);
+    if (target) step = decideLoad(observation, target, identities?.get(target), jobs[0], now);
+    else if (existing.some((each) => describeTarget(each) === name)) step = decideLeftover(jobs[0]!);
     // Even a finished pod prevents the deletion of the claim that it mounted.
     else step = { remove: true };
     // Create before deleting, so that the cache never shows the target without a Job and its count of failures.

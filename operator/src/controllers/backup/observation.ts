@@ -29,6 +29,8 @@ export interface BackupObservation {
   readonly missing: readonly { readonly what: 'destination' | 'source' | 'terminating'; readonly message: string }[];
   /** Jobs of this resource, newest first. */
   readonly jobs: readonly JobObservation[];
+  /** The identity Secret of each resource that waits for a load. */
+  readonly identities?: ReadonlyMap<HsmSigner | TesseraNode, Secret | undefined>;
   /** Jobs that load a database, newest first. */
   readonly loads?: readonly LoadJobObservation[] | undefined;
   /** Resources whose Secrets were restored from a backup, as `<kind> <name>`. They may not exist yet. */
