@@ -34,12 +34,12 @@ import { causeEventsOf, eventsOf } from './events.ts';
 import { checklistMetrics } from './metrics.ts';
 import type { Observations, ReplicaObservation } from './observations.ts';
 import { observe } from './observe/gather.ts';
+import { ProbeResults } from './observe/probe-results.ts';
 import { Readings } from './observe/readings.ts';
 import { refreshPods } from './observe/refresh-pods.ts';
 import { probeBackups } from './probes/backups.ts';
 import { Enforcement } from './probes/enforcement.ts';
 import { IngressProbe } from './probes/ingress-probe.ts';
-import { ProbeResults } from './probes/probe-results.ts';
 import { ChecklistRejections } from './rejections.ts';
 import {
   expandMergedRows,

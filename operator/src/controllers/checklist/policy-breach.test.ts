@@ -11,8 +11,8 @@ import { Checklist } from './controller.ts';
 import { CONTROLS } from './controls/index.ts';
 import { evaluate } from './evaluate.ts';
 import type { Observations } from './observations.ts';
+import { withPods } from './observe/probe-results.ts';
 import { IngressProbe } from './probes/ingress-probe.ts';
-import { withPods } from './probes/probe-results.ts';
 import { reportOf, withPending } from './report.ts';
 
 /** A healthy consortium without probe results. Each name gets its own namespaces and UIDs. */

@@ -25,7 +25,7 @@ import type { OtherNode } from '../../domain/rollout/rules.ts';
 import type { TesseraRef } from '../../domain/tessera/node-link.ts';
 import { hasVoteOutFinalizer } from '../../domain/voting/voters.ts';
 import { mergePodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
-import type { Adoption } from './adoption/verdict.ts';
+import type { Adoption } from './adoption-verdict.ts';
 
 export interface NodeObservation {
   readonly node: QuorumNode;

@@ -11,8 +11,8 @@ import { NOW } from '../../../../test/checklist/testing.ts';
 import { demoConsortium, hsmSigner, quorumNode } from '../../../../test/quorum-node/testing.ts';
 import { tesseraNode } from '../../../../test/tessera-node/testing.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
-import { ProbeResults } from '../probes/probe-results.ts';
 import { observe } from './gather.ts';
+import { ProbeResults } from './probe-results.ts';
 import { Readings } from './readings.ts';
 
 const pod = (ordinal: number, phase = 'Running'): Pod => ({

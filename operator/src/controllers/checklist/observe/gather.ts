@@ -22,7 +22,6 @@ import type {
   TesseraObservation,
   TesseraPodObservation,
 } from '../observations.ts';
-import type { ProbeResults } from '../probes/probe-results.ts';
 import { observeCluster } from './cluster.ts';
 import { observeDatabase } from './database.ts';
 import { observeGateway } from './gateway-access.ts';
@@ -32,6 +31,7 @@ import { observeLeftoverKeys } from './leftover-keys.ts';
 import { withNetworkAccess } from './network-access.ts';
 import { observeCas } from './organization-cas.ts';
 import { hasEnded, podObservation } from './pods.ts';
+import type { ProbeResults } from './probe-results.ts';
 import type { Readings } from './readings.ts';
 import { observeTesseraKeys } from './tessera-keys.ts';
 import { observeCredentials } from './vault-credentials.ts';

@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { NOW, passingObservations } from '../../../../test/checklist/testing.ts';
 import { findingsByPod, targetsOf, vaultsOf } from '../probes/ingress-probe.ts';
 import { ingressProbeJob, PROBED_CONSORTIUM_LABEL } from '../probes/ingress-probe-job.ts';
-import { forbidden, permitted } from '../probes/probe-results.ts';
 import { parseMetrics } from './metrics-text.ts';
 import { podObservation } from './pods.ts';
+import { forbidden, permitted } from './probe-results.ts';
 import { volumeObservation } from './volumes.ts';
 
 const metadata = { name: 'x', namespace: 'ns' };

@@ -1,6 +1,6 @@
 import type { NodeObservation, Observations, PolicyBreach } from '../observations.ts';
+import { deployedSigners } from '../observe/probe-results.ts';
 import { isTransient, podsOf } from '../transient.ts';
-import { deployedSigners } from './probe-results.ts';
 
 /** A connection that opened this often within the window counts as open until it stops flapping. */
 const FLAPPING = { openings: 3, windowMs: 600_000 } as const;

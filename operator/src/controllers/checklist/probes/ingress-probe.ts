@@ -19,10 +19,10 @@ import type {
   IngressProbeObservation,
   Observations,
 } from '../observations.ts';
+import { addressedPods, deployedSigners, type Target, withPods } from '../observe/probe-results.ts';
 import type { WithPods } from '../transient.ts';
 import { INGRESS_PROBE_NAME, ingressProbeJob, ingressProbeName, PROBED_CONSORTIUM_LABEL } from './ingress-probe-job.ts';
 import { mayLeave } from './probe-egress.ts';
-import { addressedPods, deployedSigners, type Target, withPods } from './probe-results.ts';
 
 /** Connections per Job. */
 const MAX_TARGETS = 400;

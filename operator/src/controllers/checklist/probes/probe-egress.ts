@@ -5,7 +5,7 @@ import {
   type Peer,
   undeclaredConnections,
 } from '../../../domain/network/allowed-connections.ts';
-import type { Target } from './probe-results.ts';
+import type { Target } from '../observe/probe-results.ts';
 
 const LEDGER_PODS: Peer = { kind: 'pods', namespaces: [{ key: labels.organization, operator: 'Exists' }], pods: [] };
 

@@ -12,12 +12,12 @@ import {
   waitingSince,
 } from '../../../domain/workload/jobs/stuck-job.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
+import type { Adoption } from '../adoption-verdict.ts';
 import type { NodeObservation } from '../observation.ts';
 import { gethImage, podSettingsOf } from '../observation.ts';
 import { parentOf } from '../plan.ts';
 import { evaluateAdoption, lostPermissions, wasStarted } from './decide.ts';
 import { adoptionJob, adoptionJobName } from './job.ts';
-import type { Adoption } from './verdict.ts';
 
 /** Minutes without a running container after which the wait is reported, and the Job is created again from the spec. */
 const WAIT_MINUTES = { report: 2, replace: 10 } as const;

@@ -15,8 +15,8 @@ import { canonicalJson, type Json } from '@quorum-operator/common/ethereum/genes
 import { UNSUPPORTED } from '@quorum-operator/common/ethereum/import-verdicts.ts';
 import { isObject, type JsonObject, member } from '@quorum-operator/common/ethereum/json-members.ts';
 import type { DataReport } from '../../../domain/chain-data/report.ts';
+import type { AdoptionVerdict } from '../adoption-verdict.ts';
 import type { NodeObservation } from '../observation.ts';
-import type { AdoptionVerdict } from './verdict.ts';
 
 /** A leftover StatefulSet of a deleted node with the same name does not count. */
 export function wasStarted({ node, statefulSet }: Pick<NodeObservation, 'node' | 'statefulSet'>): boolean {

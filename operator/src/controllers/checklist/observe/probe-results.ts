@@ -11,9 +11,9 @@ import type {
   SignerObservation,
   TesseraObservation,
 } from '../observations.ts';
-import { mapConcurrently } from '../observe/gateways.ts';
-import type { Readings } from '../observe/readings.ts';
 import { isTransient, podsOf, type WithPods } from '../transient.ts';
+import { mapConcurrently } from './gateways.ts';
+import type { Readings } from './readings.ts';
 
 /** Forbidden connections that one pod probes per round. */
 const MAX_TARGETS = 6;
