@@ -1,3 +1,4 @@
+import { quorumBackupSpec } from '@quorum-operator/common/api/backup.ts';
 import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { CHECKLISTREPORTS, CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
@@ -42,6 +43,8 @@ function largeNetwork() {
     /** Runs in the middle of a round, after the pods were observed. */
     meanwhile: undefined as (() => void) | undefined,
     pods: cached.get(PODS)!,
+    cached,
+    created: [] as string[],
   };
   const client = (registry: Registry) => ({
     metrics: { registry },
@@ -54,6 +57,7 @@ function largeNetwork() {
       const sensors = nodes.map((_, index) => pod(`sensor-${index}`, index, index !== cluster.blind));
       return { items: namespace === 'sensors' ? sensors : [] };
     },
+    create: async (_: ResourceType, { metadata }: KubeObject) => cluster.created.push(metadata.name),
     send: () => Promise.reject(new Error('not here')),
   });
   const informers = {
@@ -134,6 +138,23 @@ it('keeps checking a suspended Consortium', async () => {
   consortium.spec.suspend = true;
   expect(await operator().reconcile()).toMatchObject({ kind: 'requeue' });
   expect(cluster.stored).toBeDefined();
+});
+
+it("starts the check of a backup's destination in the first round", async () => {
+  const { cluster, operator } = largeNetwork();
+  const spec = quorumBackupSpec.parse({
+    consortiumRef: { name: 'demo' },
+    organization: 'alpha',
+    environment: 'Development',
+    recipients: ['age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p'],
+    destination: { volume: { claimName: 'backups' } },
+  });
+  const metadata = { name: 'nightly', namespace: 'demo-alpha', uid: 'u' };
+  cluster.cached.set(QUORUMBACKUPS, [
+    { kind: 'QuorumBackup', metadata, spec, status: { lastBackup: { name: 'first' } } } as never,
+  ]);
+  await operator().reconcile();
+  expect(cluster.created).toEqual([expect.stringMatching(/^nightly-look-/)]);
 });
 
 it('reconciles a consortium when one of its QuorumBackups changes', async () => {
