@@ -10,6 +10,7 @@ const FEATURES = {
     action:
       'Finish the upgrade of the nodes, then freeze again. To stop signing now, disable the users (POST /v1/users/{id}/disable).',
   },
+  // An older gateway would free the reference if an earlier version of the transaction is mined.
   replace: {
     migration: 30,
     problem:
