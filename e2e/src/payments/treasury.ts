@@ -98,6 +98,8 @@ export class Treasury {
   store!: PostgresStore;
   chain!: JsonRpcProvider;
   hsm!: TestToken;
+  /** Set before `start` to run the observer, whose lease statements and outcome events need. */
+  follows = false;
   readonly #cleanUps: (() => unknown)[] = [];
   readonly #sessions = new Map<User, string>();
   readonly #timeZone = noonZone();
@@ -199,7 +201,7 @@ export class Treasury {
       limits: { requestsPerSecond: 1_000, burst: 1_000 },
       signer,
     });
-    this.gateways[index] = await startGateway(config, log, { ledger: false });
+    this.gateways[index] = await startGateway(config, log, this.follows ? {} : { ledger: false });
   }
 
   async restartGateways(): Promise<void> {

@@ -1,0 +1,52 @@
+/** The response of GET /v1/events. Amounts are decimal strings in base units, and addresses are in lower case. */
+import { z } from 'zod';
+import { statementEntry } from './statement.ts';
+
+export const EVENT_TYPES = [
+  ...['payment.signed', 'payment.sent', 'payment.mined', 'payment.failed', 'payment.replaced'],
+  ...['payment.repriced', 'payment.cancelling', 'payment.cancellation_refused', 'payment.reopened'],
+  ...['payment.paid', 'payment.not_paid', 'payment.unconfirmed'],
+  ...['approval.requested', 'approval.approved', 'approval.revoked', 'approval.changed', 'approval.signed'],
+  ...['approval.reopened', 'approval.rejected', 'approval.withdrawn', 'approval.expired'],
+  ...['funds.received', 'funds.debited', 'funds.unrecorded_debit', 'funds.moved', 'funds.unexplained'],
+  ...['funds.reversed', 'account.frozen', 'account.unfrozen'],
+] as const;
+export type EventType = (typeof EVENT_TYPES)[number];
+
+const user = z.strictObject({ issuer: z.string(), subject: z.string() });
+
+const eventData = statementEntry.partial().extend({
+  account: z.string().meta({ description: 'The name of the key `address` in spec.keys.' }),
+  address: z.string(),
+  token: z.string().optional().meta({ description: 'Absent for the native coin.' }),
+  amountText: z.string().optional().meta({ description: '`amount` for people.' }),
+  recipient: z.string().optional(),
+  operation: z.literal('mint').optional(),
+  approvalId: z.uuid().optional(),
+  expiresAt: z.iso.datetime().optional(),
+  user: user.optional().meta({ description: 'The user who requested the payment.' }),
+  by: user.optional().meta({ description: 'The user who approved, rejected, withdrew, settled or froze.' }),
+  reason: z.string().optional(),
+  outcome: z.enum(['moved', 'not_moved', 'reverted', 'replaced', 'unconfirmed']).optional(),
+  received: z.string().optional().meta({ description: 'Base units that the recipient received.' }),
+});
+
+export const signerEvent = z
+  .strictObject({
+    id: z.string().meta({ description: 'The same at every gateway and in every read.' }),
+    cursor: z.string().meta({ description: 'Pass this as `after` to continue after this event.' }),
+    type: z.string().meta({ description: `One of ${EVENT_TYPES.join(', ')}. Ignore a type that you do not know.` }),
+    timestamp: z.iso.datetime().meta({ description: 'When the signer recorded the event.' }),
+    data: eventData,
+  })
+  .meta({ id: 'Event' });
+export type SignerEvent = z.output<typeof signerEvent>;
+
+export const eventPage = z
+  .strictObject({
+    events: z.array(signerEvent),
+    next: z.string().meta({ description: 'Pass this as `after` in the next request.' }),
+    more: z.boolean().meta({ description: 'Whether later events may be ready now.' }),
+  })
+  .meta({ id: 'Events' });
+export type EventPage = z.output<typeof eventPage>;
