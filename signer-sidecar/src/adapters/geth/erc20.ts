@@ -1,4 +1,5 @@
 import { notAToken } from '../../base/errors.ts';
+import { MAX_REFERENCE_LENGTH, reference as referenceSchema } from '../../base/reference.ts';
 import { type ChainClient, callContract } from './chain.ts';
 import { isStatePruned, UpstreamRpcError } from './node-errors.ts';
 
@@ -29,18 +30,43 @@ export interface TokenCall {
   amount: bigint;
 }
 
-export function tokenCallData({ operation, recipient, amount }: TokenCall): string {
-  return operation === 'mint' ? mintData(recipient, amount) : transferData(recipient, amount);
+/** The length of a call without a reference, as hex with 0x. */
+const CALL_LENGTH = 2 + 2 * 68;
+
+/** Ends a reference. It fills the 20 bytes that an ERC-2771 contract may read as the sender, so no caller chooses them. */
+const REFERENCE_MARKER = Buffer.from('payment-reference-v1').toString('hex');
+
+/** @param reference is appended as UTF-8, then zeros, then the marker, in the fewest 32-byte words (docs/adr/0066) */
+export function tokenCallData({ operation, recipient, amount }: TokenCall, reference?: string): string {
+  const call = operation === 'mint' ? mintData(recipient, amount) : transferData(recipient, amount);
+  if (reference === undefined) return call;
+  const text = Buffer.from(reference).toString('hex');
+  const words = Math.ceil((text.length + REFERENCE_MARKER.length) / 64);
+  return call + text + REFERENCE_MARKER.padStart(64 * words - text.length, '0');
+}
+
+/**
+ * Returns the reference of a transfer or mint, if `tokenCallData` gives exactly this calldata for a valid reference.
+ * The payer chose the text.
+ * @param calldata lower-case hex with 0x
+ */
+export function referenceIn(calldata: string): string | undefined {
+  const call = calldata.endsWith(REFERENCE_MARKER) ? tokenCall(calldata) : undefined;
+  if (call === undefined) return undefined;
+  // A character has at most four bytes. Encoding the text again detects whatever this step cuts off or replaces.
+  const padded = calldata.slice(CALL_LENGTH, -REFERENCE_MARKER.length).slice(0, 2 * 4 * MAX_REFERENCE_LENGTH);
+  const { data: reference } = referenceSchema.safeParse(Buffer.from(padded, 'hex').toString().split('\0')[0]);
+  return tokenCallData(call, reference) === calldata ? reference : undefined;
 }
 
 /** Decodes calldata as leniently as a token contract may. */
 export function tokenCall(data: string): TokenCall | undefined {
   const isMint = data.startsWith(SELECTOR.mint);
-  if (!(isMint || data.startsWith(SELECTOR.transfer)) || data.length < 2 + 2 * 68) return undefined;
+  if (!(isMint || data.startsWith(SELECTOR.transfer)) || data.length < CALL_LENGTH) return undefined;
   return {
     operation: isMint ? 'mint' : undefined,
     recipient: `0x${data.slice(2 + 2 * 16, 2 + 2 * 36)}`,
-    amount: BigInt(`0x${data.slice(2 + 2 * 36, 2 + 2 * 68)}`),
+    amount: BigInt(`0x${data.slice(2 + 2 * 36, CALL_LENGTH)}`),
   };
 }
 

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { receiptOf } from '../../adapters/geth/receipts.ts';
 import { revertText, whyReverted } from '../../adapters/geth/revert.ts';
 import { noSuchTransaction, privateStateUnavailable, throwDatabaseError } from '../../base/errors.ts';
+import { reference } from '../../base/reference.ts';
 import { parseQuery, timeParameter as time } from '../../base/rest-input.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { address, isAdministrator, nextPage, pageQuery, unknownCursor, userSchema } from '../../base/rest-shared.ts';
@@ -21,7 +22,7 @@ import type { OutcomeContext, ViewContext } from './context.ts';
 import { feeFields, feesOf } from './fees.ts';
 import { listTransactions, type TransactionView, transactionById } from './history-rows.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from './outcomes.ts';
-import { paymentFields, reference } from './payment-fields.ts';
+import { paymentFields } from './payment-fields.ts';
 import { amountFields, movedFields, withAmountText } from './readable.ts';
 import { settlementSchema } from './settlement-routes.ts';
 

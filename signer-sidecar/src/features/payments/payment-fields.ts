@@ -31,12 +31,3 @@ const MAX_WAIT_SECONDS = 60;
 export const waitSeconds = z.int().min(0).max(MAX_WAIT_SECONDS).default(DEFAULT_WAIT_SECONDS).meta({
   description: 'Seconds to wait for the receipt. If none arrives in time, the response is 202 with an id to poll.',
 });
-
-/** Normalized, so that two copies of one invoice number are equal. */
-export const reference = z
-  .string()
-  .trim()
-  .normalize('NFC')
-  .min(1)
-  .max(140)
-  .refine((text) => !/[\p{C}\p{Zl}\p{Zp}]/u.test(text), 'must not contain control or invisible characters');

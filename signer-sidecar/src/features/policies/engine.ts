@@ -12,6 +12,8 @@ export type LoadedPolicies = PolicySnapshot & {
   readonly accounts?: DeclaredAccounts;
   /** `spec.geth.minGasPrice` of the Consortium, in wei. */
   readonly minGasPrice?: bigint;
+  /** `spec.statements.tokens` of the HsmSigner, in lower case. */
+  readonly statementTokens?: readonly string[];
 };
 
 export class PolicyEngine {

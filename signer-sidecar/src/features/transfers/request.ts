@@ -8,12 +8,13 @@ import { readUnit } from '../../adapters/geth/token-units.ts';
 import type { PayloadStore } from '../../adapters/tessera/client.ts';
 import { invalidParams, privateNotAvailable } from '../../base/errors.ts';
 import { type PrivateArgs, privateArgs, privateFields } from '../../base/private-args.ts';
+import { reference } from '../../base/reference.ts';
 import { address } from '../../base/rest-shared.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { isNamed, namedAccount } from '../accounts/accounts.ts';
 import type { ApprovalContext } from '../approvals/context.ts';
 import { noDecimals, parseAmount } from '../payments/amount.ts';
-import { reference, waitSeconds } from '../payments/payment-fields.ts';
+import { waitSeconds } from '../payments/payment-fields.ts';
 import { chainOf, type Transfer } from '../payments/transfer.ts';
 
 export interface TransferContext extends ApprovalContext {
