@@ -1,3 +1,4 @@
+import { csvCell } from '@quorum-operator/common/formats/csv.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
 
@@ -41,13 +42,4 @@ export function renderList<Item>(
   const shown = [...brief, ...occasional.filter((column) => items.some(readable[column]!))];
   const rows = items.map((item) => cellsOf(readable, item, shown).map((cell) => cell || '-'));
   return table([shown.map((column) => column.toUpperCase().replaceAll('_', ' ')), ...rows]);
-}
-
-/**
- * Quotes a printable cell (RFC 4180), and puts an apostrophe where a spreadsheet would begin a formula. That includes
- * the text after a semicolon, where Excel splits lines in locales with a decimal comma.
- */
-function csvCell(cell: string): string {
-  const text = cell.replace(/(^|;)(?=[\s"]*[-=+@－＝＋＠])/g, "$1'");
-  return /[",;]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }

@@ -1,4 +1,4 @@
-/** Writes amounts for people. Every result is exact, and POST /v1/transfers accepts it as an amount. */
+/** Writes amounts for people. Every result is exact, and POST /v1/transfers accepts it unless it is negative. */
 
 /** A token's `decimals()` and `symbol()`. ERC-20 makes both optional. */
 export interface Unit {
@@ -21,6 +21,7 @@ export function isPlainSymbol(text: string): boolean {
 
 /** Converts base units to token units without grouping, such as `1250000.50`. */
 export function decimalAmount(amount: bigint, decimals: number): string {
+  if (amount < 0n) return `-${decimalAmount(-amount, decimals)}`;
   if (decimals === 0) return String(amount);
   const digits = String(amount).padStart(decimals + 1, '0');
   const fraction = digits.slice(-decimals).replace(/0+$/, '').padEnd(Math.min(2, decimals), '0');
@@ -33,6 +34,7 @@ export function decimalAmount(amount: bigint, decimals: number): string {
  * @param amount in base units
  */
 export function formatAmount(amount: bigint, unit: Unit = {}): string {
+  if (amount < 0n) return `-${formatAmount(-amount, unit)}`;
   if (unit === COIN && amount < MICROCOIN) return `${grouped(String(amount))} wei`;
   if (unit.decimals === undefined) return `${grouped(String(amount))} base units`;
   return `${grouped(decimalAmount(amount, unit.decimals))} ${unit.symbol ?? 'tokens'}`;
