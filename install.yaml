@@ -3786,6 +3786,20 @@ spec:
                     recordPrivateTransfers:
                       description: Records the recipient and amount of every private token transfer in the audit log and the history. By default, they are recorded only where a token rule limits them.
                       type: boolean
+                statements:
+                  description: Account statements, and events about received funds.
+                  type: object
+                  properties:
+                    tokens:
+                      description: Addresses of ERC-20 tokens to follow, besides the native coin and the policies' tokens. A private token also needs audit.recordPrivateTransfers. Changes apply without a restart.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        minLength: 42
+                        maxLength: 42
+                        pattern: ^0x[0-9a-fA-F]{40}$
                 ledger:
                   description: The index of blocks and transactions in the signer's database, which `kubectl quorum query` reads.
                   type: object

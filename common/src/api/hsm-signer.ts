@@ -12,6 +12,7 @@ import {
   integer,
   listAtomic,
   listMap,
+  listSet,
   localRef,
   membership,
   NAME_LENGTH,
@@ -177,6 +178,16 @@ const specShape = z.strictObject({
     })
     .prefault({})
     .describe('Audit log settings.'),
+  statements: z
+    .strictObject({
+      tokens: listSet(z.array(address).max(64))
+        .optional()
+        .describe(
+          "Addresses of ERC-20 tokens to follow, besides the native coin and the policies' tokens. A private token also needs audit.recordPrivateTransfers. Changes apply without a restart.",
+        ),
+    })
+    .optional()
+    .describe('Account statements, and events about received funds.'),
   ledger,
   placement: z
     .enum(['Sidecar', 'Deployment'])

@@ -1,6 +1,7 @@
 /** policies.json, which the operator writes to ConfigMap `<signer>-policies` and signing gateways read. */
 import { hash } from 'node:crypto';
 import { z } from 'zod';
+import { address } from '../api/common.ts';
 import { type Policy, policies } from '../api/policies.ts';
 import { canonicalJson } from '../base/canonical-json.ts';
 import { parseJson } from '../base/json.ts';
@@ -12,6 +13,19 @@ export const ACCOUNTS_FILE = 'accounts.json';
 
 /** Holds `spec.geth.minGasPrice` of the Consortium, so that gateways follow a change before they restart. Absent where gas is free. */
 export const MIN_GAS_PRICE_FILE = 'min-gas-price';
+
+/** Holds `spec.statements.tokens`, which is not part of the policies' hash. Absent if the list is empty. */
+export const STATEMENT_TOKENS_FILE = 'statement-tokens.json';
+
+/**
+ * Returns each address once, in lower case.
+ * @throws PoliciesInvalidError
+ */
+export function parseStatementTokens(text: string): string[] {
+  const { data: tokens } = z.array(address).safeParse(parseJson(text));
+  if (tokens === undefined) throw new PoliciesInvalidError(`${STATEMENT_TOKENS_FILE} must be a JSON list of addresses`);
+  return [...new Set(tokens.map((token) => token.toLowerCase()))];
+}
 
 const accountsSchema = z.object({ active: z.array(z.string()), retired: z.array(z.string()) });
 

@@ -1,4 +1,9 @@
-import { parseAccounts, parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
+import {
+  parseAccounts,
+  parsePolicies,
+  parseStatementTokens,
+  policiesHash,
+} from '@quorum-operator/common/policies/document.ts';
 import { describe, expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
 import { policiesConfigMap, policyFiles } from './build/policies.ts';
@@ -26,6 +31,13 @@ test('the ConfigMap lists the active and the retired accounts beside the policie
     active: ['second'],
     retired: ['default'],
   });
+});
+
+test('statement tokens add a file to the ConfigMap, and change no other', () => {
+  const tokens = [`0x${'ab'.repeat(20)}`];
+  const { 'statement-tokens.json': added, ...others } = policyFiles(signer({ statements: { tokens } }).spec);
+  expect(parseStatementTokens(added!)).toEqual(tokens);
+  expect(others).toEqual(policyFiles(signer({}).spec));
 });
 
 test('status lists a successor only for the gateways that know its predecessor', () => {

@@ -2,7 +2,12 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, unlinkSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { policy } from '@quorum-operator/common/api/policies.ts';
-import { POLICIES_FILE, policiesDocument, policiesHash } from '@quorum-operator/common/policies/document.ts';
+import {
+  POLICIES_FILE,
+  policiesDocument,
+  policiesHash,
+  STATEMENT_TOKENS_FILE,
+} from '@quorum-operator/common/policies/document.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import pino from 'pino';
 import { afterEach, expect, test } from 'vitest';
@@ -13,11 +18,12 @@ class Mount {
   readonly folder = mkdtempSync(join(tmpdir(), 'quorum-policies-'));
   #version = 0;
 
-  put(text: string): void {
+  put(text: string, tokens?: string[]): void {
     this.#version += 1;
     const version = `..version-${this.#version}`;
     mkdirSync(join(this.folder, version));
     writeFileSync(join(this.folder, version, POLICIES_FILE), text);
+    if (tokens) writeFileSync(join(this.folder, version, STATEMENT_TOKENS_FILE), JSON.stringify(tokens));
     symlinkSync(version, join(this.folder, '..data_tmp'));
     renameSync(join(this.folder, '..data_tmp'), join(this.folder, '..data'));
     if (this.#version === 1) symlinkSync(join('..data', POLICIES_FILE), this.file);
@@ -52,6 +58,20 @@ test('loads a changed mount without a restart', async () => {
   mount.put(policiesDocument(named('one', 'two')));
   await until(() => file.snapshot()?.policies.length === 2);
   expect(file.status().hash).toBe(policiesHash(named('one', 'two')));
+});
+
+test('reloads the statement tokens of a signer without policies, and keeps its hash', async () => {
+  const token = `0x${'ab'.repeat(20)}`;
+  mount = new Mount();
+  mount.put(policiesDocument([]));
+  const file = follow();
+  mount.put(policiesDocument([]), [`0x${'AB'.repeat(20)}`, token]);
+  await expect.poll(() => file.snapshot()).toMatchObject({ statementTokens: [token], hash: policiesHash([]) });
+  mount.put(policiesDocument([]), ['EURT']);
+  await expect.poll(() => file.status().error).toContain(STATEMENT_TOKENS_FILE);
+  expect(file.snapshot()?.statementTokens).toEqual([token]);
+  mount.put(policiesDocument([]));
+  await until(() => file.snapshot()?.statementTokens === undefined);
 });
 
 test.each([

@@ -11,6 +11,8 @@ import {
   MIN_GAS_PRICE_FILE,
   parseAccounts,
   parsePolicies,
+  parseStatementTokens,
+  STATEMENT_TOKENS_FILE,
 } from '@quorum-operator/common/policies/document.ts';
 import type { Logger } from 'pino';
 import type { LoadedPolicies } from './engine.ts';
@@ -74,8 +76,8 @@ export class PolicyFile {
 
   check(): void {
     try {
-      const { policies, accounts, price } = read(this.#file);
-      const text = JSON.stringify([policies, accounts, price]);
+      const { policies, accounts, price, tokens } = read(this.#file);
+      const text = JSON.stringify([policies, accounts, price, tokens]);
       if (text === this.#text) {
         this.#error = undefined;
         return;
@@ -86,6 +88,7 @@ export class PolicyFile {
         ...next,
         ...(accounts !== undefined && { accounts: parseAccounts(accounts) }),
         ...(price !== undefined && { minGasPrice: BigInt(price) }),
+        ...(tokens !== undefined && { statementTokens: parseStatementTokens(tokens) }),
       };
       this.#text = text;
       this.#loadedAt = new Date().toISOString();
@@ -110,14 +113,14 @@ export class PolicyFile {
 }
 
 /** Reads all files from the same version of the mount. */
-function read(file: string): { policies: string; accounts: string | undefined; price: string | undefined } {
+function read(file: string): { policies: string } & Record<'accounts' | 'price' | 'tokens', string | undefined> {
   try {
     const resolved = realpathSync(file);
     // Policies last: if the kubelet deletes this version meanwhile, the accounts must not seem absent.
-    const [accounts, price] = [ACCOUNTS_FILE, MIN_GAS_PRICE_FILE]
+    const [accounts, price, tokens] = [ACCOUNTS_FILE, MIN_GAS_PRICE_FILE, STATEMENT_TOKENS_FILE]
       .map((name) => join(dirname(resolved), name))
       .map((path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
-    return { policies: readFileSync(resolved, 'utf8'), accounts, price };
+    return { policies: readFileSync(resolved, 'utf8'), accounts, price, tokens };
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? 'unreadable';
     throw new Error(

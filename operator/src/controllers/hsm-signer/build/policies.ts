@@ -9,13 +9,19 @@ import {
   POLICIES_FILE,
   policiesDocument,
   policySettings,
+  STATEMENT_TOKENS_FILE,
 } from '@quorum-operator/common/policies/document.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { type SignerParent, signerChild } from '../parent.ts';
 
 export function policyFiles(spec: HsmSigner['spec']): Record<string, string> {
   const policies = policiesDocument(spec.policies, policySettings(spec));
-  return { [POLICIES_FILE]: policies, [ACCOUNTS_FILE]: accountsDocument(spec.keys) };
+  const tokens = spec.statements?.tokens ?? [];
+  return {
+    [POLICIES_FILE]: policies,
+    [ACCOUNTS_FILE]: accountsDocument(spec.keys),
+    ...(tokens.length > 0 && { [STATEMENT_TOKENS_FILE]: JSON.stringify(tokens) }),
+  };
 }
 
 /** Mounted as a directory, so that gateways see changes without a restart. */
