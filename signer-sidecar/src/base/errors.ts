@@ -9,5 +9,6 @@ export * from './errors/payloads.ts';
 export * from './errors/payments.ts';
 export * from './errors/requests.ts';
 export * from './errors/rpc-error.ts';
+export * from './errors/statements.ts';
 export * from './errors/tessera-keys.ts';
 export * from './errors/transactions.ts';

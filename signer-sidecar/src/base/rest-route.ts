@@ -14,6 +14,8 @@ export interface RestRequest<Body = unknown> {
   remoteAddress: string;
   /** The gateway's address as the client sees it. */
   host: string;
+  /** Whether the gateway is moving its clients to others. A long poll then responds, so that it delays no restart. */
+  isDraining?: () => boolean;
 }
 
 export interface RestResponse {

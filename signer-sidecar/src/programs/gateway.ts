@@ -16,6 +16,8 @@ import { createLogger } from '../base/log.ts';
 import { Metrics } from '../base/metrics.ts';
 import { readTlsFiles, TlsWatcher } from '../base/tls-files.ts';
 import { startLedger } from '../features/ledger/run.ts';
+import { sizeLimit } from '../features/ledger/size-limit.ts';
+import { startStatements } from '../features/statements/run.ts';
 import { CANARY } from '../server/evidence/canary.ts';
 import { type DrainTimes, defaultDrainTimes } from '../server/gateway/drain.ts';
 import { FollowedIssuers } from '../server/gateway/followed-issuers.ts';
@@ -40,7 +42,7 @@ const WARM_UP_MS = 15_000;
 export interface GatewayOverrides extends SignerOverrides {
   /** Output for ledger event lines. They are discarded by default. */
   ledgerOutput?: LineOutput;
-  /** Disables the ledger observer, which sends its own requests to the node. */
+  /** Disables the ledger observer and the statements, which send their own requests to the node. */
   ledger?: false;
   tlsPollMs?: number;
   /** Polling interval for the nodes. */
@@ -133,6 +135,15 @@ export async function startGateway(
     overrides.ledger === false
       ? undefined
       : startLedger({ config, chain: own, state, store: signing?.store, status, metrics, output: ledgerOutput, log });
+  const statements =
+    signing &&
+    ledger &&
+    startStatements({
+      context: signing.signer.context,
+      isLeader: ledger.isLeader,
+      ledgerBytes: sizeLimit(config),
+      registry: metrics.registry,
+    });
   const moduleLogs = limitModuleLogs(config.signer?.writablePaths ?? [], log);
   const { externalPorts } = gateway;
   log.info({ ports, externalPorts, node: config.node, signer: config.signer?.name }, 'gateway listening');
@@ -143,6 +154,7 @@ export async function startGateway(
     clearInterval(watchNode);
     dns.stop();
     await gateway.drain();
+    await statements?.stop();
     await ledger?.stop();
     await signing?.stop();
     await moduleLogs.stop();

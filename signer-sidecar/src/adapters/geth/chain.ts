@@ -4,7 +4,7 @@
  */
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { ErrorObject, RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
-import { isBatchTooLarge } from './node-errors.ts';
+import { isBatchTooLarge, isPayloadUnreadable } from './node-errors.ts';
 import type { RpcBlock, RpcHeader, RpcPeer, RpcReceipt, RpcTransaction } from './rpc-types.ts';
 
 /**
@@ -14,8 +14,11 @@ import type { RpcBlock, RpcHeader, RpcPeer, RpcReceipt, RpcTransaction } from '.
 export type UpstreamResponse = { result: unknown } | { error: ErrorObject; unsure?: true };
 
 export interface ChainClient {
-  /** @throws UpstreamRpcError if geth returns an error, RpcError if it does not respond */
-  call(method: string, params: unknown[]): Promise<unknown>;
+  /**
+   * @param maxBytes lowers the size limit of the response, for a caller that can ask for less
+   * @throws UpstreamRpcError if geth returns an error, RpcError if it does not respond
+   */
+  call(method: string, params: unknown[], maxBytes?: number): Promise<unknown>;
   /** Returns a result or error per call, in order. Throws RpcError (see `isBatchTooLarge`). */
   batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]>;
   /** See `oneNode`. Absent if there is only one node. */
@@ -80,6 +83,11 @@ export function getHead(chain: ChainClient): Promise<RpcHeader> {
 }
 
 /** The node must have the block. */
+export function getHeader(chain: ChainClient, number: number): Promise<RpcHeader> {
+  return chain.call('eth_getBlockByNumber', [hex(number), false]) as Promise<RpcHeader>;
+}
+
+/** The node must have the block. */
 export function getBlock(chain: ChainClient, number: number): Promise<RpcBlock> {
   return chain.call('eth_getBlockByNumber', [hex(number), true]) as Promise<RpcBlock>;
 }
@@ -115,6 +123,18 @@ export async function chainNonce(chain: ChainClient, address: string): Promise<n
 /** Returns wei. */
 export async function getBalance(chain: ChainClient, address: string, block: BlockTag = 'latest'): Promise<bigint> {
   return BigInt((await chain.call('eth_getBalance', [address, tagOf(block)])) as string);
+}
+
+export async function hasCode(chain: ChainClient, address: string, block: number): Promise<boolean> {
+  return (await chain.call('eth_getCode', [address, hex(block)])) !== '0x';
+}
+
+/** Returns a private transaction's calldata, or 0x if the node is no party or no longer has the key. */
+export function getPrivatePayload(chain: ChainClient, digest: string): Promise<string> {
+  return chain.call('eth_getQuorumPayload', [digest]).then(String, (error: unknown) => {
+    if (isPayloadUnreadable(error)) return '0x';
+    throw error;
+  });
 }
 
 /** Returns the node's suggestion in wei. */

@@ -30,3 +30,9 @@ export function isStatePruned(error: unknown): boolean {
 export function isFailedEstimate(error: unknown): boolean {
   return error instanceof UpstreamRpcError && error.data.method === 'eth_estimateGas';
 }
+
+/** The error comes from this gateway's Tessera, or from another gateway. */
+export function isPayloadUnreadable(error: unknown): boolean {
+  const details = error instanceof UpstreamRpcError ? error.upstream.data : (error as RpcError).data;
+  return (details as { reason?: unknown } | undefined)?.reason === 'payload_unreadable';
+}

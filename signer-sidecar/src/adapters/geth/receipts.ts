@@ -47,15 +47,17 @@ export async function receiptsOf(
   }
   return transactions.map(({ id, hash }) => {
     const receipt = receipts.get(hash);
-    if (receipt === undefined) return undefined;
-    return {
-      id,
-      hash,
-      blockNumber: Number(BigInt(receipt.blockNumber)),
-      receiptStatus: receipt.status === '0x0' ? 0 : 1,
-      gasUsed: Number(BigInt(receipt.gasUsed ?? '0x0')),
-    };
+    return receipt && { ...minedOf(hash, receipt), id };
   });
+}
+
+export function minedOf(hash: string, { blockNumber, status, gasUsed }: RpcReceipt): Omit<MinedTransaction, 'id'> {
+  return {
+    hash,
+    blockNumber: Number(BigInt(blockNumber)),
+    receiptStatus: status === '0x0' ? 0 : 1,
+    gasUsed: Number(BigInt(gasUsed ?? '0x0')),
+  };
 }
 
 /**

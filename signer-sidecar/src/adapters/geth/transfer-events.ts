@@ -41,6 +41,38 @@ export async function getTransferEvents(
   first: number,
   last: number,
 ): Promise<TransferEvent[]> {
-  const filter = { address: token, topics: [TRANSFER_TOPIC], fromBlock: hex(first), toBlock: hex(last) };
-  return transferEvents((await chain.call('eth_getLogs', [filter])) as Log[]);
+  return transferEvents((await chain.call('eth_getLogs', [filterOf(token, first, last)])) as Log[]);
 }
+
+export interface MinedLog extends Log {
+  blockNumber: string;
+  transactionHash: string;
+  logIndex: string;
+}
+
+/** Up to this many blocks are read one by one, which saves the dry runs of log-scan.ts. */
+const FEW_BLOCKS = 4;
+const MAX_RANGE_BYTES = 8 * 2 ** 20;
+
+/** Reads the tokens' events in the blocks `first` to `last`. Throws RpcError if a longer range has too many. */
+export async function getTransferLogs(
+  chain: ChainClient,
+  tokens: readonly string[],
+  first: number,
+  last: number,
+): Promise<MinedLog[]> {
+  if (tokens.length === 0) return [];
+  const read = (from: number, to: number, maxBytes?: number): Promise<MinedLog[]> =>
+    chain.call('eth_getLogs', [filterOf(tokens, from, to)], maxBytes) as Promise<MinedLog[]>;
+  if (last - first >= FEW_BLOCKS) return read(first, last, MAX_RANGE_BYTES);
+  const blocks: MinedLog[][] = [];
+  for (let block = first; block <= last; block += 1) blocks.push(await read(block, block));
+  return blocks.flat();
+}
+
+const filterOf = (address: string | readonly string[], first: number, last: number): object => ({
+  address,
+  topics: [TRANSFER_TOPIC],
+  fromBlock: hex(first),
+  toBlock: hex(last),
+});

@@ -89,9 +89,9 @@ export class Upstream implements ChainClient, CallForwarder {
   }
 
   /** A batch has a lower size limit, because the caller can split it. */
-  #ownLane(calls: { method: string }[]): Lane {
+  #ownLane(calls: { method: string }[], maxBytes?: number): Lane {
     const request = calls.every(({ method }) => SIMULATIONS.has(method)) ? ResponseBudget.current() : undefined;
-    return { pool: this.#pool, meter: request ?? ownMeter(calls.length > 1 ? MAX_RESPONSE_BYTES : undefined) };
+    return { pool: this.#pool, meter: request ?? ownMeter(calls.length > 1 ? MAX_RESPONSE_BYTES : maxBytes) };
   }
 
   /** Responses to sends are small. They are not charged to the request, whose budget may be spent. */
@@ -100,16 +100,17 @@ export class Upstream implements ChainClient, CallForwarder {
     return { pool: this.#readPool, meter: ResponseBudget.current() ?? ownMeter(MAX_RESPONSE_BYTES) };
   }
 
-  async call(method: string, params: unknown[]): Promise<unknown> {
-    const response = await this.#ownCall({ id: 1, method, params });
+  async call(method: string, params: unknown[], maxBytes?: number): Promise<unknown> {
+    const response = await this.#ownCall({ id: 1, method, params }, maxBytes);
     if ('error' in response) throw new UpstreamRpcError(method, response.error);
     return response.result;
   }
 
-  async #ownCall(call: RpcCall): Promise<UpstreamResponse> {
+  async #ownCall(call: RpcCall, maxBytes?: number): Promise<UpstreamResponse> {
     const criteria = this.#isGateway ? undefined : rangeCriteria(call);
-    if (criteria !== undefined) return parse(await this.#logs.scan(call, criteria, ownMeter())) as UpstreamResponse;
-    return (await this.#post({ jsonrpc: '2.0', ...call }, this.#ownLane([call]))) as UpstreamResponse;
+    if (criteria !== undefined)
+      return parse(await this.#logs.scan(call, criteria, ownMeter(maxBytes))) as UpstreamResponse;
+    return (await this.#post({ jsonrpc: '2.0', ...call }, this.#ownLane([call], maxBytes))) as UpstreamResponse;
   }
 
   async batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {

@@ -27,6 +27,7 @@ import { sql as sentInPlace } from './migrations/0028-sent-in-place.ts';
 import { sql as identity } from './migrations/0029-identity.ts';
 import { sql as replacements } from './migrations/0030-replacements.ts';
 import { sql as sentReferences } from './migrations/0031-sent-references.ts';
+import { sql as events } from './migrations/0032-events.ts';
 import type { Exec, Queries } from './store.ts';
 
 /** In order. Never change a released migration: add a new one instead. */
@@ -59,6 +60,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 29, name: 'identity', sql: identity },
   { version: 30, name: 'replacements', sql: replacements },
   { version: 31, name: 'sent-references', sql: sentReferences },
+  { version: 32, name: 'events', sql: events },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

@@ -15,6 +15,7 @@ export const invalid: Kind = kind(codes.invalidParams, 200);
 export const notFound: Kind = kind(codes.invalidParams, 404);
 export const failed: Kind = kind(codes.server, 200);
 export const conflict: Kind = kind(codes.server, 409);
+export const gone: Kind = kind(codes.invalidParams, 410);
 export const oversized: Kind = kind(codes.invalidRequest, 413);
 export const throttled: Kind = kind(codes.limit, 429, { retryable: true });
 export const busy: Kind = kind(codes.limit, 503, { retryable: true });

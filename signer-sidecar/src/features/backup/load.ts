@@ -1,6 +1,7 @@
 import type { Exec, Queries } from '../../adapters/store/store.ts';
 import { expireApprovals } from '../approvals/rows.ts';
 import { IDENTITY_TABLE, markLoaded, recordTables } from '../database/rows.ts';
+import { resumeEvents, suspendEvents } from '../events/rows.ts';
 import { type DumpHeader, quoted } from './dump.ts';
 
 const ROWS_AT_ONCE = 100;
@@ -18,7 +19,7 @@ interface Loaded {
   /** The row count per table after loading. */
   readonly rows: Record<string, number>;
   /** The database that a signer's dump was taken from. Absent if it had no identity. */
-  readonly source?: { readonly id: string; readonly closed: boolean } | undefined;
+  readonly source?: { readonly id: string; readonly closed: boolean; readonly feed?: string | null } | undefined;
 }
 
 export class NotEmptyError extends Error {
@@ -66,12 +67,14 @@ export async function loadDatabase(
   await flush();
   if (header === undefined || expected === undefined)
     throw new Error('the dump is truncated: its last line is missing');
+  const rows = await countRows(queries, header, expected);
   if (header.kind === 'signer') {
     await markLoaded(queries, source?.id);
+    await resumeEvents(queries, source?.closed ? (source.feed ?? source.id) : undefined);
     // After the dump of an open database, a pending request may have been paid, rejected or withdrawn.
     if (source?.closed !== true) await expireApprovals(queries);
   } else for (const sql of header.after ?? []) await options.exec(sql);
-  return { header, rows: await countRows(queries, header, expected), source };
+  return { header, rows, source };
 }
 
 async function countRows(queries: Queries, header: DumpHeader, expected: Loaded['rows']): Promise<Loaded['rows']> {
@@ -117,6 +120,7 @@ async function prepare(
           `the database is not empty: table ${table} has rows. Load the dump into an empty database`,
         );
     }
+    await suspendEvents(queries);
     return header;
   }
   if (signerOnly) throw new Error("the input is not the dump of a signer's database");

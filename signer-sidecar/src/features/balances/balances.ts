@@ -55,7 +55,7 @@ export interface BalanceContext {
 }
 
 /** Returns the tokens of all policies, because a retired account can hold tokens although no policy names it. */
-export function policyTokens({ policies }: BalanceContext): string[] {
+export function policyTokens({ policies }: Pick<BalanceContext, 'policies'>): string[] {
   if (policies === undefined) return [];
   const snapshot = policies.engine.snapshot();
   if (snapshot === undefined) throw policiesNotLoaded();

@@ -37,6 +37,8 @@ export interface LedgerParts {
 }
 
 export interface Ledger {
+  /** Whether this gateway holds the observer's lease. */
+  isLeader(): boolean;
   stop(): Promise<void>;
 }
 
@@ -93,6 +95,7 @@ export function startLedger({ config, chain, state, store, status, metrics, outp
         });
   observer?.start();
   return {
+    isLeader: () => observer?.isLeader === true,
     stop: async () => {
       heads.close();
       stopRepair?.();

@@ -129,6 +129,11 @@ export async function transactionById(queries: Queries, id: string): Promise<Tra
   return row && viewOf(row);
 }
 
+export async function transactionsByIds(queries: Queries, ids: readonly string[]): Promise<TransactionView[]> {
+  const sql = selectViews('id = ANY ($1::uuid[])', 'block_number, nonce');
+  return (await queries.query<Record<string, unknown>>(sql, [ids])).map(viewOf);
+}
+
 /** Newest first. Transactions of one commit share a timestamp and are ordered by nonce. */
 export async function listTransactions(
   queries: Queries,

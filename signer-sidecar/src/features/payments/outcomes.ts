@@ -2,6 +2,7 @@
 import { ZeroAddress } from 'ethers';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { fullReceipts, type Receipt } from '../../adapters/geth/receipts.ts';
+import { getTransferLogs } from '../../adapters/geth/transfer-events.ts';
 import { decodePayment } from '../upgrades/older-rows.ts';
 import { readBlockEvidence } from './block-evidence.ts';
 import type { OutcomeContext } from './context.ts';
@@ -27,6 +28,7 @@ export interface SentPayment extends Claim {
 
 /** Time limit for reading balances in one request. */
 const EVIDENCE_MS = 10_000;
+const MIN_PAYMENTS_PER_BLOCK = 4;
 const UNKNOWN: TransferOutcome = { outcome: 'unknown' };
 const UNCONFIRMED: TransferOutcome = { outcome: 'unconfirmed' };
 
@@ -56,13 +58,19 @@ export async function currentOutcome(
   return (await outcomesOf(context, [view])).get(view.id);
 }
 
-async function outcomesOf(
+/** Like `currentOutcome`, by transaction id. */
+export async function outcomesOf(
   context: OutcomeContext,
   views: readonly TransactionView[],
 ): Promise<Map<string, TransferOutcome>> {
   const ids = views.map(({ id }) => id);
   const outcomes = new Map<string, TransferOutcome>(await storedOutcomes(context.store, ids));
-  const bytes = await signedBytes(context.store, ids);
+  for (const [id, outcome] of await provenByBlocks(context.chain, views))
+    if (!outcomes.has(id)) outcomes.set(id, outcome);
+  const bytes = await signedBytes(
+    context.store,
+    ids.filter((id) => !outcomes.has(id)),
+  );
   const open: SentPayment[] = [];
   for (const view of views) {
     const payment = outcomes.has(view.id) ? undefined : paymentOf(view, bytes.get(view.id));
@@ -80,6 +88,30 @@ async function outcomesOf(
     for (const [at, payment] of payments.entries()) {
       const found = receipts[at] ? await outcomeOfReceipt(context, payment, receipts[at], deadline) : UNKNOWN;
       outcomes.set(payment.id, recordable(payment, found));
+    }
+  }
+  return outcomes;
+}
+
+/** Reads the events of blocks with many of the payments, because geth decodes a whole block for each receipt. Never rejects. */
+async function provenByBlocks(
+  chain: ChainClient,
+  views: readonly TransactionView[],
+): Promise<Map<string, TransferOutcome>> {
+  const outcomes = new Map<string, TransferOutcome>();
+  const mined = views.filter((view) => !view.private && view.token !== undefined && view.receipt?.status === 'success');
+  for (const [block, own] of Map.groupBy(mined, ({ receipt }) => receipt!.blockNumber)) {
+    if (own.length < MIN_PAYMENTS_PER_BLOCK) continue;
+    const all = await getTransferLogs(chain, [...new Set(own.map(({ token }) => token!))], block, block).catch(
+      () => undefined,
+    );
+    if (all === undefined) break;
+    const logs = Map.groupBy(all, ({ transactionHash, address }) => transactionHash + address);
+    for (const view of own) {
+      const payment = paymentOf(view, { raw: undefined, privateSend: undefined })!;
+      const result = { ok: true, logs: logs.get(view.hash + view.token) ?? [] };
+      const proven = provenByReceipt(payment, result);
+      if (proven !== undefined) outcomes.set(view.id, { ...proven, debited: debitedBy(payment, result) });
     }
   }
   return outcomes;

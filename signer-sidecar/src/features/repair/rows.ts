@@ -52,7 +52,7 @@ export async function reopen(queries: Queries, ids: string[]): Promise<void> {
   await queries.query(
     `WITH forgotten AS (DELETE FROM payment_outcomes WHERE transaction_id = ANY($1::uuid[]))
      UPDATE transactions SET status = 'sent', block_number = NULL, receipt_status = NULL, private_status = NULL,
-       gas_used = NULL, ended_at = NULL, replaced_by = NULL
+       gas_used = NULL, ended_at = NULL, replaced_by = NULL, reopenings = reopenings + 1
      WHERE id = ANY($1::uuid[]) AND status = 'mined'`,
     [ids],
   );

@@ -18,7 +18,7 @@ import { lockedChange } from '../nonces/locked.ts';
 import { approved, type PolicyAuthorizer } from '../policies/authorizer.ts';
 import type { Authorization } from '../signing/authorization.ts';
 import type { Signatures } from '../signing/signatures.ts';
-import { openTransactions } from '../transactions/rows.ts';
+import { insertSignedHashes, openTransactions } from '../transactions/rows.ts';
 import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { type ReplaceableRow, reserveAtLeast, storeCancellation, storeRepriced } from './rows.ts';
 
@@ -107,6 +107,7 @@ export async function replaceTransaction(
   });
 
   // 4. Send and store.
+  await insertSignedHashes(store, [row.hash, signed.hash], row.purpose === 'request' ? id : undefined);
   await (cancel ? sendCancellation(context, row, signed, caller) : sendRepriced(context, row, signed));
   const { open } = await openTransactions(store, address, SEARCHED);
   const asked = request.gasPrice ?? facts.gasPrice;

@@ -86,7 +86,8 @@ export async function markReplaced(queries: Queries, id: string, by: string, rea
 export async function markInDoubt(queries: Queries, id: string, by: string): Promise<void> {
   const open = await queries.query("SELECT 1 FROM transactions WHERE id = $1 AND status <> 'mined' FOR UPDATE", [id]);
   if (open.length === 0) return;
-  await markMined(queries, [{ id }]);
+  await markMined(queries, [{ id }], { by, reason: REPLACED });
+  // `markMined` skips an abandoned transaction whose nonce another stored one has.
   await queries.query('UPDATE transactions SET replaced_by = $2, error = $3 WHERE id = $1', [id, by, REPLACED]);
 }
 

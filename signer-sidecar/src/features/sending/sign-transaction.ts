@@ -11,6 +11,7 @@ import { lockedChange } from '../nonces/locked.ts';
 import { insertSignedTransfer } from '../payments/signed-transfer-rows.ts';
 import { approved, type Granted, unlessUnapproved } from '../policies/authorizer.ts';
 import { intentOf } from '../transactions/request.ts';
+import { insertSignedHashes } from '../transactions/rows.ts';
 import { chargeFirst } from './admission.ts';
 import type { SendContext } from './context.ts';
 import { prepareInTurn, requested } from './preparation.ts';
@@ -47,7 +48,7 @@ export async function signTransactionOnly(context: SendContext, params: unknown,
     const entry = auditEntry(allowed, account, unsigned.digest, purpose);
     const sign = (hsm: HsmClient) => signUnsigned(hsm, account, unsigned);
     const { raw, hash } = await context.signatures.standalone(account, entry, 'sign-transaction', sign);
-    if (payment === undefined) return raw;
+    if (payment === undefined) return insertSignedHashes(context.store, [hash]).then(() => raw, throwDatabaseError);
     const { issuer, subject } = caller.identity;
     const signer = { address: account.address, node: context.audit.node, issuer, subject };
     const transfer = { id: randomUUID(), nonce, hash, privateSend, payment, policyVersion: granted?.policyVersion };

@@ -156,19 +156,21 @@ export async function confirmStored(queries: Queries, id: string): Promise<boole
  * Marks transactions as mined, and as sent if that was not yet recorded. Of two abandoned transactions with identical
  * bytes, only one is marked. An abandoned transaction gets its idempotency key back unless the key was reused.
  * private-outcomes.ts sets the status of a private transaction, because the queried node may not be a party.
+ * @param doubt see `markInDoubt`
  */
 export async function markMined(
   queries: Queries,
   mined: (Pick<MinedTransaction, 'id'> & Partial<MinedTransaction>)[],
+  doubt?: { by: string; reason: string },
 ): Promise<void> {
   if (mined.length === 0) return;
   await queries.query(
     `WITH mined AS (
-     UPDATE transactions SET status = 'mined', block_number = found.block_number, replaced_by = NULL,
+     UPDATE transactions SET status = 'mined', block_number = found.block_number, replaced_by = $6,
        hash = coalesce(found.hash, transactions.hash), earlier_hashes = CASE WHEN transactions.hash <> found.hash
          THEN array_append(array_remove(earlier_hashes, found.hash), transactions.hash) ELSE earlier_hashes END,
        receipt_status = CASE WHEN private_args IS NULL THEN found.receipt_status ELSE private_status END,
-       gas_used = found.gas_used, error = NULL, sent_at = coalesce(transactions.sent_at, now()),
+       gas_used = found.gas_used, error = $7, sent_at = coalesce(transactions.sent_at, now()),
        ended_at = CASE WHEN status = 'mined' THEN ended_at ELSE now() END
      FROM unnest($1::uuid[], $2::bigint[], $3::smallint[], $4::bigint[], $5::text[])
        AS found (id, block_number, receipt_status, gas_used, hash)
@@ -184,6 +186,8 @@ export async function markMined(
       mined.map(({ receiptStatus }) => receiptStatus ?? null),
       mined.map(({ gasUsed }) => gasUsed ?? null),
       mined.map(({ hash }) => hash ?? null),
+      doubt?.by ?? null,
+      doubt?.reason ?? null,
     ],
   );
 }
@@ -211,6 +215,16 @@ export async function endTransaction(
     [id, status, error.slice(0, 500)],
   );
   return ended.length > 0;
+}
+
+/** Records signatures that have no row of their own, so that statements do not mark their debits as unrecorded. */
+export async function insertSignedHashes(
+  queries: Queries,
+  hashes: readonly string[],
+  transactionId?: string,
+): Promise<void> {
+  const sql = 'INSERT INTO signed_hashes SELECT unnest($1::text[]), $2::uuid ON CONFLICT DO NOTHING';
+  await queries.query(sql, [hashes, transactionId ?? null]);
 }
 
 /** Lists the account's unmined transactions in nonce order, with the next nonce from the same snapshot. */

@@ -241,6 +241,7 @@ export class Gateway {
           },
           remoteAddress: client.address,
           host: client.host,
+          isDraining: () => this.#drain.isDraining,
         }),
       );
       if (stream !== undefined) {

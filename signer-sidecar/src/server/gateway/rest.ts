@@ -1,5 +1,4 @@
 /** REST routing under /v1, with scope checks and body parsing. Errors are problem details (RFC 9457). */
-
 import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { Caller } from '../../base/caller.ts';
 import { accessDenied, invalidParams, parseError, type RpcError, wrongHttp } from '../../base/errors.ts';
@@ -58,7 +57,7 @@ export function checkScope(
   if (readerScope !== undefined && identity.scopes.has(readerScope)) return [`scope ${readerScope}`];
   if (!scope.startsWith('rpc://')) {
     if (identity.scopes.has(scope)) return [`scope ${scope}`];
-    throw accessDenied(path, scope, identity);
+    throw accessDenied(path, readerScope ?? scope, identity);
   }
   const granting = identity.scopes.granting(scope.slice('rpc://'.length));
   if (granting === undefined) throw accessDenied(path, scope, identity);

@@ -5,6 +5,7 @@ import type { CheckpointKey } from '../../features/audit/checkpoints.ts';
 import { auditRoutes } from '../../features/audit/routes.ts';
 import { balanceRoutes } from '../../features/balances/routes.ts';
 import { databaseRoutes } from '../../features/database/routes.ts';
+import { eventRoutes } from '../../features/events/routes.ts';
 import { freezeRoutes } from '../../features/freezes/routes.ts';
 import { ledgerRoutes } from '../../features/ledger/routes.ts';
 import { transactionRoutes } from '../../features/payments/history-routes.ts';
@@ -12,6 +13,7 @@ import { settlementRoutes } from '../../features/payments/settlement-routes.ts';
 import { policyRoutes } from '../../features/policies/routes.ts';
 import { replacementRoutes } from '../../features/replacements/routes.ts';
 import { reportRoutes } from '../../features/reports/routes.ts';
+import { statementRoutes } from '../../features/statements/routes.ts';
 import { ticketRoutes } from '../../features/tickets/routes.ts';
 import type { Tickets } from '../../features/tickets/tickets.ts';
 import { transferRoutes } from '../../features/transfers/routes.ts';
@@ -38,12 +40,14 @@ export function signerRoutes({ context, tickets, users, reportKey }: RouteParts)
     balanceRoutes(context),
     users ? credentialRoutes(users) : [],
     databaseRoutes(context),
+    eventRoutes(context),
     freezeRoutes(context),
     ledgerRoutes(store, organization),
     policyRoutes(store, organization),
     replacementRoutes(context),
     reportKey ? reportRoutes(context, organization, reportKey) : [],
     settlementRoutes(context),
+    statementRoutes(context),
     ticketRoutes(tickets),
     transactionRoutes(context),
     transferRoutes(context),

@@ -229,7 +229,9 @@ export class Nodes implements ChainClient, CallForwarder {
   pinned(): ChainClient {
     const first = this.#inOrder().slice(0, 1);
     return {
-      call: (method, params) => this.#requestInOrder((upstream) => upstream.call(method, params), first),
+      call: (...call) => this.#requestInOrder((upstream) => upstream.call(...call), first),
+      unindexedReceipts: (block) =>
+        this.#requestInOrder((upstream) => upstream.unindexedReceipts(block), first).catch(() => undefined),
       batch: (calls) => this.#requestInOrder((upstream) => upstream.batch(calls), first),
       blockReceipts: (hash) =>
         this.#requestInOrder((upstream) => upstream.blockReceipts(hash), first).catch(() => undefined),

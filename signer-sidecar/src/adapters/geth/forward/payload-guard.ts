@@ -38,9 +38,9 @@ export class PayloadGuard extends Upstream {
     this.#tessera = tessera;
   }
 
-  override async call(method: string, params: unknown[]): Promise<unknown> {
+  override async call(method: string, params: unknown[], maxBytes?: number): Promise<unknown> {
     const response = await this.#intercept({ method, params });
-    if (response === undefined) return super.call(method, params);
+    if (response === undefined) return super.call(method, params, maxBytes);
     if ('error' in response) throw new UpstreamRpcError(method, response.error);
     return response.result;
   }

@@ -48,6 +48,11 @@ export class PrivateState implements ChainClient, CallForwarder {
     return new PrivateState(this.#nodes, tessera, this.#parties);
   }
 
+  /** Runs `work` at one current node of the Tessera. Throws RpcError `private_state_unavailable`. */
+  atParty<Result>(tessera: string, work: (node: ChainClient) => Promise<Result>): Promise<Result> {
+    return this.#parties.request(tessera, work);
+  }
+
   #served(): string[] {
     return this.#tessera === undefined ? this.tesseras() : [this.#tessera];
   }
