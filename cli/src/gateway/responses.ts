@@ -49,6 +49,7 @@ export interface Approval extends Terms {
   readonly recipient: string;
   readonly amount: string;
   readonly reference?: string;
+  readonly sendReference?: true;
   readonly private: boolean;
   readonly user: User;
   readonly requestedAt: string;

@@ -128,9 +128,10 @@ const approvalListing: Listing<Approval> = {
     blocked: ({ blocked }) => blocked?.reason,
     blocked_message: ({ blocked }) => blocked?.message,
     next_step: ({ nextStep }) => nextStep,
+    reference_sent_to: (approval) => approval.sendReference && (approval.private ? 'parties' : 'all members'),
   },
   text: { amount: amountOf, operation: ({ operation }) => operation, private_for: partiesOf },
-  occasional: ['operation', 'private_for', 'warnings', 'blocked'],
+  occasional: ['reference_sent_to', 'operation', 'private_for', 'warnings', 'blocked'],
   brief: ['id', 'state', 'approvals', 'user', 'amount', 'token', 'recipient', 'reference'],
 };
 

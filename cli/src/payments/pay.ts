@@ -24,6 +24,8 @@ const options = {
   '--units <UNITS>': { help: 'Unit of AMOUNT. Token units allow decimal places', choices: ['base', 'token'] },
   '--account <ACCOUNT>': 'Name or address of the paying account. Default: the only account',
   '--reference <TEXT>': 'Reference, such as an invoice number. An account pays each reference once',
+  '--send-reference':
+    "Send the reference to the token's recipient. Every member can read it, unless the token is private",
   '--dry-run': 'Show the verdict of the policies and what is left of each limit. Needs no password, and signs nothing',
   '--mint': "Create the tokens with mint(address,uint256), instead of paying from the account's balance",
   '--fail-on-warning': 'Pay nothing and exit with 1 if the payment has a warning',
@@ -129,8 +131,12 @@ function transferBody(values: ValuesOf<typeof options>, amount: string, receiver
   const isPrivate = values.private || privateFor.length > 0;
   if (!isPrivate && (privateFrom ?? flag ?? mandatoryFor[0]) !== undefined)
     throw new Error('--private-from, --privacy-flag and --mandatory-for need --private-for or --private');
+  if (values['send-reference'] && (reference === undefined || token === undefined))
+    throw new Error('--send-reference needs --reference and --token');
   return {
     ...{ amount, receiver, token, account, reference, privateFrom },
+    // Older gateways refuse the field, even if it is false.
+    sendReference: values['send-reference'] || undefined,
     amountUnits: values.units,
     operation: values.mint ? 'mint' : undefined,
     wait: waitOf(values.wait),

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { moveStep } from '@quorum-operator/cli/test/payments/move-step.ts';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
+import { referenceIn } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { Transaction, toBeHex, toQuantity, Wallet } from 'ethers';
@@ -97,6 +98,14 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
     const paid = await pay({ wait: 60 });
     const gasFee = String(before - (await coin()));
     expect([paid, await read(paid.id)]).toMatchObject([{ gasFee }, { state: 'mined', nonce: 0, gasFee }]);
+  });
+
+  test('a repriced payment keeps the reference in its calldata, under a token rule', async () => {
+    await treasury.declare([{ name: 'p', everyone: true, tokens: [{ address: token, maxPerTransaction: '25' }] }]);
+    const { id } = await pay({ sendReference: true });
+    const { hash } = await replace('alice', id, { gasPrice: String(2n * GWEI) });
+    expect(await pay({ sendReference: true, wait: 60 })).toMatchObject({ id, hash, received: '25' });
+    expect(referenceIn((await treasury.chain.getTransaction(hash))!.data)).toBe(payee);
   });
 
   test('a payment that is sent again by hand at a higher price is paid once, and listed once', async () => {

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { type PolicySettings, policiesDocument, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
+import { referenceIn } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { post, rpc, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { noonZone } from '@quorum-operator/signer-sidecar/test/gateway/noon-zone.ts';
@@ -125,6 +126,14 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     const paid = await approve();
     expect(paid).toMatchObject({ state: 'mined', received: '9' });
     expect(await call('payer', `/v1/transactions/${paid.id}`)).toMatchObject({ private: true, approvalId: id });
+  });
+
+  test('sends a reference in the private payload, and not in the block', async () => {
+    await declare({ maxPerTransaction: '11' });
+    const { hash, received } = await pay('11', { reference: 'invoice-2', sendReference: true });
+    const { input } = (await call('payer', '/', rpc('eth_getTransactionByHash', [hash]))).result;
+    const payload = (await call('payer', '/', rpc('eth_getQuorumPayload', [input]))).result;
+    expect([received, input.length, referenceIn(payload)]).toEqual(['11', 2 + 2 * 64, 'invoice-2']);
   });
 
   test('pays only with the parties of the token rule, and records them', async () => {

@@ -92,6 +92,8 @@ export interface Payment extends Parties {
   /** `amount` in the unit that the token claimed at the time, such as `1,250,000.50 EURT`. */
   amountText?: string | undefined;
   reference?: string | undefined;
+  /** Set if the transaction carries `reference`. */
+  sendReference?: true | undefined;
   /** UUID of the approval request. */
   approvalId?: string | undefined;
   /** In the order of their approvals. */

@@ -59,6 +59,12 @@ export function referenceIn(calldata: string): string | undefined {
   return tokenCallData(call, reference) === calldata ? reference : undefined;
 }
 
+/** Whether the calldata is a transfer or mint with clean padding, and with no extra bytes other than a reference. */
+export function isExactTokenCall(data: string): boolean {
+  const call = tokenCall(data);
+  return call !== undefined && tokenCallData(call, referenceIn(data)) === data;
+}
+
 /** Decodes calldata as leniently as a token contract may. */
 export function tokenCall(data: string): TokenCall | undefined {
   const isMint = data.startsWith(SELECTOR.mint);
@@ -98,7 +104,9 @@ export async function balanceOf(chain: ChainClient, token: string, owner: string
   return balance;
 }
 
-const TOKEN_FAILED = /revert|invalid opcode|invalid jump|out of gas/i;
+/** Whether a call failed in the token's code, and not in the node. */
+export const isTokenFailure = (error: unknown): boolean =>
+  error instanceof UpstreamRpcError && /revert|invalid opcode|invalid jump|out of gas/i.test(error.message);
 
 /** @returns undefined if a retry cannot help: the node has pruned the state, or the token cannot answer */
 export function balanceAt(
@@ -108,8 +116,7 @@ export function balanceAt(
   block: number,
 ): Promise<bigint | undefined> {
   return readBalance(chain, token, owner, block).catch((error: unknown) => {
-    if (error instanceof UpstreamRpcError && (isStatePruned(error) || TOKEN_FAILED.test(error.message)))
-      return undefined;
+    if (isTokenFailure(error) || (error instanceof UpstreamRpcError && isStatePruned(error))) return undefined;
     throw error;
   });
 }

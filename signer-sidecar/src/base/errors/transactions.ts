@@ -40,6 +40,19 @@ export const wouldRevert = (why: string, revert: object) =>
     { httpStatus: 422 },
   );
 
+export const tokenRefusesReference = () =>
+  new RpcError(
+    codes.server,
+    'the token accepts this payment only without a reference in its calldata',
+    {
+      reason: 'would_revert',
+      revert: { kind: 'silent' },
+      field: 'sendReference',
+      action: 'Send the payment without sendReference (kubectl quorum: --send-reference). Nothing was signed.',
+    },
+    { httpStatus: 422 },
+  );
+
 export const reverted = (why: string, data: object) =>
   new RpcError(
     codes.server,

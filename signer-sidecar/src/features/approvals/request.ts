@@ -3,12 +3,13 @@ import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { ApprovalAction, AuditEntry, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Caller } from '../../base/caller.ts';
-import { type ApprovalRule, idempotencyConflict, tooManyApprovals } from '../../base/errors.ts';
+import { type ApprovalRule, idempotencyConflict, throwDatabaseError, tooManyApprovals } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { lockedChange } from '../nonces/locked.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import { isKeyInUse } from '../transactions/idempotency.ts';
+import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { checkReference } from './admission.ts';
 import type { ApprovalContext } from './context.ts';
 import {
@@ -43,6 +44,7 @@ export function requestApproval(
   return context.authorization.auditingRefusals(caller, account, transferIntent(transfer), async () => {
     const rules = await context.authorization.authenticate(caller, account, transferIntent(transfer));
     await context.freezes.check(account);
+    if (transfer.sendReference) await requireUpgraded(context.store, 'sendReference').catch(throwDatabaseError);
     const intent = await context.payments.simulate(transfer);
     return lockedChange(context, account, async (locked, record) => {
       const { queries } = locked;
@@ -69,8 +71,16 @@ export function requestApproval(
 
 /** Returns the approval request of a repeated transfer. Throws RpcError if their key is all that they share. */
 export function sameTransfer({ accounts }: ApprovalContext, approval: Approval, transfer: Transfer): Approval {
-  const text = ({ operation, token, recipient, amount, reference, privacy }: Omit<Transfer, 'account'>): string =>
-    canonicalJson({ operation, token, recipient, amount: String(amount), reference, privacy });
+  const text = ({
+    operation,
+    token,
+    recipient,
+    amount,
+    reference,
+    sendReference,
+    privacy,
+  }: Omit<Transfer, 'account'>): string =>
+    canonicalJson({ operation, token, recipient, amount: String(amount), reference, sendReference, privacy });
   const isSameAccount = accounts.lineage(transfer.account).some(({ address }) => address === approval.address);
   if (!isSameAccount || text(approval) !== text(transfer)) throw idempotencyConflict();
   return approval;
@@ -79,7 +89,17 @@ export function sameTransfer({ accounts }: ApprovalContext, approval: Approval, 
 export function approvalEntry(
   { units }: ApprovalContext,
   action: ApprovalAction,
-  { id, operation, token, recipient, amount, reference, privacy, requester: { issuer, subject } }: NewApproval,
+  {
+    id,
+    operation,
+    token,
+    recipient,
+    amount,
+    reference,
+    sendReference,
+    privacy,
+    requester: { issuer, subject },
+  }: NewApproval,
   account: Account,
   { identity }: Caller,
   verdict: Verdict,
@@ -93,6 +113,7 @@ export function approvalEntry(
     recipient,
     amount: String(amount),
     reference,
+    sendReference,
     approvalId: id,
     operation,
     ...privacy,

@@ -83,6 +83,7 @@ interface Row {
   recipient: string;
   amount_text: string;
   reference: string | null;
+  send_reference: true | null;
   private_args: string | null;
   issuer: string;
   subject: string;
@@ -129,6 +130,7 @@ function approvalOf(row: Row): Approval {
     recipient,
     amount: BigInt(row.amount_text),
     reference: row.reference ?? undefined,
+    sendReference: row.send_reference ?? undefined,
     privacy: row.private_args === null ? undefined : (JSON.parse(row.private_args) as PrivateArgs),
     requester: { issuer, subject, roles },
     required: { policy: row.policy, count: row.required_count, roles: row.required_roles },
@@ -212,14 +214,14 @@ export async function insertApproval(
   const token = approval.operation === 'mint' ? MINT + approval.token : approval.token;
   await queries.query(
     `INSERT INTO approvals (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
-       idempotency_key, policy, required_count, required_roles, expires_at)
+       idempotency_key, policy, required_count, required_roles, expires_at, send_reference)
      VALUES (${USER_ID}, $2, $3, $4, $5, $6, $7, $8, $9::text::numeric, $10, $11, $12, $13, $14, $15,
-       now() + make_interval(mins => $16))`,
+       now() + make_interval(mins => $16), $17)`,
     [
       ...[organization, requester.issuer, requester.subject, requester.roles],
       ...[id, address, token, recipient, String(amount), reference ?? null, privacy ? JSON.stringify(privacy) : null],
       ...[approval.idempotencyKey ?? null, required.policy, required.count, required.roles],
-      approval.expiresAfterMinutes,
+      ...[approval.expiresAfterMinutes, approval.sendReference ?? null],
     ],
   );
 }

@@ -50,12 +50,12 @@ export function mayView(approval: CurrentApproval, viewer: Participant): boolean
 export function requestedTransfer(context: ApprovalContext, approval: Approval): Transfer {
   const stored = context.accounts.known().find(({ address }) => address === approval.address);
   if (stored === undefined) throw noSuchApproval();
-  const { operation, token, recipient, amount, reference, privacy } = approval;
+  const { operation, token, recipient, amount, reference, sendReference, privacy } = approval;
   // A pending request passes to the successor of a retired key.
   const keys =
     approval.state === 'pending' ? candidateKeys(context, { account: stored, operation, recipient }) : [stored];
   const account = keys.includes(stored) ? stored : keys[0]!;
-  return { account, operation, token, recipient, amount, reference, privacy };
+  return { account, operation, token, recipient, amount, reference, sendReference, privacy };
 }
 
 /** @throws RpcError not_found */

@@ -32,6 +32,7 @@ export const approvalSchema = z
     recipient: z.string(),
     amount: z.string().meta({ description: 'Amount in base units, as a decimal string.' }),
     reference: z.string().optional(),
+    sendReference: transferResponse.shape.sendReference,
     private: z.boolean(),
     ...paymentFields,
     user: userSchema,
@@ -53,8 +54,15 @@ type ApprovalView = z.output<typeof approvalSchema>;
 
 export const awaitingApproval = z
   .strictObject({
-    ...transferResponse.pick({ id: true, account: true, receiver: true, token: true, amount: true, reference: true })
-      .shape,
+    ...transferResponse.pick({
+      id: true,
+      account: true,
+      receiver: true,
+      token: true,
+      amount: true,
+      reference: true,
+      sendReference: true,
+    }).shape,
     ...paymentFields,
     state: z.literal('awaiting_approval'),
     approval: approvalSchema,
@@ -93,6 +101,7 @@ function viewOf(approval: CurrentApproval, obstacle: RpcError | undefined): Appr
     recipient,
     amount: amount.toString(),
     reference,
+    sendReference: approval.sendReference,
     private: privacy !== undefined,
     ...privacy,
     operation: approval.operation,

@@ -1,10 +1,10 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
-import { callContract } from '../../adapters/geth/chain.ts';
-import { balanceOf } from '../../adapters/geth/erc20.ts';
+import { type ChainClient, callContract } from '../../adapters/geth/chain.ts';
+import { balanceOf, isTokenFailure } from '../../adapters/geth/erc20.ts';
 import { rethrowWithEvmVersion } from '../../adapters/geth/evm-version.ts';
 import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { revertOf, revertText } from '../../adapters/geth/revert.ts';
-import { invalidParams, throwDatabaseError, wouldRevert } from '../../base/errors.ts';
+import { invalidParams, throwDatabaseError, tokenRefusesReference, wouldRevert } from '../../base/errors.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import { costOf, prepare } from '../gas/prepare.ts';
 import { refuseLeak } from '../gas/simulate.ts';
@@ -67,12 +67,26 @@ async function checkExecution({ chain, state, store, units }: PaymentContext, tr
   // A mint needs no funds, but its simulation would also succeed at an address without a contract.
   if (transfer.operation === 'mint') await balanceOf(chain, token!, account.address);
   else await new Funds(store, account.address).check(chain, outflow, units);
-  const { from, to, value, data } = request;
-  const result = await callContract(chain, { from, to, value: hex(value), data }).catch((error: unknown) => {
-    const revert = error instanceof UpstreamRpcError ? revertOf(error.upstream) : undefined;
-    throw revert === undefined ? error : wouldRevert(revertText(revert), revert);
-  });
-  if (token !== undefined && /^0x0{64}$/.test(result)) {
-    throw wouldRevert('the token contract returned false', { kind: 'silent' });
+  const failure = await failureOf(chain, transfer);
+  if (failure === undefined) return;
+  // Some tokens check the length of their calldata.
+  if (transfer.sendReference)
+    throw (await failureOf(chain, { ...transfer, sendReference: undefined })) ?? tokenRefusesReference();
+  throw failure;
+}
+
+/** Simulates the transfer, and returns the error if the contract refuses it. */
+async function failureOf(chain: ChainClient, transfer: Transfer): Promise<Error | undefined> {
+  const { from, to, value, data } = requestOf(transfer);
+  try {
+    const result = await callContract(chain, { from, to, value: hex(value), data });
+    const isFalse = transfer.token !== undefined && /^0x0{64}$/.test(result);
+    return isFalse ? wouldRevert('the token contract returned false', { kind: 'silent' }) : undefined;
+  } catch (error) {
+    if (!(error instanceof UpstreamRpcError)) throw error;
+    const revert = revertOf(error.upstream);
+    if (revert !== undefined) return wouldRevert(revertText(revert), revert);
+    if (isTokenFailure(error)) return error;
+    throw error;
   }
 }

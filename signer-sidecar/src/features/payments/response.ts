@@ -35,6 +35,7 @@ export const transferResponse = z
     token: z.string().optional(),
     amount: z.string().meta({ description: 'Amount in base units, as a decimal string.' }),
     reference: z.string().optional(),
+    sendReference: z.literal(true).optional().meta({ description: 'Set if the transaction carries the reference.' }),
     approvalId: z.uuid().optional().meta({ description: 'The approval request that the transfer was signed for.' }),
     received: z.string().optional().meta({
       description:
@@ -109,12 +110,21 @@ export async function awaitTransfer(
 
 export type TransferFields = Pick<
   TransferResponse,
-  'account' | 'receiver' | 'token' | 'amount' | 'reference' | keyof typeof paymentFields
+  'account' | 'receiver' | 'token' | 'amount' | 'reference' | 'sendReference' | keyof typeof paymentFields
 >;
 
 export function transferFields(transfer: Transfer): TransferFields {
-  const { account, recipient: receiver, token, amount, reference, operation, privacy } = transfer;
-  return { account: account.address, receiver, token, amount: String(amount), reference, operation, ...privacy };
+  const { account, recipient: receiver, token, amount, reference, sendReference, operation, privacy } = transfer;
+  return {
+    account: account.address,
+    receiver,
+    token,
+    amount: String(amount),
+    reference,
+    sendReference,
+    operation,
+    ...privacy,
+  };
 }
 
 function sentPayment(

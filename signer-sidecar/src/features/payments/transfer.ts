@@ -18,14 +18,17 @@ export interface Transfer {
   /** In base units. */
   readonly amount: bigint;
   readonly reference: string | undefined;
+  /** Appends the reference to the token's calldata. */
+  readonly sendReference?: true | undefined;
   readonly privacy: PrivateArgs | undefined;
 }
 
 export function requestOf(transfer: Transfer): TransactionRequest {
   const { account, token, recipient, amount, privacy } = transfer;
+  const reference = transfer.sendReference && transfer.reference;
   return token === undefined
     ? { from: account.address, to: recipient, value: amount, data: '0x' }
-    : { from: account.address, to: token, value: 0n, data: tokenCallData(transfer), private: privacy };
+    : { from: account.address, to: token, value: 0n, data: tokenCallData(transfer, reference), private: privacy };
 }
 
 export function transferIntent(transfer: Transfer): TransactionIntent {

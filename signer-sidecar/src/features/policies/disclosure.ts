@@ -1,6 +1,7 @@
 /** Decides what the audit log and the history record about a transfer. */
 import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { CompiledPolicy } from '@quorum-operator/common/policies/compile.ts';
+import { referenceIn } from '../../adapters/geth/erc20.ts';
 import type { Intent } from '../../base/intent.ts';
 import { ruledTransfer, tokenTransferOf } from './token-rules.ts';
 
@@ -46,6 +47,7 @@ export function paymentOf(intent: Intent, disclosure: Disclosure): Payment | und
     ...(recipient || parties ? intent.parties : undefined),
     recipient: recipient ? transfer.recipient : undefined,
     reference,
+    ...(reference !== undefined && referenceIn(intent.data) === reference && { sendReference: true }),
     token: transfer.token,
   };
 }

@@ -2,7 +2,7 @@ import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import type { PolicySettings } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
-import { mintData, transferData } from '../../adapters/geth/erc20.ts';
+import { mintData, tokenCallData, transferData } from '../../adapters/geth/erc20.ts';
 import type { Intent, TransactionIntent } from '../../base/intent.ts';
 import { paymentOf } from './disclosure.ts';
 import { PolicyEngine } from './engine.ts';
@@ -53,6 +53,16 @@ function outcome(list: object[], intent: Intent, settings?: PolicySettings): str
 }
 
 const data = transferData(PAYEE, 5n);
+const withReference = tokenCallData({ recipient: PAYEE, amount: 5n }, 'INV-1');
+
+test.each([
+  [{}, 'allowed'],
+  [{ maxPerTransaction: '4' }, 'maxPerTransaction'],
+  [{ recipients: [OTHER] }, 'recipients'],
+  [{ approval: { roles: ['approver'] } }, 'needs approval'],
+])('applies the rule %j to a transfer with a reference: %s', (rules, expected) => {
+  expect(outcome([payments(rules)], send(5n, { data: withReference }))).toBe(expected);
+});
 
 test.each<[string, Intent]>([
   ['approve', send(5n, { data: `0x095ea7b3${data.slice(10)}` })],
@@ -61,6 +71,9 @@ test.each<[string, Intent]>([
   ['a short transfer', send(5n, { data: data.slice(0, -2) })],
   ['a transfer with extra bytes', send(5n, { data: `${data}${'0e'.repeat(20)}` })],
   ['a transfer with a padded address', send(5n, { data: `0xa9059cbb01${data.slice(12)}` })],
+  ['an address after a reference', send(5n, { data: withReference + OTHER.slice(2) })],
+  ['a reference that ends in an address', send(5n, { data: withReference.slice(0, -40) + OTHER.slice(2) })],
+  ['a mint with a reference', send(5n, { data: `0x40c10f19${withReference.slice(10)}` })],
   ['a call without data', send(5n, { data: '0x' })],
   ['a transfer that also sends the coin', send(5n, { value: 1n })],
   ['another token', send(5n, { to: OTHER })],

@@ -1,6 +1,6 @@
 import type { CompiledPolicy, TokenRules } from '@quorum-operator/common/policies/compile.ts';
 import { mistakenRecipient, RECIPIENT_NAMES } from '@quorum-operator/common/policies/recipients.ts';
-import { type TokenCall, tokenCall, tokenCallData } from '../../adapters/geth/erc20.ts';
+import { isExactTokenCall, type TokenCall, tokenCall } from '../../adapters/geth/erc20.ts';
 import type { ApprovalRule } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 
@@ -48,7 +48,7 @@ export function onlyTransfers({ tokens, primaryTypes }: CompiledPolicy, intent: 
   const mayMint = tokens.get(intent.to)?.mint !== undefined;
   if (transfer?.operation === 'mint' && !mayMint) return denied(`the rule for ${intent.to} does not allow mint`);
   // Contracts differ in how they read extra bytes and a padded address. EIP-2771 takes the sender from the last 20.
-  return transfer && tokenCallData(transfer) === intent.data
+  return isExactTokenCall(intent.data)
     ? undefined
     : denied(
         `the only allowed call is a well-formed transfer(address,uint256)${mayMint ? ' or mint(address,uint256)' : ''}`,

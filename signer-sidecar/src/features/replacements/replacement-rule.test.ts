@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mintData, transferData } from '../../adapters/geth/erc20.ts';
+import { mintData, tokenCallData, transferData } from '../../adapters/geth/erc20.ts';
 import { compareCalls } from './replacement-rule.ts';
 
 const address = (digit: string) => `0x${digit.repeat(40)}`;
@@ -7,6 +7,7 @@ const [token, payee, other] = [address('1'), address('2'), address('3')];
 const transfer = { to: token, value: 0n, data: transferData(payee, 25n), isPrivate: false };
 const coin = { to: payee, value: 25n, data: '0x', isPrivate: false, gasUsed: 21_000 };
 const hidden = { ...transfer, data: `0x${'ab'.repeat(64)}`, isPrivate: true };
+const invoice = (recipient: string) => ({ ...transfer, data: tokenCallData({ recipient, amount: 25n }, 'INV-1') });
 const empty = { ...coin, to: other, value: 0n };
 
 test.each([
@@ -18,6 +19,8 @@ test.each([
   ['a transfer to another payee', 'different', transfer, { ...transfer, data: transferData(other, 25n) }],
   ['coin to another payee', 'different', coin, { ...coin, to: other }],
   ['a reverted call', 'different', transfer, { ...transfer, data: '0x12345678', reverted: true }],
+  ['a transfer with a reference to another payee', 'different', transfer, invoice(other)],
+  ['the same transfer without its reference', 'uncertain', invoice(payee), transfer],
   ['another amount', 'uncertain', transfer, { ...transfer, data: transferData(payee, 24n) }],
   ['another token', 'uncertain', transfer, { ...transfer, to: other }],
   ['a mint to the payee', 'uncertain', transfer, { ...transfer, data: mintData(payee, 25n) }],

@@ -1,5 +1,5 @@
 /** The rule for a transaction whose nonce another one took, whoever signed that (docs/adr/0064). */
-import { tokenCall, tokenCallData } from '../../adapters/geth/erc20.ts';
+import { isExactTokenCall, tokenCall } from '../../adapters/geth/erc20.ts';
 import { PLAIN_GAS } from '../gas/prepare.ts';
 
 /** Addresses and data are in lower case. The data of a private call is its payload's digest. */
@@ -24,8 +24,7 @@ export function compareCalls(original: Call, mined: MinedCall): 'same' | 'differ
   const ranNoCode = mined.gasUsed === PLAIN_GAS;
   if (ranNoCode && mined.value === 0n) return 'different';
   if (original.isPrivate) return 'uncertain';
-  const call = tokenCall(mined.data);
-  const isTokenCall = call !== undefined && tokenCallData(call) === mined.data && mined.value === 0n;
+  const isTokenCall = isExactTokenCall(mined.data) && mined.value === 0n;
   if (!ranNoCode && !isTokenCall) return 'uncertain';
   return payeeOf(original) === payeeOf(mined) ? 'uncertain' : 'different';
 }

@@ -10,6 +10,7 @@ import { reviewFields } from '../payments/readable.ts';
 import { transferFields, transferResponse } from '../payments/response.ts';
 import { transferIntent } from '../payments/transfer.ts';
 import type { Granted } from '../policies/authorizer.ts';
+import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { type TransferBody, type TransferContext, transferOf } from './request.ts';
 
 /** Other errors say nothing about the transfer, and are passed on. */
@@ -23,6 +24,7 @@ const VERDICTS = new Set([
   'rejected',
   'private_refused',
   'retired_account',
+  'older_gateway',
 ]);
 
 export const dryRunResponse = z
@@ -39,7 +41,14 @@ export const dryRunResponse = z
     policyVersion: z.string().optional(),
     approval: z.strictObject({ count: z.int(), roles: z.array(z.string()) }).optional(),
     limits: z.array(remainingLimit).meta({ description: 'The limits of the deciding policy.' }),
-    ...transferResponse.pick({ account: true, receiver: true, token: true, amount: true, reference: true }).shape,
+    ...transferResponse.pick({
+      account: true,
+      receiver: true,
+      token: true,
+      amount: true,
+      reference: true,
+      sendReference: true,
+    }).shape,
     ...paymentFields,
     ...reviewFields,
   })
@@ -68,6 +77,7 @@ export async function dryRun(context: TransferContext, body: TransferBody, calle
     await checkReference(unlocked, priced);
     await unlocked.funds.check(context.chain, { native: priced.cost });
     granted = await policies?.choose(unlocked, caller, account, priced);
+    if (granted?.approval && transfer.sendReference) await requireUpgraded(context.store, 'sendReference');
     return allowed(granted);
   };
   try {

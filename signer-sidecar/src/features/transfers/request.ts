@@ -67,7 +67,11 @@ export const transferBody = z
     }),
     reference: reference.optional().meta({
       description:
-        'Identifies the payment, such as an invoice number. The account pays a reference only once, whoever sends it. Case-sensitive, and not written to the chain.',
+        'Identifies the payment, such as an invoice number. The account pays a reference only once, whoever sends it. Case-sensitive, and written to the chain only with sendReference.',
+    }),
+    sendReference: z.boolean().optional().meta({
+      description:
+        "Sends the reference with the transaction, so that the recipient's statement shows it. Needs reference and token. Every member can read the reference of a public transaction.",
     }),
     dryRun: z.boolean().optional().meta({
       description: 'Returns the verdict and the remaining limits, and signs nothing. Needs no session or password.',
@@ -87,10 +91,11 @@ export async function transferOf(
   const recipient = checked(body.receiver, 'receiver');
   const token = body.token === undefined ? undefined : checked(body.token, 'token');
   const operation = operationOf(body);
+  const sendReference = sendReferenceOf(body);
   const privacy = privacyOf(context, body);
   context.assertUsable();
   const amount = parseAmount(body.amount, await unitOf(context, chainOf(context, privacy), body, token));
-  return { account, token, operation, recipient, amount, reference: body.reference, privacy };
+  return { account, token, operation, recipient, amount, reference: body.reference, sendReference, privacy };
 }
 
 function operationOf({ operation, token }: TransferBody): Transfer['operation'] {
@@ -99,6 +104,16 @@ function operationOf({ operation, token }: TransferBody): Transfer['operation'] 
   throw invalidParams("token: the chain's native coin cannot be minted", {
     field: 'token',
     action: 'Set token to the address of the token to mint.',
+  });
+}
+
+function sendReferenceOf(body: TransferBody): Transfer['sendReference'] {
+  if (!body.sendReference) return undefined;
+  const missing = (['reference', 'token'] as const).find((field) => body[field] === undefined);
+  if (missing === undefined) return true;
+  throw invalidParams(`sendReference: needs a ${missing}`, {
+    field: 'sendReference',
+    action: `Set ${missing}, or remove sendReference.`,
   });
 }
 

@@ -17,6 +17,12 @@ const FEATURES = {
       'the transaction was not replaced: an older gateway shares the database and could let its payment be made twice',
     action: 'Finish the upgrade of the nodes, then repeat the request.',
   },
+  sendReference: {
+    migration: 31,
+    problem:
+      'the approval request was not stored: an older gateway shares the database and could sign it without its reference',
+    action: 'Finish the upgrade of the nodes, or send the payment without sendReference.',
+  },
 };
 
 /** @throws RpcError older_gateway while a gateway without the feature uses the database */
