@@ -51,6 +51,16 @@ export const commands: readonly { name: string; summary: string; load(): Promise
     ['pay', "Transfer tokens from a signer's account", async () => (await import('./payments/pay.ts')).pay],
     ['payments', 'List payments', async () => (await import('./payments/list.ts')).payments],
     [
+      'statement',
+      "Show an account's credits and debits, reconciled with the chain",
+      async () => (await import('./statement/command.ts')).statement,
+    ],
+    [
+      'events',
+      'Print payment events, or deliver them as webhooks',
+      async () => (await import('./events/command.ts')).events,
+    ],
+    [
       'approvals',
       'List, approve, reject or withdraw payments that wait for approval',
       async () => (await import('./payments/approvals.ts')).approvals,
@@ -104,7 +114,7 @@ export async function rootCommand(selected: readonly (string | undefined)[]): Pr
     usage: ['COMMAND [options]', 'COMMAND --help', '--version'],
     description: `Manage GoQuorum networks that run under quorum-operator. Commands use your kubeconfig and your RBAC permissions. Those that only call a gateway, such as pay, approvals and proxy, need neither with --url.
 
-Exit codes: 0 on success, 1 if the command or its check fails, 2 if arguments are missing (the help is printed). pay and approvals approve have further exit codes.`,
+Exit codes: 0 on success, 1 if the command or its check fails, 2 if arguments are missing (the help is printed). pay, approvals approve, statement and events have further exit codes.`,
     subcommands: await Promise.all(subcommands),
   });
 }

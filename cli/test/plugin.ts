@@ -1,5 +1,6 @@
-import { type ExecFileOptions, execFile } from 'node:child_process';
+import { type ExecFileOptions, execFile, spawn } from 'node:child_process';
 import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
 
 export const PLUGIN = join(import.meta.dirname, '../bin/kubectl-quorum.mjs');
 
@@ -22,4 +23,17 @@ export function runPlugin(
       else reject(error);
     }).stdin!.end(input);
   });
+}
+
+/** Starts the plugin for one test. `output` grows while it runs. */
+export function startPlugin(args: readonly string[]) {
+  const child = spawn(process.execPath, [PLUGIN, ...args]);
+  const output = { stdout: '', stderr: '' };
+  for (const name of ['stdout', 'stderr'] as const) child[name].on('data', (chunk) => (output[name] += chunk));
+  const code = new Promise<number | null>((resolve) => child.on('close', resolve));
+  onTestFinished(async () => {
+    child.kill('SIGKILL');
+    await code;
+  });
+  return { child, output, code };
 }

@@ -1,5 +1,5 @@
 /** Runs cleanups before a signal terminates the process. */
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+export const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 interface Cleanup {
   run(): Promise<void>;

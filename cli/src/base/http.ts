@@ -61,3 +61,9 @@ export function readResponse(response: IncomingMessage, maxBytes = Number.POSITI
     throw new ConnectionLostError(error);
   });
 }
+
+/** Returns the milliseconds that a Retry-After header asks for, or 0. `now` is Unix time in milliseconds. */
+export function parseRetryAfter(header: string | null | undefined, now: number): number {
+  const value = header ?? '';
+  return Math.max(0, /^\d+$/.test(value) ? Number(value) * 1000 : Date.parse(value) - now || 0);
+}

@@ -36,6 +36,16 @@ export class GatewayError extends Error {
   }
 }
 
+/** Returns an error handler for a route that older gateways, and those without a signer, do not have. */
+export function explainMissingRoute(what: string): (cause: unknown) => never {
+  return (cause) => {
+    if (!(cause instanceof GatewayError) || cause.status !== 404 || !['', 'http'].includes(cause.reason)) throw cause;
+    throw new Error(`this gateway does not serve ${what}. Use a signing gateway of the same release as the plugin`, {
+      cause,
+    });
+  };
+}
+
 /** A failure on an established connection. The agent explains connection failures. */
 export class NoResponseError extends Error {
   override name = 'NoResponseError';

@@ -27,12 +27,16 @@ function sourcesIn(values: TokenValues): string[] {
 
 export const hasTokenSource = (values: TokenValues): boolean => sourcesIn(values).length > 0;
 
-/** Runs `use` with the token source of a command that ends by itself. Fails early if there is no token. */
-export async function withTokens<T>(values: TokenValues, use: (token: TokenSource) => Promise<T>): Promise<T> {
+/** Runs `use` with a token source that ends with it. Fails early if there is no token. */
+export async function withTokens<T>(
+  values: TokenValues,
+  use: (token: TokenSource) => Promise<T>,
+  user: 'proxy' | 'command' = 'command',
+): Promise<T> {
   const finished = new AbortController();
   try {
     const log: Log = (line) => void (finished.signal.aborted || report(line));
-    const token = await tokenSourceOf(values, log, finished.signal, 'command');
+    const token = await tokenSourceOf(values, log, finished.signal, user);
     await token();
     return await use(token);
   } finally {

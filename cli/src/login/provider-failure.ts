@@ -1,6 +1,7 @@
 /** Decides whether a failed request to an OpenID provider is worth repeating. */
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import * as client from 'openid-client';
+import { parseRetryAfter } from '../base/http.ts';
 
 /** A request that got no complete response. A TypeError, as from fetch, so that openid-client passes it on unchanged. */
 export class ConnectionError extends TypeError {
@@ -41,8 +42,7 @@ export const oauthCodeOf = (error: unknown): string | undefined =>
 
 /** The delay that a Retry-After header asks for, or 0. `now` is Unix time in milliseconds. */
 export function retryAfterMs(error: unknown, now: number): number {
-  const value = responseOf(error)?.headers.get('retry-after') ?? '';
-  return Math.max(0, /^\d+$/.test(value) ? Number(value) * 1000 : Date.parse(value) - now || 0);
+  return parseRetryAfter(responseOf(error)?.headers.get('retry-after'), now);
 }
 
 export function describe(error: unknown): string {

@@ -1,7 +1,7 @@
 import { command, type Runnable } from '../base/command-line.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
-import { GatewayError } from '../gateway/client.ts';
+import { explainMissingRoute } from '../gateway/client.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { queryOf } from '../gateway/pages.ts';
 import type { Balance, Balances } from '../gateway/responses.ts';
@@ -26,7 +26,9 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
   async run(values) {
     const { account, token, output } = values;
     const found = await withGateway(values, (gateway) =>
-      gateway.call<Balances>('GET', `/v1/balances?${queryOf({ account, token })}`).catch(explainMissingRoute),
+      gateway
+        .call<Balances>('GET', `/v1/balances?${queryOf({ account, token })}`)
+        .catch(explainMissingRoute('balances')),
     );
     const rows = found.accounts.flatMap((holder) => holder.balances.map((each) => ({ ...each, holder })));
     process.stdout.write(output === 'json' ? printableJson(found) : renderList(balanceListing, rows, output));
@@ -38,13 +40,6 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     return unreadable.length === 0 ? 0 : 1;
   },
 });
-
-function explainMissingRoute(cause: unknown): never {
-  if (!(cause instanceof GatewayError) || cause.status !== 404) throw cause;
-  throw new Error('this gateway does not serve balances. Use a signing gateway of the same release as the plugin', {
-    cause,
-  });
-}
 
 type Row = Balance & { readonly holder: Balances['accounts'][number] };
 
