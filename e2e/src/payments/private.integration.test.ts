@@ -46,7 +46,17 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
   }
 
   async function storedText(): Promise<string> {
-    const tables = ['audit', 'transactions', 'payments', 'approvals', 'transaction_amounts', 'policy_spending'];
+    const tables = [
+      'audit',
+      'transactions',
+      'payments',
+      'approvals',
+      'transaction_amounts',
+      'policy_spending',
+      'events',
+      'event_outbox',
+      'statement_entries',
+    ];
     return JSON.stringify(await Promise.all(tables.map((table) => organization.store.query(`SELECT * FROM ${table}`))));
   }
 
@@ -71,6 +81,7 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
 
   test('stores no private amount or recipient without a limit, and still pays a reference once', async () => {
     await declare({});
+    expect((await call('payer', `/v1/statement?token=${token}`)).reason).toBe('token_not_followed');
     const { id, state } = await pay('987654321987', { reference: 'invoice-1' });
     expect(state).toBe('mined');
     expect((await sendByRpc(987654321987)).result).toMatch(/^0x/);
@@ -113,6 +124,22 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
       recipient: receiver,
       amount: '7',
     });
+  });
+
+  test('has a statement only while the organization opts in, read by a gateway whose node is no party', async () => {
+    await declare({}, { recordPrivateTransfers: true });
+    const signer = testSigner(organization.hsm.account, { policiesFile: organization.pki.file('policies.json') });
+    await organization.startGateway('validator', { signer });
+    const { id } = await pay('11', { reference: 'private-11', sendReference: true });
+    await organization.store.query('UPDATE payments SET reference = NULL WHERE transaction_id = $1', [id]);
+    const read = () => call('payer', `/v1/statement?token=${token}`);
+    await until(async () => (await read()).complete, undefined, 60_000);
+    const { entries, ...summary } = await read();
+    expect(entries.at(-1)).toMatchObject({ amount: '11', transactionId: id, reference: 'private-11' });
+    // The constructor credits the supply without an event.
+    expect(summary).toMatchObject({ difference: String(10n ** 15n), unrecorded: 0 });
+    await declare({ maxPerTransaction: '12' });
+    expect((await read()).reason).toBe('token_not_followed');
   });
 
   test('signs an approved transfer privately, unless the account is frozen', async () => {

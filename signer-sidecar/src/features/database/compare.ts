@@ -20,6 +20,7 @@ import { type Accounts, bindAccounts } from '../accounts/accounts.ts';
 import { expireApprovals } from '../approvals/rows.ts';
 import { type AuditedStore, auditedChange } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST, ownOrigin } from '../audit/entry.ts';
+import { renewFeed } from '../events/rows.ts';
 import { insertFreeze } from '../freezes/rows.ts';
 import { type MissingNonces, recordMissing, recordsBetween, unsettledAccounts } from './missing-rows.ts';
 import { markCompared } from './rows.ts';
@@ -93,8 +94,10 @@ export class ChainComparison {
         await insertFreeze(queries, missing.address, origin.who, reason);
         await record(auditEntry(origin, missing, NO_DIGEST, { kind: 'freeze', action: 'freeze', reason }));
       }
+      if (behind.length === 0) return true;
+      await renewFeed(queries);
       // A pending request may be one of the missing payments.
-      if (behind.length > 0) await expireApprovals(queries);
+      await expireApprovals(queries);
       return true;
     });
     if (!recorded) return;

@@ -1,5 +1,5 @@
 /** SQL of the event feed. Most events are written by the triggers of migration 0032. */
-import { hash } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import type { EventType, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
@@ -130,6 +130,11 @@ function eventOf({ position, published, type, address, subject, occurrence, micr
 /** Turns the triggers off for the rest of the transaction, or until `resumeEvents`. */
 export async function suspendEvents(queries: Queries): Promise<void> {
   await queries.query("SET LOCAL quorum.loading = 'on'");
+}
+
+/** Makes all cursors invalid. */
+export async function renewFeed(queries: Queries): Promise<void> {
+  await queries.query('UPDATE database_identity SET feed = $1', [randomUUID()]);
 }
 
 /** @param feed that of the dump's database, if no event can be missing from the dump */

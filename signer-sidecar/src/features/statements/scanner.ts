@@ -16,7 +16,8 @@ import {
   type ScanRange,
 } from './scan.ts';
 
-const MAX_BLOCKS = 4_096;
+const MAX_BLOCKS = 16_384;
+const SLOW_MS = 2_000;
 /** Interval at which a balance without new entries is compared with the chain's. */
 const CHECK_MS = 10_000;
 
@@ -60,7 +61,7 @@ export class Scanner {
     const groups = all.filter(([scan]) => scan!.range.from.block > 0);
     if (groups.length === 0) return false;
     await this.#requireRoom(['all', 'backfill']);
-    return this.#run(groups[this.#turn++ % groups.length]!, (...step) => this.#backfill(...step));
+    return this.#run(groups[this.#turn++ % groups.length]!, (node, scans) => this.#backfill(node, scans));
   }
 
   async #requireRoom(pauses: readonly Pause[]): Promise<void> {
@@ -106,9 +107,8 @@ export class Scanner {
     return reached < head.block;
   }
 
-  async #backfill(node: ChainClient, scans: Scan[], head: BlockId): Promise<boolean> {
+  async #backfill(node: ChainClient, scans: Scan[]): Promise<boolean> {
     const { block } = scans[0]!.range.from;
-    if (block > head.block) return false;
     const { reached, postings, nonces } = await this.#read(node, scans, block, 1, -1);
     const next = blockIdOf(await getHeader(node, 1));
     const progress: Progress[] = [];
@@ -124,13 +124,15 @@ export class Scanner {
     return true;
   }
 
-  /** Doubles the length of a piece that was read whole, and shortens it after a failure, such as too many events. */
+  /** Doubles the length of a piece that was read quickly, and shortens it after a failure, such as too many events. */
   async #read(node: ChainClient, scans: Scan[], start: number, limit: number, direction: 1 | -1): Promise<Piece> {
     const key = `${direction}/${scans[0]!.address}/${scans[0]!.token}`;
     const length = Math.min(this.#lengths.get(key) ?? 64, Math.abs(limit - start) + 1);
     this.#lengths.set(key, Math.ceil(length / 8));
+    const started = performance.now();
     const piece = await readPiece(node, scans, start, start + direction * (length - 1));
-    this.#lengths.set(key, Math.min(2 * Math.abs(piece.reached - start) + 8, MAX_BLOCKS));
+    const growth = performance.now() - started > SLOW_MS ? 0.5 : 2;
+    this.#lengths.set(key, Math.min(Math.ceil(growth * Math.abs(piece.reached - start)) + 8, MAX_BLOCKS));
     return piece;
   }
 }

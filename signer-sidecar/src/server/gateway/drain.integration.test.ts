@@ -141,6 +141,17 @@ describe.skipIf(postgresBinaries() === undefined)('gateway shutdown', () => {
     return { hashes, stop };
   }
 
+  test('ends a long poll for events at the handover', async () => {
+    const pod = await startPod({ preStopMs: 1_000 });
+    const reader = { method: 'GET', token: await issuer.token('erp', 'signer:payments:read') };
+    const order: unknown[] = [];
+    const poll = post(pod.port, pki, '', { ...reader, path: '/v1/events?after=now&wait=60' });
+    void poll.then(({ body }) => order.push(body.events));
+    await post(pod.port, pki, '', { ...reader, path: '/v1/events' });
+    order.push(await pod.probe('/prestop'));
+    expect(order).toEqual([[], 200]);
+  });
+
   test.each<[string, (pod: Pod) => Promise<void>]>([
     ['SIGTERM', (pod) => pod.stop()],
     [

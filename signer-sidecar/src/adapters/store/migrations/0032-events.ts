@@ -90,7 +90,7 @@ export const sql: string = `
 LOCK TABLE nonces IN EXCLUSIVE MODE;
 -- How often the transaction's block was lost.
 ALTER TABLE transactions ADD COLUMN reopenings integer NOT NULL DEFAULT 0;
--- The id of the first database of a series of moves, which lose nothing and so keep cursors valid. Null: its own id.
+-- Part of every cursor. A move keeps it, and a restore does not. Null: the database's id.
 ALTER TABLE database_identity ADD COLUMN feed text;
 
 -- Events without a position. n is taken before the commit, so readers never see it.
