@@ -1,4 +1,5 @@
 /** Installs the pinned tools of `fixtures/ethereum-tools` into the cache, outside the repository's lockfile. */
+import { spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -8,6 +9,9 @@ import { withLock } from '@quorum-operator/common/test/programs/lock.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 
 export const FIXTURES = join(import.meta.dirname, '../../fixtures/ethereum-tools');
+
+export const hasPython = (): boolean =>
+  spawnSync('python3', ['-c', 'import ensurepip, sys; assert sys.version_info >= (3, 10)']).status === 0;
 
 interface Installer {
   /** The file that pins the tool's version. */
@@ -20,19 +24,22 @@ const npm: Installer = {
   commands: [['npm', 'install', '--prefix=.', '--ignore-scripts', '--no-audit', '--no-fund', '--no-update-notifier']],
 };
 
+const pip: Installer = {
+  manifest: 'requirements.txt',
+  commands: [
+    ['python3', '-m', 'venv', 'venv'],
+    ['venv/bin/pip', 'install', '--quiet', '--disable-pip-version-check', '--requirement', 'requirements.txt'],
+  ],
+};
+
 const INSTALLERS = {
   solc: npm,
   'solc-0.5': npm,
   foundry: npm,
   hardhat: npm,
   'web3js-quorum': npm,
-  web3py: {
-    manifest: 'requirements.txt',
-    commands: [
-      ['python3', '-m', 'venv', 'venv'],
-      ['venv/bin/pip', 'install', '--quiet', '--disable-pip-version-check', '--requirement', 'requirements.txt'],
-    ],
-  },
+  web3py: pip,
+  standardwebhooks: pip,
   web3j: {
     manifest: 'pom.xml',
     commands: [['mvn', '-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=lib']],

@@ -17,6 +17,7 @@ import {
   startStandIn,
   startTestGateway,
 } from './endpoints.ts';
+import { hasPython } from './install.ts';
 import {
   forgeCreateAndCast,
   forgeScript,
@@ -33,10 +34,6 @@ import {
 const binary = process.env.GOQUORUM_BIN;
 const isNightly = process.env.QUORUM_NIGHTLY === '1';
 const hasJava = (await Promise.all(['mvn', 'jar'].map(findProgram))).every(Boolean);
-const hasPython = await run('python3', ['-c', 'import ensurepip, sys; assert sys.version_info >= (3, 10)']).then(
-  () => true,
-  () => false,
-);
 /** The first run installs the tool. */
 const timeout = 900_000;
 const REASON = expect.stringContaining('execution reverted: amount is zero');
@@ -126,7 +123,7 @@ for (const proxied of [true, false]) {
         await expectCounter(await hardhat(target), account);
       });
 
-      test.skipIf(!hasPython)('web3.py also polls filters, signs, and sends privately without gas', async () => {
+      test.skipIf(!hasPython())('web3.py also polls filters, signs, and sends privately without gas', async () => {
         const report = await web3py(target);
         await expectCounter(report, account, { type: 'ContractLogicError', message: REASON });
         expect(report).toMatchObject({

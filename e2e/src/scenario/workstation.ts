@@ -70,13 +70,18 @@ export class ExportClient {
   }
 }
 
-/** Starts the permanent relay pod of examples/door-relay.yaml. */
-export async function startRelay(cluster: Cluster, gateway: string): Promise<void> {
+/** Returns the image's name. */
+export async function loadCliImage(cluster: Cluster): Promise<string> {
   const built = await buildImages({ targets: ['cli'], log: consoleOutput().line });
   await cluster.loadImages(built.map(({ image, file }) => ({ name: image, file })));
+  return built[0]!.image;
+}
+
+/** Starts the permanent relay pod of examples/door-relay.yaml. */
+export async function startRelay(cluster: Cluster, gateway: string): Promise<void> {
   const input = (await readFile(RELAY, 'utf8'))
     .replace('alpha-signer.demo-alpha.svc', gateway)
-    .replace(/quorum-operator\/cli:\S+/, built[0]!.image);
+    .replace(/quorum-operator\/cli:\S+/, await loadCliImage(cluster));
   await cluster.kubectl(['delete', ...POD, '--ignore-not-found']);
   await cluster.kubectl(['apply', '-f', '-'], { input });
   await kubectlWithin(cluster, 120, ['wait', '--for=condition=Ready', ...POD]);

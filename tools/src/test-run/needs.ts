@@ -208,7 +208,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
       name: 'Python 3.10 or newer with venv',
       present: () =>
         spawnSync('python3', ['-c', 'import ensurepip, sys; assert sys.version_info >= (3, 10)']).status === 0,
-      titles: /\bweb3\.py\b/,
+      titles: /\bweb3\.py\b|Python receiver/,
     },
     { name: 'cargo', present: inPath('cargo'), titles: /\bcargo\b/ },
     { name: 'sysdig', present: inPath('sysdig'), titles: /sysdig/ },
