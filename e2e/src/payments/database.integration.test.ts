@@ -253,6 +253,7 @@ describe.skipIf(postgresBinaries() === undefined || process.env.QUORUM_NIGHTLY !
       await admin('unfreeze');
       id = ((await identity()) as { id: string }).id;
       treasury.expectDatabase({ id });
+      const { next } = (await treasury.call('adele', '/v1/events?after=now')).body;
       await treasury.switchDatabase(treasury.postgres.config);
       await treasury.postgres.sql('CREATE DATABASE rewound TEMPLATE third');
       await treasury.switchDatabase({ ...treasury.postgres.config, database: 'third' });
@@ -265,6 +266,7 @@ describe.skipIf(postgresBinaries() === undefined || process.env.QUORUM_NIGHTLY !
       await treasury.switchDatabase({ ...treasury.postgres.config, database: 'rewound' });
       await ready();
       expect((await pay('inv-5', 5)).body.reason).toBe('account_frozen');
+      expect((await treasury.call('adele', `/v1/events?after=${next}`)).body.reason).toBe('cursor_lost');
       expect(await paid()).toEqual(before);
     });
   },
