@@ -214,6 +214,31 @@ groups:
           summary: "Approval requests of account {{ $labels.account }} of {{ $labels.organization }} have expired: {{ $value }}"
           description: An approval request expired unsigned in the last hour. Restoring the signer’s database also expires all pending requests.
           runbook_url: docs/runbooks/alerts/QuorumApprovalExpired.md
+      - alert: QuorumUnrecordedDebit
+        expr: max by (consortium, organization, account, token) (quorum_signer_recent_unrecorded_debits) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The signer has no record of debits from account {{ $labels.account }} of {{ $labels.organization }} in token {{ $labels.token }}: {{ $value }}"
+          description: Funds left an account in a transaction that the signer has no record of. The alert lasts for a day after the debit was found. After an upgrade, or for a new key or token, the debit can be up to 30 days old.
+          runbook_url: docs/runbooks/alerts/QuorumUnrecordedDebit.md
+      - alert: QuorumUnexplainedDebit
+        expr: max by (consortium, organization, account, token) (quorum_signer_recent_unexplained_debits) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The balance of account {{ $labels.account }} of {{ $labels.organization }} in token {{ $labels.token }} fell without a transfer
+          description: An account’s balance on the chain is lower than its transfers explain. The statement shows the amount as its difference. The alert lasts for a day.
+          runbook_url: docs/runbooks/alerts/QuorumUnexplainedDebit.md
+      - alert: QuorumStatementLagging
+        expr: max by (consortium, organization) (quorum_signer_statement_lag_seconds) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Statements of {{ $labels.organization }} are {{ $value | humanizeDuration }} behind the chain
+          description: A statement has not reached the newest block for ten minutes. Until it catches up, received funds have no events, and unrecorded debits fire no alert. Signing continues.
+          runbook_url: docs/runbooks/alerts/QuorumStatementLagging.md
       - alert: QuorumDatabaseDown
         expr: quorum_signer_database_up == 0
         for: 1m

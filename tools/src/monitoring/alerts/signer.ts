@@ -1,5 +1,9 @@
 import { type Alert, node } from './alert.ts';
 
+/** Every signing gateway reports the same values, from the shared database. */
+const perHolding = (metric: string): string => `max by (consortium, organization, account, token) (${metric})`;
+const holding = 'account {{ $labels.account }} of {{ $labels.organization }} in token {{ $labels.token }}';
+
 export const signerAlerts: readonly Alert[] = [
   {
     name: 'QuorumPrivateTransactionsFail',
@@ -167,6 +171,64 @@ export const signerAlerts: readonly Alert[] = [
     diagnostics: ['kubectl quorum approvals --all --state expired -n {{ namespace }} --token-file admin.jwt'],
     remediation:
       'If the payment is still due, ask its requester to send it again with the same reference and a new idempotency key. After a restore, first check on the chain that it was not paid since the backup. If approvers need more time, raise `expiresAfterMinutes` in the [token rule](../../policies.md#token-rules).',
+  },
+  {
+    name: 'QuorumUnrecordedDebit',
+    severity: 'critical',
+    group: 'signer',
+    expr: `${perHolding('quorum_signer_recent_unrecorded_debits')} > 0`,
+    for: '0s',
+    summary: `The signer has no record of debits from ${holding}: {{ $value }}`,
+    description:
+      'Funds left an account in a transaction that the signer has no record of. The alert lasts for a day after the debit was found. After an upgrade, or for a new key or token, the debit can be up to 30 days old.',
+    diagnostics: ['kubectl quorum events --types funds.unrecorded_debit -n {{ namespace }} --token-file admin.jwt'],
+    remediation: [
+      '**A freeze stops neither a copied key nor an allowance.** It stops only this signer, including the transactions below. Read the debit’s transaction with `eth_getTransactionByHash`:',
+      '',
+      '| `from` | Cause | Action |',
+      '|---|---|---|',
+      '| The account, before a restore or failover | The database may have lost the record. | [Reconcile](../../payments.md#reconcile-after-a-restore) it, because its reference can be paid again. |',
+      '| The account, before the upgrade from 0.4.0 or earlier | It may come from `eth_signTransaction`. | Look for its nonce in the [audit log](../../audit.md#export-the-log). |',
+      '| The account, otherwise | The key was used outside this signer. | Unless that was intended, as before an import, [rotate the account](../../hsm.md#rotate-an-account) and move its funds now. |',
+      '| Another address | A spender used an allowance, or the issuer moved the funds. | Revoke an unwanted allowance with `approve(spender, 0)`, which needs a policy without `tokens`. Otherwise ask the issuer. |',
+    ].join('\n'),
+  },
+  {
+    name: 'QuorumUnexplainedDebit',
+    severity: 'warning',
+    group: 'signer',
+    expr: `${perHolding('quorum_signer_recent_unexplained_debits')} > 0`,
+    for: '0s',
+    summary: `The balance of ${holding} fell without a transfer`,
+    description:
+      'An account’s balance on the chain is lower than its transfers explain. The statement shows the amount as its difference. The alert lasts for a day.',
+    diagnostics: [
+      'kubectl quorum events --types funds.unexplained -n {{ namespace }} --token-file admin.jwt',
+      'kubectl quorum statement --account {{ account }} --token {{ token }} --since 2d -n {{ namespace }} --token-file admin.jwt',
+    ],
+    remediation:
+      'Compare the amount with `kubectl quorum payments --all`, and ask the token’s issuer. A token that rebases, or that pays or charges without a `Transfer` event, fires this alert in normal use. You can silence it by the label `token`, but a theft without an event then fires no alert. If nothing explains the amount, treat it as an [unrecorded debit](QuorumUnrecordedDebit.md).',
+  },
+  {
+    name: 'QuorumStatementLagging',
+    severity: 'warning',
+    group: 'signer',
+    expr: 'max by (consortium, organization) (quorum_signer_statement_lag_seconds) > 300',
+    for: '5m',
+    summary: 'Statements of {{ $labels.organization }} are {{ $value | humanizeDuration }} behind the chain',
+    description:
+      'A statement has not reached the newest block for ten minutes. Until it catches up, received funds have no events, and unrecorded debits fire no alert. Signing continues.',
+    diagnostics: ['quorum_signer_statement_lag_seconds > 300', 'quorum_ledger_leader == 1'],
+    remediation: [
+      'Search the log of the leading gateway for `reading statements failed`.',
+      '',
+      '| Cause | Action |',
+      '|---|---|',
+      '| No gateway leads. | See [QuorumLedgerNotObserved](QuorumLedgerNotObserved.md). |',
+      '| The leader runs release 0.4.0 or earlier. | Finish the upgrade. |',
+      '| No node answers, or for a private token, no node of its party. | Check the QuorumNodes and their Tesseras. |',
+      '| The entries reached their size limit: a quarter of the ledger’s, and at least 64 MiB. | Make room in the database, and raise `spec.ledger.maxSize` of the HsmSigner. |',
+    ].join('\n'),
   },
   {
     name: 'QuorumDatabaseDown',

@@ -1,7 +1,8 @@
 import { type Case, labels, nodeLabels } from './case.ts';
 
-const atTwoGateways = (metric: string, values: string): Case['fires'] =>
-  Object.fromEntries(['a', 'b'].map((pod) => [`${metric}{${nodeLabels},pod="${pod}",account="0xab"}`, values]));
+const atTwoGateways = (metric: string, values: string, more = ''): Case['fires'] =>
+  Object.fromEntries(['a', 'b'].map((pod) => [`${metric}{${nodeLabels},pod="${pod}",account="0xab"${more}}`, values]));
+const inToken = (metric: string, values: string): Case['fires'] => atTwoGateways(metric, values, ',token="0xc0"');
 
 export const signerCases: Readonly<Record<string, Case>> = {
   QuorumPrivateTransactionsFail: {
@@ -141,6 +142,33 @@ export const signerCases: Readonly<Record<string, Case>> = {
       ...atTwoGateways('quorum_signer_approvals_recently_expired', '0x44'),
       ...atTwoGateways('quorum_signer_approvals_pending', '2x44'),
     },
+  },
+  QuorumUnrecordedDebit: {
+    fires: inToken('quorum_signer_recent_unrecorded_debits', '0x4 1x40'),
+    at: '2m',
+    labels: { consortium: 'demo', organization: 'alpha', account: '0xab', token: '0xc0' },
+    summary: 'The signer has no record of debits from account 0xab of alpha in token 0xc0: 1',
+    quiet: {
+      ...inToken('quorum_signer_recent_unrecorded_debits', '0x44'),
+      ...inToken('quorum_signer_recent_unexplained_debits', '1x44'),
+    },
+  },
+  QuorumUnexplainedDebit: {
+    fires: inToken('quorum_signer_recent_unexplained_debits', '0x4 1x40'),
+    at: '2m',
+    labels: { consortium: 'demo', organization: 'alpha', account: '0xab', token: '0xc0' },
+    summary: 'The balance of account 0xab of alpha in token 0xc0 fell without a transfer',
+    quiet: inToken('quorum_signer_recent_unexplained_debits', '0x44'),
+  },
+  QuorumStatementLagging: {
+    fires: {
+      ...inToken('quorum_signer_statement_lag_seconds', '0+15x60'),
+      ...atTwoGateways('quorum_signer_statement_lag_seconds', '1x60', ',token="native"'),
+    },
+    at: '12m',
+    labels: { consortium: 'demo', organization: 'alpha' },
+    summary: 'Statements of alpha are 12m 0s behind the chain',
+    quiet: inToken('quorum_signer_statement_lag_seconds', '1x16 0+15x44'),
   },
   QuorumDatabaseDown: {
     fires: { [`quorum_signer_database_up{${nodeLabels}}`]: '1x4 0x40' },
