@@ -68,6 +68,7 @@ const IS_VALID_VOTE = `CASE
 const SELECT = `SELECT * FROM (
   SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.private_args AS private_send,
     coalesce(signed.address, a.address) AS payer, signed.unit, ${isEnabled('a.user_id')} AS enabled,
+    (SELECT true FROM sent_references WHERE approval_id = a.id) AS send_reference,
     CASE WHEN signed.id IS NOT NULL THEN 'signed' WHEN a.closed IS NOT NULL THEN a.closed
       WHEN a.expires_at <= clock_timestamp() THEN 'expired' ELSE 'pending' END AS state,
     (SELECT coalesce(json_agg(json_build_object('issuer', v.issuer, 'subject', v.subject, 'roles', v.roles,
@@ -213,10 +214,11 @@ export async function insertApproval(
   const { id, address, recipient, amount, reference, privacy, requester, required } = approval;
   const token = approval.operation === 'mint' ? MINT + approval.token : approval.token;
   await queries.query(
-    `INSERT INTO approvals (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
-       idempotency_key, policy, required_count, required_roles, expires_at, send_reference)
+    `WITH sent AS (INSERT INTO sent_references SELECT $5::uuid WHERE $17)
+     INSERT INTO approvals (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
+       idempotency_key, policy, required_count, required_roles, expires_at)
      VALUES (${USER_ID}, $2, $3, $4, $5, $6, $7, $8, $9::text::numeric, $10, $11, $12, $13, $14, $15,
-       now() + make_interval(mins => $16), $17)`,
+       now() + make_interval(mins => $16))`,
     [
       ...[organization, requester.issuer, requester.subject, requester.roles],
       ...[id, address, token, recipient, String(amount), reference ?? null, privacy ? JSON.stringify(privacy) : null],

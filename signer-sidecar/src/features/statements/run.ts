@@ -2,14 +2,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
-import { Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import type { Store } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
 import { checkApprovals, checkPayments } from '../events/checks.ts';
 import { pruneEvents, publishEvents } from '../events/rows.ts';
 import type { OutcomeContext } from '../payments/context.ts';
 import { followHoldings, type StatementContext } from './holdings.ts';
-import { readHealth } from './rows.ts';
+import { exportHealth } from './metrics.ts';
 import { Scanner } from './scanner.ts';
 
 /** Statements get a share of the ledger's size limit in addition, so that a flood of transfers cannot fill the volume. */
@@ -17,18 +17,6 @@ const LEDGER_SHARE = 0.25;
 const MIN_BYTES = 64 * 2 ** 20;
 /** Time for history between two reads of new blocks. */
 const BACKFILL_MS = 500;
-
-const GAUGES = {
-  unrecorded: [
-    'quorum_signer_recent_unrecorded_debits',
-    'Debits found in the last day that the signer has no record of.',
-  ],
-  unexplained: [
-    'quorum_signer_recent_unexplained_debits',
-    'Times in the last day that the balance fell without a transfer.',
-  ],
-  lagSeconds: ['quorum_signer_statement_lag_seconds', 'Seconds since the statement last reached the newest block.'],
-} as const;
 
 export interface StatementParts {
   readonly context: StatementContext & OutcomeContext;
@@ -91,22 +79,4 @@ export function startStatements({ context, isLeader, ledgerBytes, registry }: St
 /** The embedded database has no autovacuum. */
 async function vacuum(store: Store): Promise<void> {
   if (store.kind === 'embedded') await store.query('VACUUM event_outbox, event_checks, events, statement_scans');
-}
-
-/** All gateways report the shared database's values. A gateway that cannot read them reports none. */
-function exportHealth({ store, accounts }: StatementContext, registry: Registry): Repeater {
-  const gauges = Object.entries(GAUGES).map(([field, [name, help]]) => ({
-    field: field as keyof typeof GAUGES,
-    gauge: new Gauge({ name, help, labelNames: ['account', 'token'], registers: [registry] }),
-  }));
-  const repeater = new Repeater();
-  repeater.start(async () => {
-    const addresses = accounts.known().map(({ address }) => address);
-    const scans = await readHealth(store, addresses).catch(() => []);
-    for (const { field, gauge } of gauges) {
-      gauge.reset();
-      for (const scan of scans) gauge.set({ account: scan.address, token: scan.token || 'native' }, scan[field]);
-    }
-  }, 5_000);
-  return repeater;
 }
