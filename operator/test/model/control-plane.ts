@@ -68,6 +68,10 @@ export class ControlPlane {
     });
   }
 
+  get kubeconfig(): string {
+    return this.#server!.kubeconfig;
+  }
+
   stopOperator(): Promise<void> {
     return this.#kill('operator');
   }

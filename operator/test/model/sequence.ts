@@ -125,9 +125,8 @@ export class Sequence {
   }
 
   async #delete(target: Manifest, cascade: string): Promise<boolean> {
-    // Retain and orphaning protect the keys only once the owner references are up to date (docs/deletion.md).
-    const keepsKeys = target.spec?.deletionPolicy === 'Retain' || cascade === 'Orphan';
-    if (this.#hadDelete.has(idOf(target)) && keepsKeys) await this.#settle(1_000);
+    // A change to Retain protects the keys only once the operator has seen it.
+    if (this.#hadDelete.has(idOf(target)) && target.spec.deletionPolicy === 'Retain') await this.#settle(1_000);
     const isDeleted = this.#log(`delete ${idOf(target)} ${cascade}`, await this.#network.delete(target, cascade));
     if (isDeleted) this.#model.deleted(target, cascade);
     return isDeleted;

@@ -8,7 +8,7 @@ const cached = tesseraNode({ deletionPolicy: 'Delete' });
 const withMetadata = (change: object) => ({ ...cached, metadata: { ...cached.metadata, ...change } });
 
 it.each([
-  ['owns its key if the live resource agrees', cached, 1],
+  ['owns its key if the live resource agrees', cached, 2],
   ['spares its key if the live policy is Retain', tesseraNode({ deletionPolicy: 'Retain' }), 0],
   ['spares its key if the live resource is being deleted', withMetadata({ deletionTimestamp: 'now' }), 0],
   ['spares its key if the resource was recreated', withMetadata({ uid: 'another' }), 0],
@@ -19,4 +19,15 @@ it.each([
   const governed = { objects: [key], shared: [], statefulSet: undefined };
   await followDeletionPolicy({ client } as never, TESSERANODES, cached, governed);
   expect(client.patch).toHaveBeenCalledTimes(patches);
+});
+
+it('withdraws the owner reference if the resource is deleted while it is added', async () => {
+  const client = { get: vi.fn().mockResolvedValueOnce(cached), patch: vi.fn() };
+  const governed = {
+    objects: [{ kind: 'PersistentVolumeClaim', metadata: { name: 'data' } }],
+    shared: [],
+    statefulSet: undefined,
+  };
+  await followDeletionPolicy({ client } as never, TESSERANODES, cached, governed);
+  expect(client.patch.mock.lastCall?.[2]).toContainEqual({ op: 'remove', path: '/metadata/ownerReferences' });
 });

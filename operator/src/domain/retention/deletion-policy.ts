@@ -3,7 +3,7 @@ import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { controllerReference, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
-import { MARKS_FIELD_MANAGER, patchMetadata } from './objects.ts';
+import { MARKS_FIELD_MANAGER, patchMetadata, patchObject } from './objects.ts';
 import { isLeaving } from './remnants.ts';
 import type { ObjectHead } from './risks.ts';
 
@@ -38,14 +38,38 @@ export async function followDeletionPolicy<T extends Resource>(
   if (workload) await retainClaims(deps, workload);
   for (const object of objects.filter((one) => !isLeaving(resource, one))) {
     const { name, ownerReferences = [], labels: own } = object.metadata;
-    const others = ownerReferences.filter((owner) => !isResource(owner) && owner.uid !== workload?.metadata.uid);
+    const others = ownerReferences.filter(
+      ({ uid }) => ![resource, workload, object].some((one) => one?.metadata.uid === uid),
+    );
     // The claim of a provisioned Postgres has only the labels of its StatefulSet's selector.
     const isManaged = object.kind === 'PersistentVolumeClaim' || own?.[labels.managedBy] === MANAGED_BY;
     const deletes = policy === 'Delete' && isManaged && others.length === 0 && !shared.includes(name);
     const owners = deletes ? [controllerReference(resource)] : others;
-    if (uidsOf(owners) === uidsOf(ownerReferences) || (deletes && !(await stillDeletes()))) continue;
-    await patchMetadata(deps, object, { ownerReferences: owners });
+    if (uidsOf(owners) === uidsOf(ownerReferences)) continue;
+    if (!deletes) await patchMetadata(deps, object, { ownerReferences: owners });
+    else if (await stillDeletes()) await takeOwnership(deps, resource, object, stillDeletes);
   }
+}
+
+/**
+ * Makes `resource` the only owner of an object, unless its deletion began before the reference was stored. The garbage
+ * collector would not orphan such an object, and can delete it before the reference is withdrawn. It spares an object
+ * with any existing owner, so the object also owns itself until the resource has been read again.
+ */
+async function takeOwnership(
+  deps: Pick<ControllerDeps, 'client'>,
+  resource: Resource,
+  object: ObjectHead,
+  stillDeletes: () => Promise<boolean>,
+): Promise<void> {
+  const itself = { apiVersion: 'v1', kind: object.kind, name: object.metadata.name, uid: object.metadata.uid! };
+  await patchMetadata(deps, object, { ownerReferences: [itself, controllerReference(resource)] });
+  // A JSON patch neither conflicts with the garbage collector nor restores a reference that it has removed.
+  const path = '/metadata/ownerReferences';
+  await patchObject(deps, object, [
+    { op: 'test', path: `${path}/0/uid`, value: itself.uid },
+    { op: 'remove', path: (await stillDeletes()) ? `${path}/0` : path },
+  ]);
 }
 
 const uidsOf = (owners: readonly { readonly uid: string }[]): string => owners.map(({ uid }) => uid).join();

@@ -63,14 +63,22 @@ export async function recordUsedKeys(
 }
 
 /** @throws KubeApiError with a conflict if the object has changed since it was read */
-export async function patchMetadata(
-  { client }: Pick<ControllerDeps, 'client'>,
-  { kind, metadata: { name, namespace, resourceVersion } }: ObjectHead,
+export function patchMetadata(
+  deps: Pick<ControllerDeps, 'client'>,
+  object: ObjectHead,
   fields: Partial<KubeObject['metadata']>,
+): Promise<void> {
+  return patchObject(deps, object, { metadata: { resourceVersion: object.metadata.resourceVersion, ...fields } });
+}
+
+/** Sends a merge patch, or an array as a JSON patch. Ignores an object that is gone. */
+export async function patchObject(
+  { client }: Pick<ControllerDeps, 'client'>,
+  { kind, metadata: { name, namespace } }: ObjectHead,
+  patch: object,
 ): Promise<void> {
   const type = MARKED_TYPES.find((one) => one.kind === kind);
   if (!type) return;
-  const patch = { metadata: { resourceVersion, ...fields } };
   try {
     await client.patch(type, { namespace, name }, patch, { fieldManager: MARKS_FIELD_MANAGER });
   } catch (error) {

@@ -65,6 +65,7 @@ export function ownedKeys(resource: ObjectHead, secrets: readonly (ObjectHead | 
   const owned = secrets.flatMap((secret) => {
     const owners = (secret?.metadata.ownerReferences ?? [])
       .filter(({ kind, name }) => kind !== resource.kind || name !== resource.metadata.name)
+      .filter(({ uid }) => uid !== secret?.metadata.uid)
       .filter(({ apiVersion }) => !apiVersion.startsWith(DATABASE_GROUP))
       .map(({ kind, name }) => `${kind} ${name}`);
     if (!secret || owners.length === 0) return [];
