@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { hex } from '@quorum-operator/common/base/hex.ts';
-import { findProgram, run } from '@quorum-operator/common/test/programs/process.ts';
+import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
 import { CHAIN_ID } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { getAddress, JsonRpcProvider, toBeHex } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

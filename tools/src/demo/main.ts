@@ -16,6 +16,7 @@ import { consoleOutput, type Output } from './output.ts';
 import { findParts, keepInstalled, partsNotice, refuseStandIns } from './parts.ts';
 import { PAYER, showPayments } from './payments.ts';
 import { tryUnauthorizedAccess } from './refusals.ts';
+import { payeeStatement, prepareInvoice } from './statement.ts';
 import { checklistSummary, showContracts, withProxies } from './tour.ts';
 import { sendTransactions } from './transact.ts';
 import type { Issuer } from './users.ts';
@@ -157,7 +158,11 @@ async function up(): Promise<void> {
   });
 
   output.step('8. Payments under a limit and a second approval, with kubectl quorum pay');
-  await showPayments(cluster, images, workstation, alpha, token, output.line);
+  const invoice = await prepareInvoice(cluster, token);
+  await showPayments(cluster, images, workstation, alpha, invoice, output.line);
+  output.line('bravo runs kubectl quorum statement:');
+  const statement = await payeeStatement(workstation, issuers.get('bravo') as Issuer, invoice);
+  for (const line of statement.split('\n').filter(Boolean)) output.line(`  ${line}`);
 
   output.step('9. Unauthorized access attempts');
   const refusals = await attempts;

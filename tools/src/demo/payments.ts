@@ -3,10 +3,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
-import { clusterFlags, RECEIVER, type Workstation } from './commands.ts';
+import { clusterFlags, type Workstation } from './commands.ts';
 import { enrolUsers } from './enrolment.ts';
 import type { Images } from './install.ts';
 import { organizationNamespace } from './network.ts';
+import type { Invoice } from './statement.ts';
 import { kubectlOf } from './tour.ts';
 import { type Issuer, USER_SCOPE } from './users.ts';
 import { environmentOf } from './workstation.ts';
@@ -30,11 +31,13 @@ export async function showPayments(
   images: Images,
   workstation: Workstation,
   alpha: Issuer,
-  token: string,
+  { token, payee, reference }: Invoice,
   log: (line: string) => void,
 ): Promise<void> {
-  await addPolicy(cluster, token);
-  log('policy payments: the role payer can pay up to 100.00 EURT at a time, and needs an approver above 50.00 EURT');
+  await addPolicy(cluster, token, payee);
+  log(
+    'policy payments: the role payer can pay bravo up to 100.00 EURT at a time, and needs an approver above 50.00 EURT',
+  );
 
   const passwords = await enrolUsers(cluster, images, alpha, 'alpha-member', [PAYER, APPROVER]);
   const folder = await mkdtemp(join(workstation.directory, 'tokens-'));
@@ -55,18 +58,17 @@ export async function showPayments(
     if (outcome.state === expected.state && outcome.rule === expected.rule) return outcome;
     throw new Error(`${user}, ${args.join(' ')}: expected ${JSON.stringify(expected)}, got ${stdout}${stderr}`);
   };
-  // A reference is paid once, and the demo can run again.
-  const reference = `invoice-${Date.now()}`;
   const pay = (amount: string) => [
     'pay',
     amount,
-    RECEIVER,
+    payee,
     '--token',
     token,
     '--units',
     'token',
     '--reference',
     reference,
+    '--send-reference',
   ];
   try {
     const refused = await as(PAYER, pay('150'), { state: 'refused', rule: 'maxPerTransaction' });
@@ -81,10 +83,10 @@ export async function showPayments(
 }
 
 /** The example cannot contain this policy, because the token's address is known only after its deployment. */
-async function addPolicy(cluster: Cluster, token: string): Promise<void> {
+async function addPolicy(cluster: Cluster, token: string, payee: string): Promise<void> {
   const rules = {
     address: token,
-    recipients: [RECEIVER],
+    recipients: [payee],
     refuseRecipients: ['TokenContract', 'ZeroAddress', 'OwnAccount'],
     maxPerTransaction: '100000000',
     approval: { above: '50000000', count: 1, roles: ROLES[APPROVER] },
