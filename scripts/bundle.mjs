@@ -240,6 +240,8 @@ function licencesOf(metafile) {
   const texts = bundledPackages(metafile).map((folder) => {
     const { name, version, license } = identify(folder);
     const files = readdirSync(path.join(root, folder)).filter((file) => /^(licen[cs]e|notice)/i.test(file));
+    // standardwebhooks bundles its own dependencies.
+    files.push(...['dist/THIRD_PARTY_LICENSES'].filter((file) => existsSync(path.join(root, folder, file))));
     const said = files.map((file) => readFileSync(path.join(root, folder, file), 'utf8').trim());
     return [`${name} ${version}: ${license}`, ...said].join('\n\n');
   });

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoff } from '@quorum-operator/common/base/backoff.ts';
 import { report } from '../base/printable.ts';
+import { isExiting } from './signals.ts';
 
 const ATTEMPTS_WITHOUT_FOLLOW = 5;
 /** A mistaken Retry-After must not hold all events until they expire. */
@@ -20,7 +21,8 @@ export function retryPauses(
     const jittered = backoff(failures++, 1_000, longestMs) * (1 - Math.random() / 4);
     if (!follow && failures === ATTEMPTS_WITHOUT_FOLLOW) throw new Error(problem);
     const delay = Math.max(jittered, Math.min(retryAfterMs, LONGEST_RETRY_AFTER_MS));
-    report(`Retrying in ${Math.round(delay / 1000)} s: ${problem}`);
+    // Removing the relay on exit fails the pending request.
+    if (!isExiting()) report(`Retrying in ${Math.round(delay / 1000)} s: ${problem}`);
     await wait(delay);
   };
 }
