@@ -189,5 +189,6 @@ describe('statements', { timeout: 120_000 }, () => {
     expect(gaps.map(({ reason }) => reason)).toEqual(['recent_unread', 'period_open']);
     await catchUp();
     expect(await statement(token)).toMatchObject({ credits: '9', reconciled: true });
+    expect((await statement(token, { since: '2999-01-01T00:00:00Z' })).reconciled).toBe(false);
   });
 });

@@ -109,7 +109,7 @@ async function periodOf(context: StatementContext, node: ChainClient, query: Sta
   const lost = await Promise.all(scans.map(({ range }) => isLost(node, head, range.to)));
   if (lost.includes(true))
     gaps.push({ reason: 'recent_unread', message: 'The chain has lost blocks, whose entries may still be listed.' });
-  if (query.until !== undefined && Date.parse(head.time) < Date.parse(query.until))
+  if (Date.parse(head.time) < Date.parse(query.until ?? query.since ?? head.time))
     gaps.push({ reason: 'period_open', message: `The period has not ended. The newest block is from ${head.time}.` });
 
   const first = Math.min(Math.max(start, from), end);
