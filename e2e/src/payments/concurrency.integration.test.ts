@@ -2,12 +2,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { expectStatements, expectTotals, readAllEvents } from './books.ts';
 import { type Invoice, Invoices, SILENT } from './invoices.ts';
+import { payDuringKills } from './kills.ts';
 import { PricedChain } from './priced-chain.ts';
+import { ReaderProcess } from './reader-process.ts';
 import { CHAIN, erc20, Treasury, type User } from './treasury.ts';
 
 const RUNS = process.env.QUORUM_NIGHTLY === '1' ? 60 : 8;
+const KILLS = process.env.QUORUM_NIGHTLY === '1' ? 20 : 4;
+const CATCH_UP = { timeout: 90_000, interval: 500 };
 const SEED = Number(process.env.QUORUM_SEED ?? 4711);
 const APPROVERS: User[] = ['bob', 'carol', 'dave'];
 
@@ -54,6 +59,7 @@ function concurrentPayments(treasury: Treasury) {
   const seen = new Set<string>();
 
   beforeAll(async () => {
+    treasury.follows = true;
     await treasury.start();
     if (treasury.priced) for (const key of ['default', 'second'] as const) await treasury.fund(treasury.addressOf(key));
   }, 240_000);
@@ -173,6 +179,33 @@ function concurrentPayments(treasury: Treasury) {
     expect(seen).not.toContain('internal');
   }, 900_000);
 
+  test(`reports each transfer once while gateways and the reader are killed (seed ${SEED})`, async () => {
+    const reader = new ReaderProcess(treasury);
+    onTestFinished(async () => {
+      await reader.kill();
+      treasury.spawns = false;
+      await treasury.restartGateways();
+    }, 120_000);
+    treasury.spawns = true;
+    await treasury.restartGateways();
+    const { token, accepted } = await payDuringKills(treasury, reader, SEED, KILLS);
+    const onChain = (await treasury.transfersOnChain(token)).map(({ to, amount }) => `${to} ${amount}`).sort();
+    expect(onChain).toEqual(accepted.sort());
+
+    const events = await vi.waitFor(async () => {
+      const read = reader.events();
+      const paid = read.filter(({ type, data }) => type === 'payment.paid' && data.token === token);
+      expect(paid.map(({ data }) => `${data.recipient} ${data.received}`).sort()).toEqual(onChain);
+      await expectTotals(treasury, read, [token]);
+      expect(read).toEqual(await readAllEvents(treasury));
+      return read;
+    }, CATCH_UP);
+    const types = new Set(events.filter(({ data }) => (data.token ?? token) === token).map(({ type }) => type));
+    expect([...types]).toEqual(expect.arrayContaining(['approval.signed', 'approval.rejected', 'funds.received']));
+    expect(types).not.toContain('funds.unexplained');
+    await expectStatements(treasury, token, SEED);
+  }, 900_000);
+
   test(`pays each invoice once while keys, users and policies change, and the record matches the chain (seed ${SEED})`, async () => {
     const invoices = new Invoices(treasury);
     async function reconcile(invoice: Invoice): Promise<number> {
@@ -186,9 +219,11 @@ function concurrentPayments(treasury: Treasury) {
       if (holder?.outcome === 'unconfirmed') {
         expect(SILENT, about).toContain(invoice.kind);
         const settlement = { paid: balance > 0, reason: "the payee's statement" };
-        expect((await treasury.call('adele', `/v1/transactions/${holder.id}/settle`, settlement)).status, about).toBe(
-          200,
-        );
+        // A settlement is refused while the node is too slow to supply the evidence.
+        await vi.waitFor(async () => {
+          const { status, text } = await treasury.call('adele', `/v1/transactions/${holder.id}/settle`, settlement);
+          expect(status, text + about).toBe(200);
+        }, CATCH_UP);
       } else expect(holder?.settlement ? invoice.net : Number(holder?.received ?? 0), about).toBe(balance);
       return balance;
     }
@@ -203,5 +238,28 @@ function concurrentPayments(treasury: Treasury) {
     if (treasury.priced) expect(reasons).toEqual(expect.arrayContaining(['by hand', 'repriced', 'cancelled']));
     for (const reason of ['internal', 'invalid_params', 'unknown_account', 'retired_account'])
       expect(reasons).not.toContain(reason);
+
+    const records = await Promise.all(invoices.all.map((invoice) => invoices.record(invoice)));
+    await vi.waitFor(async () => {
+      const events = await readAllEvents(treasury);
+      await expectTotals(treasury, events, [...new Set(invoices.all.map(({ token }) => token))]);
+      for (const [index, { kind, token, payee, net }] of invoices.all.entries()) {
+        const outcomes = events.filter(({ data }) => data.token === token && data.recipient === payee && data.outcome);
+        const about = JSON.stringify({ kind, outcomes });
+        expect(
+          outcomes.filter(({ type }) => type === 'payment.paid'),
+          about,
+        ).toHaveLength(net > 0 ? 1 : 0);
+        for (const { id, outcome } of records[index]!)
+          expect(outcomes.findLast(({ data }) => data.transactionId === id)?.data.outcome, about).toBe(outcome);
+        const unexplained = events.filter(({ type, data }) => type === 'funds.unexplained' && data.token === token);
+        // The odd tokens create their supply without an event, which is booked in block 1.
+        if (!SILENT.includes(kind))
+          expect(
+            unexplained.filter(({ data }) => data.block !== 1),
+            kind,
+          ).toEqual([]);
+      }
+    }, CATCH_UP);
   }, 900_000);
 }

@@ -2,7 +2,7 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { policy } from '@quorum-operator/common/api/policies.ts';
-import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import type { DatabaseConfig, GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { DATABASE_FILE, type ExpectedDatabase } from '@quorum-operator/common/contracts/signer-database.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
@@ -14,7 +14,8 @@ import {
   policiesDocument,
   policiesHash,
 } from '@quorum-operator/common/policies/document.ts';
-import { until } from '@quorum-operator/common/test/until.ts';
+import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { poll, until } from '@quorum-operator/common/test/until.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
@@ -34,6 +35,7 @@ import { noonZone } from '@quorum-operator/signer-sidecar/test/gateway/noon-zone
 import { TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fixture.ts';
 import { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { listeners, spawnGateway } from '@quorum-operator/tools/bench/gateway-process.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Interface, JsonRpcProvider, NonceManager, toQuantity, Wallet } from 'ethers';
 import { pino } from 'pino';
@@ -100,6 +102,8 @@ export class Treasury {
   hsm!: TestToken;
   /** Set before `start` to run the observer, whose lease statements and outcome events need. */
   follows = false;
+  /** Gateways that start while this is set are processes of their own. They follow, and `stop` sends them SIGKILL. */
+  spawns = false;
   readonly #cleanUps: (() => unknown)[] = [];
   readonly #sessions = new Map<User, string>();
   readonly #timeZone = noonZone();
@@ -124,6 +128,11 @@ export class Treasury {
 
   get account(): string {
     return this.addressOf('default');
+  }
+
+  /** The sender of `sendFromOutside`. */
+  get outsider(): string {
+    return this.#outsiderKey.address.toLowerCase();
   }
 
   addressOf(key: KeyName): string {
@@ -201,7 +210,31 @@ export class Treasury {
       limits: { requestsPerSecond: 1_000, burst: 1_000 },
       signer,
     });
+    if (this.spawns) return this.#spawnGateway(index, config);
     this.gateways[index] = await startGateway(config, log, this.follows ? {} : { ledger: false });
+  }
+
+  async #spawnGateway(index: number, config: GatewayConfig): Promise<void> {
+    const ports = { door: await freePort(), ops: await freePort(), probes: 0 };
+    const child = spawnGateway({ ...config, listen: listeners(ports.door, ports.ops) }, this.pki, {});
+    this.gateways[index] = {
+      ports,
+      externalPorts: [],
+      get metrics(): never {
+        throw new Error('a spawned gateway has its metrics at the ops port');
+      },
+      stop: () => child.stop('SIGKILL'),
+    };
+    await poll(async () => (await this.status(index)).ready, { what: config.node.name, timeoutMs: 120_000 });
+  }
+
+  /** Kills a spawned gateway with its requests in flight, and starts it again. */
+  async killGateway(index: number, whileDown?: () => Promise<unknown>): Promise<void> {
+    this.#restarting = index;
+    await this.gateways[index]!.stop();
+    await whileDown?.();
+    await this.#startGateway(index);
+    this.#restarting = undefined;
   }
 
   async restartGateways(): Promise<void> {
@@ -263,6 +296,11 @@ export class Treasury {
     }
   }
 
+  /** Returns `gateway`, or the other gateway during its restart. */
+  serving(gateway: number): number {
+    return gateway === this.#restarting ? 1 - gateway : gateway;
+  }
+
   port(gateway: number): number {
     return this.gateways[gateway]!.ports.door;
   }
@@ -306,7 +344,7 @@ export class Treasury {
   async call(user: User, path: string, body?: unknown, options: CallOptions = {}): Promise<Reply> {
     const headers = await this.headers(user, options);
     const method = options.method ?? (body === undefined ? 'GET' : 'POST');
-    const gateway = this.#restarting === undefined ? (options.gateway ?? 0) : 1 - this.#restarting;
+    const gateway = this.serving(options.gateway ?? 0);
     const reply = post(this.port(gateway), this.pki, body ?? '', { method, path, headers, agent: this.#agent });
     this.#calls[gateway]!.add(reply);
     return reply.finally(() => this.#calls[gateway]!.delete(reply));

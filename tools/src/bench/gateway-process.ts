@@ -119,11 +119,11 @@ export async function startNodeGateway(upstream: GatewayConfigInput['upstream'])
   return { pid, port, pki, stop: () => stop().then(() => pki.remove()) };
 }
 
-function spawnGateway(
+export function spawnGateway(
   config: GatewayConfig,
   pki: TestPki,
   { nodeFlags = [], launcher = [] }: Pick<GatewayOptions, 'nodeFlags' | 'launcher'>,
-): { pid: number; stop(): Promise<void> } {
+): { pid: number; stop(signal?: NodeJS.Signals): Promise<void> } {
   const file = pki.file(`${config.node.name}.json`);
   writeFileSync(file, JSON.stringify(config));
   const flags = [...nodeFlags, ...profilingFlags()];
@@ -133,14 +133,14 @@ function spawnGateway(
     env: { ...process.env, ...environmentOfImage() },
   });
   const exited = once(child, 'exit');
-  const stop = async () => {
-    child.kill('SIGTERM');
+  const stop = async (signal: NodeJS.Signals = 'SIGTERM') => {
+    child.kill(signal);
     await exited;
   };
   return { pid: child.pid!, stop };
 }
 
-function listeners(port: number, opsPort: number): GatewayConfigInput['listen'] {
+export function listeners(port: number, opsPort: number): GatewayConfig['listen'] {
   return { door: { host: HOST, port }, ops: { host: HOST, port: opsPort }, probes: { host: HOST, port: 0 } };
 }
 
