@@ -9,10 +9,12 @@ import { type Bench, selectBenches } from './bench.ts';
 import { haltBench, outageBench, rollOutBench } from './consensus/consensus.ts';
 import { type Figure, figureLine, summaryLines } from './figures.ts';
 import { callBench } from './gateway/call.ts';
+import { followingBench } from './gateway/following.ts';
 import { historyBench } from './gateway/history.ts';
 import { minedBench } from './gateway/mined.ts';
 import { quotaBenches } from './gateway/quota.ts';
 import { receiptBench } from './gateway/receipt.ts';
+import { statementBench } from './gateway/statement.ts';
 import { tokenRulesBench } from './gateway/token-rules.ts';
 import { ledgerBench } from './ledger/ledger.ts';
 import { bringUpBench } from './operator/bring-up.ts';
@@ -33,6 +35,8 @@ const benches: readonly Bench[] = [
   callBench,
   historyBench,
   tokenRulesBench,
+  followingBench,
+  statementBench,
   ledgerBench,
   bringUpBench,
   steadyBench,

@@ -48,7 +48,7 @@ export const tokenRulesBench: Bench = {
   },
 };
 
-function limitedPolicy(address: string): Policy {
+export function limitedPolicy(address: string): Policy {
   const rules = {
     address,
     recipients: [...Array.from({ length: 99 }, (_, index) => toBeHex(index + 1, 20)), PAYEE],
@@ -60,7 +60,7 @@ function limitedPolicy(address: string): Policy {
   return policy.parse({ name: 'limited', users: [{ subject: PAYER }], tokens: [rules] });
 }
 
-async function enrolPayer({ port, pki, bearer, session, endpoint, token }: Gateway): Promise<Endpoint> {
+export async function enrolPayer({ port, pki, bearer, session, endpoint, token }: Gateway): Promise<Endpoint> {
   const create = async (path: string, body: object, jwt: string, headers = {}) => {
     const reply = await post(port, pki, body, { path, token: jwt, headers });
     if (reply.status !== 201) throw new Error(`${path} was refused: ${reply.status} ${reply.text}`);
