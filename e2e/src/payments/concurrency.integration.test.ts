@@ -254,7 +254,8 @@ function concurrentPayments(treasury: Treasury) {
           expect(outcomes.findLast(({ data }) => data.transactionId === id)?.data.outcome, about).toBe(outcome);
         const unexplained = events.filter(({ type, data }) => type === 'funds.unexplained' && data.token === token);
         // The odd tokens create their supply without an event, which is booked in block 1.
-        if (!SILENT.includes(kind))
+        // The events of `relayed` come from another contract, which statements do not read.
+        if (!SILENT.includes(kind) && kind !== 'relayed')
           expect(
             unexplained.filter(({ data }) => data.block !== 1),
             kind,
