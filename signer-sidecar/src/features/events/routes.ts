@@ -9,7 +9,7 @@ import { ADMIN_SCOPE, PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { CURSOR, type FeedContext, readFeed } from './feed.ts';
 import { publishEvents } from './rows.ts';
 
-const POLL_MS = 250;
+const POLL_MS = 1_000;
 
 const typesOf = (name: string): string[] => EVENT_TYPES.filter((type) => type === name || type.startsWith(`${name}.`));
 
