@@ -16,6 +16,7 @@ import { quotaBenches } from './gateway/quota.ts';
 import { receiptBench } from './gateway/receipt.ts';
 import { statementBench } from './gateway/statement.ts';
 import { tokenRulesBench } from './gateway/token-rules.ts';
+import { backlogBench, transferBench } from './gateway/transfer.ts';
 import { ledgerBench } from './ledger/ledger.ts';
 import { bringUpBench } from './operator/bring-up.ts';
 import { steadyBench } from './operator/steady.ts';
@@ -29,6 +30,8 @@ const benches: readonly Bench[] = [
   signerBench,
   networkBench,
   floodBench,
+  transferBench,
+  backlogBench,
   minedBench,
   ...quotaBenches,
   receiptBench,

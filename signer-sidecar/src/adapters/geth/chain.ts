@@ -149,9 +149,9 @@ export async function callContract(chain: ChainClient, call: object, block: Bloc
 
 export function callContracts(
   chain: ChainClient,
-  calls: readonly [call: object, block: number][],
+  calls: readonly [call: object, block: BlockTag][],
 ): Promise<(string | Error)[]> {
-  const params = calls.map(([call, block]) => [call, hex(block)]);
+  const params = calls.map(([call, block]) => [call, tagOf(block)]);
   return batchOf(chain, 'eth_call', params);
 }
 

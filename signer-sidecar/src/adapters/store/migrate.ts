@@ -28,6 +28,7 @@ import { sql as identity } from './migrations/0029-identity.ts';
 import { sql as replacements } from './migrations/0030-replacements.ts';
 import { sql as sentReferences } from './migrations/0031-sent-references.ts';
 import { sql as events } from './migrations/0032-events.ts';
+import { sql as amountTotals } from './migrations/0033-amount-totals.ts';
 import type { Exec, Queries } from './store.ts';
 
 /** In order. Never change a released migration: add a new one instead. */
@@ -61,6 +62,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 30, name: 'replacements', sql: replacements },
   { version: 31, name: 'sent-references', sql: sentReferences },
   { version: 32, name: 'events', sql: events },
+  { version: 33, name: 'amount-totals', sql: amountTotals },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;
@@ -71,6 +73,7 @@ export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;
  */
 const indexes: Record<string, string> = {
   approvals_open: 'approvals (expires_at) WHERE closed IS NULL',
+  approvals_keys: 'approvals (idempotency_key) WHERE idempotency_key IS NOT NULL',
   // Some failed transactions turn out to be mined.
   transactions_failed: "transactions (address, ended_at) WHERE status = 'failed'",
   transactions_ended: "transactions (address, nonce) WHERE status IN ('failed', 'replaced')",

@@ -14,7 +14,7 @@ import { countedVotes } from './state.ts';
 /** @throws RpcError if another payment or pending approval request of the account has the transfer's reference */
 export async function checkReference(locked: LockedAccount, intent: TransactionIntent, nonce?: number): Promise<void> {
   const { reference, approval } = intent;
-  if (reference === undefined) return;
+  if (reference === undefined || locked.newReferences.has(reference)) return;
   await refusePaidReference(locked, intent, reference, nonce);
   const [row] = await locked.queries.query<{ id: string }>(
     `SELECT id FROM approvals a

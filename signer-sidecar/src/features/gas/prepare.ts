@@ -24,6 +24,8 @@ export interface PrepareOptions {
   readonly block?: 'latest' | undefined;
   /** Set if the caller checks the funds itself, net of pending transactions. */
   readonly checkFunds?: boolean | undefined;
+  /** See gas-bounds.ts. Replaces the estimate where gas is free. */
+  readonly provenGas?: bigint | undefined;
 }
 
 /**
@@ -35,7 +37,7 @@ export async function prepare(
   facts: ChainFacts,
   chain: ChainClient,
   chainId: number,
-  { block, checkFunds }: PrepareOptions = {},
+  options: PrepareOptions = {},
 ): Promise<TransactionBody> {
   const fees = chooseFees(await inChainsForm(request, facts, chain), facts);
   if (fees.type !== 2 && fees.gasPrice < facts.minGasPrice) throw underpriced(facts);
@@ -47,10 +49,10 @@ export async function prepare(
   };
   const gas =
     request.gas ??
-    (await (request.private ? privateGas(request, facts, chain) : estimate(request, fees, facts, chain, block)));
+    (await (request.private ? privateGas(request, facts, chain) : estimate(request, fees, facts, chain, options)));
   const body: TransactionBody = { ...common, gas, ...fees };
   checkGas(request.private ? { ...body, data: COSTLIEST_DIGEST } : body, facts, request.accessList);
-  if (!checkFunds) await checkBalance(request, body, facts, chain);
+  if (!options.checkFunds) await checkBalance(request, body, facts, chain);
   return body;
 }
 
@@ -127,7 +129,7 @@ async function estimate(
   fees: Fees,
   facts: ChainFacts,
   chain: ChainClient,
-  block: 'latest' | undefined,
+  { block, provenGas }: PrepareOptions,
 ): Promise<bigint> {
   const call = {
     from: request.from,
@@ -136,7 +138,9 @@ async function estimate(
     data: request.data,
     ...(fees.type === 0 ? {} : { accessList: fees.accessList }),
   };
-  let estimated = await estimateGas(chain, call, block).catch((error) => rethrowWithEvmVersion(chain, error));
+  let estimated =
+    (isFree(facts) ? provenGas : undefined) ??
+    (await estimateGas(chain, call, block).catch((error) => rethrowWithEvmVersion(chain, error)));
   if (!isFree(facts)) {
     // Without a margin, a plain transfer can empty the account.
     if (estimated === BigInt(PLAIN_GAS)) return estimated;

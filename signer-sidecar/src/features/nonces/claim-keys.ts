@@ -9,15 +9,10 @@ export async function claimKeys(
 ): Promise<{ decisions: Map<QueuedRequest, Decision>; repeats: Map<QueuedRequest, string> }> {
   const decisions = new Map<QueuedRequest, Decision>();
   const repeats = new Map<QueuedRequest, string>();
-  for (const waiting of batch) {
+  const keyed = batch.filter(({ request }) => request.idempotencyKey !== undefined);
+  const claimed = await insertKeys(queries, keyed);
+  for (const waiting of keyed.filter(({ id }) => !claimed.has(id))) {
     const { issuer, subject, idempotencyKey, requestHash } = waiting.request;
-    if (idempotencyKey === undefined) continue;
-    const claimed = await queries.query(
-      `INSERT INTO idempotency_keys (issuer, subject, key, request_hash, transaction_id)
-         VALUES ($1, $2, $3, $4, $5) ON CONFLICT DO NOTHING RETURNING key`,
-      [issuer, subject, idempotencyKey, requestHash, waiting.id],
-    );
-    if (claimed.length > 0) continue;
     const [known] = await queries.query<{
       request_hash: string;
       transaction_id: string;
@@ -50,6 +45,20 @@ export async function claimKeys(
     else decisions.set(waiting, { error: idempotencyConflict() });
   }
   return { decisions, repeats };
+}
+
+/** Returns the ids of the requests whose key was free. Of two requests with one key, the first gets it. */
+async function insertKeys(queries: Queries, keyed: readonly QueuedRequest[]): Promise<Set<string>> {
+  if (keyed.length === 0) return new Set();
+  const fields = ['issuer', 'subject', 'idempotencyKey', 'requestHash'] as const;
+  const rows = await queries.query<{ id: string }>(
+    `INSERT INTO idempotency_keys (issuer, subject, key, request_hash, transaction_id)
+     SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::uuid[])
+     ON CONFLICT DO NOTHING RETURNING transaction_id AS id`,
+    [...fields.map((field) => keyed.map(({ request }) => request[field])), keyed.map(({ id }) => id)],
+    'keys-insert',
+  );
+  return new Set(rows.map(({ id }) => id));
 }
 
 export async function releaseKeys(

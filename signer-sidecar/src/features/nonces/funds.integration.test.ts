@@ -1,8 +1,10 @@
 import { randomUUID } from 'node:crypto';
+import fc from 'fast-check';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { reserveAtLeast } from '../replacements/rows.ts';
 import { insertTransactions, markMined } from '../transactions/rows.ts';
 import { Funds } from './funds.ts';
 import { lockNonce } from './rows.ts';
@@ -75,4 +77,38 @@ test('a transfer removes the oldest amounts, and a bounded number of them', asyn
   };
   expect(await transfer(2_500)).toEqual([{ oldest: 1_000 }]);
   expect(await transfer(2_501)).toEqual([{ oldest: 1_501 }]);
+});
+
+test('allows exactly the balance less the live outflows, after any changes to their rows', async () => {
+  const row = fc.record({
+    nonce: fc.nat(5),
+    wei: fc.bigInt(1n, 50n),
+    change: fc.constantFrom('none', 'abandoned', 'repriced', 'deleted'),
+  });
+  const rows = fc.uniqueArray(row, { selector: ({ nonce }) => nonce });
+  const common = {
+    address,
+    purpose: 'request' as const,
+    requestHash: '',
+    raw: '0x',
+    issuer: '',
+    subject: '',
+    node: '',
+  };
+  const property = fc.asyncProperty(rows, fc.nat(5), async (stored, mined) => {
+    for (const table of ['transactions', 'transaction_amounts']) await store.query(`DELETE FROM ${table}`);
+    let left = 1_000n;
+    for (const { nonce, wei, change } of stored) {
+      const id = randomUUID();
+      await insertTransactions(store, [{ ...common, id, nonce, hash: id }], change === 'abandoned' ? 'failed' : 'sent');
+      const reserved = change === 'repriced' ? [1n, wei] : [wei];
+      for (const each of reserved) await reserveAtLeast(store, { id, address, nonce } as never, each);
+      if (change === 'deleted') await store.query('DELETE FROM transaction_amounts WHERE transaction_id = $1', [id]);
+      else if (change !== 'abandoned' && nonce >= mined) left -= wei;
+    }
+    const check = (native: bigint) => new Funds(store, address).check(nodeAt(mined, 1_000), { native });
+    await check(left);
+    await expect(check(left + 1n)).rejects.toMatchObject({ data: { pending: String(1_000n - left) } });
+  });
+  await fc.assert(property, { numRuns: 40 });
 });

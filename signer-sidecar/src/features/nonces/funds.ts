@@ -26,12 +26,28 @@ interface Head {
   nonce: number;
 }
 
+const TOTALS = 'SELECT token, native, amount FROM amount_totals WHERE address = $1';
+
+/**
+ * SQL for the outflows of account $1 from nonce $2 on, cheapest first. Only the exact sum costs more with a longer
+ * backlog. The others are never below it: `all` includes recently mined transactions, and `unmined` abandoned ones.
+ * A stored transaction after the head block may be marked as mined, because another gateway's node can be ahead.
+ */
+const SUMS = {
+  all: `${TOTALS} AND $2::bigint >= 0`,
+  unmined: `${TOTALS} UNION ALL (
+    SELECT token, -native, -amount FROM transaction_amounts WHERE address = $1 AND nonce < $2 ORDER BY nonce DESC LIMIT 5000)`,
+  exact: `SELECT a.* FROM transaction_amounts a JOIN transactions t ON t.id = a.transaction_id
+    WHERE a.address = $1 AND a.nonce >= $2 AND t.status IN ('signed', 'sent', 'mined')`,
+};
+type Sum = keyof typeof SUMS;
+
 export class Funds {
   readonly #queries: Queries;
   readonly #address: string;
   readonly #pending = new Map<string, Outflow>();
   #head: Promise<Head> | undefined;
-  #open: Promise<Map<string, bigint>> | undefined;
+  readonly #sums = new Map<Sum, Promise<Map<string, bigint>>>();
   readonly #balances = new Map<string, Promise<bigint>>();
 
   constructor(queries: Queries, address: string) {
@@ -54,16 +70,19 @@ export class Funds {
    * Returns the balance, and the part of it that unmined transactions spend.
    * @param token empty for the native coin
    */
-  async position(chain: ChainClient, token: string): Promise<{ balance: bigint; pending: bigint }> {
+  async position(chain: ChainClient, token: string, sum: Sum = 'exact'): Promise<{ balance: bigint; pending: bigint }> {
     const balance = await this.#balance(chain, token);
-    const open = await this.#sent(chain);
+    if (!this.#sums.has(sum)) this.#sums.set(sum, this.#readSum(chain, sum));
+    const open = await this.#sums.get(sum)!;
     return { balance, pending: (open.get(token) ?? 0n) + this.#taken(token) };
   }
 
   async #assertEnough(chain: ChainClient, token: string, needed: bigint, unit?: Unit): Promise<void> {
-    const { balance, pending } = await this.position(chain, token);
-    if (balance - pending < needed)
-      throw insufficientFunds({ account: this.#address, balance, pending, needed, token }, unit);
+    for (const sum of Object.keys(SUMS) as Sum[]) {
+      const { balance, pending } = await this.position(chain, token, sum);
+      if (balance - pending >= needed) return;
+      if (sum === 'exact') throw insufficientFunds({ account: this.#address, balance, pending, needed, token }, unit);
+    }
   }
 
   #taken(token: string): bigint {
@@ -94,22 +113,12 @@ export class Funds {
     return this.#head;
   }
 
-  /**
-   * Sums the outflows of stored transactions after the head block, by token. Some may be marked as mined, because
-   * another gateway's node can be ahead.
-   */
-  #sent(chain: ChainClient): Promise<Map<string, bigint>> {
-    this.#open ??= this.#readSent(chain);
-    return this.#open;
-  }
-
-  async #readSent(chain: ChainClient): Promise<Map<string, bigint>> {
+  async #readSum(chain: ChainClient, sum: Sum): Promise<Map<string, bigint>> {
     const { nonce } = await this.#readHead(chain);
     const rows = await this.#queries.query<{ token: string; native: string; amount: string }>(
-      `SELECT a.token, sum(a.native)::text AS native, sum(a.amount)::text AS amount
-       FROM transaction_amounts a JOIN transactions t ON t.id = a.transaction_id
-       WHERE a.address = $1 AND a.nonce >= $2 AND t.status IN ('signed', 'sent', 'mined') GROUP BY a.token`,
+      `SELECT token, sum(native)::text AS native, sum(amount)::text AS amount FROM (${SUMS[sum]}) AS outflows GROUP BY token`,
       [this.#address, nonce],
+      sum === 'all' ? 'amounts-all' : undefined,
     );
     const sums = new Map<string, bigint>([['', 0n]]);
     for (const { token, native, amount } of rows) {

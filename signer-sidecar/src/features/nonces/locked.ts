@@ -7,6 +7,7 @@ import { type AuditedStore, auditedChange, type RecordEntry } from '../audit/aud
 import { DaySpending } from '../policies/spending.ts';
 import type { TransactionRecord } from '../transactions/rows.ts';
 import { Funds } from './funds.ts';
+import { areNewReferences } from './new-references.ts';
 import { lockNonce } from './rows.ts';
 
 /** An account within the database transaction that holds its lock. Runs queries only on demand. */
@@ -17,6 +18,8 @@ export class LockedAccount {
   readonly address: string;
   /** The records of the batch's admitted transactions, by id. */
   readonly records = new Map<string, TransactionRecord>();
+  /** See `areNewReferences`. */
+  readonly newReferences = new Set<string>();
 
   /** @param address the account, whose row in `nonces` is locked */
   constructor(queries: Transaction, address: string) {
@@ -24,6 +27,12 @@ export class LockedAccount {
     this.address = address;
     this.spending = new DaySpending(queries, address);
     this.funds = new Funds(queries, address);
+  }
+
+  /** @param references those of all requests of the batch */
+  async findNewReferences(references: readonly string[]): Promise<void> {
+    const areNew = await areNewReferences(this.queries, references);
+    for (const [at, reference] of references.entries()) if (areNew[at]) this.newReferences.add(reference);
   }
 
   /** Sets what is stored with transaction `id` if it is signed. */

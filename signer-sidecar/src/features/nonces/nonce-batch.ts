@@ -16,6 +16,7 @@ export interface NonceRequest<Unsigned extends NeedsApproval = never> {
   /** SHA-256 of the request, for comparison when its idempotency key is reused. */
   requestHash: string;
   idempotencyKey?: string | undefined;
+  reference?: string | undefined;
   /** An explicit nonce from the client. It must be the account's next nonce. */
   nonce?: number | undefined;
   /** Arguments of a private transaction. They are stored, because resending needs them. */

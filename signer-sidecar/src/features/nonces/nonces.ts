@@ -212,6 +212,7 @@ export class NonceAllocator {
     const { decisions, repeats } = await claimKeys(queries, batch);
     const fresh = batch.filter((waiting) => !decisions.has(waiting) && !repeats.has(waiting));
     const account = new LockedAccount(queries, address);
+    await account.findNewReferences(fresh.flatMap(({ request }) => request.reference ?? []));
     const prepared = await prepareInOrder(fresh, first, decisions, account);
     const entries = prepared.map(({ transaction }) => transaction.entry);
     await this.#audit.commit(entries, address, queries.apart);

@@ -4,11 +4,14 @@ import { balanceOf, isTokenFailure } from '../../adapters/geth/erc20.ts';
 import { rethrowWithEvmVersion } from '../../adapters/geth/evm-version.ts';
 import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { revertOf, revertText } from '../../adapters/geth/revert.ts';
+import { batched } from '../../base/batched.ts';
 import { invalidParams, throwDatabaseError, tokenRefusesReference, wouldRevert } from '../../base/errors.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
+import type { GasBounds } from '../gas/gas-bounds.ts';
 import { costOf, prepare } from '../gas/prepare.ts';
 import { refuseLeak } from '../gas/simulate.ts';
 import { Funds } from '../nonces/funds.ts';
+import { areNewReferences } from '../nonces/new-references.ts';
 import type { PaymentContext } from './context.ts';
 import { transactionById } from './history-rows.ts';
 import { storeOutcome } from './outcome-rows.ts';
@@ -16,12 +19,23 @@ import { currentOutcome } from './outcomes.ts';
 import { paymentWithReference } from './references.ts';
 import { chainOf, requestOf, type Transfer, transferIntent } from './transfer.ts';
 
-/** Refuses a transfer that would fail, before gas is estimated. Funds are checked again under the account's lock. */
-export async function checkTransfer(context: PaymentContext, transfer: Transfer): Promise<void> {
+/**
+ * Refuses a transfer that would fail, before gas is estimated. Funds are checked again under the account's lock.
+ * @param bounds only for a transfer that goes on to that lock, because a proven bound leaves the funds to it
+ * @returns the gas that is proven to be enough, if there is such a bound
+ */
+export async function checkTransfer(
+  context: PaymentContext,
+  transfer: Transfer,
+  bounds?: GasBounds,
+): Promise<bigint | undefined> {
   await freeUnpaidReference(context, transfer).catch(throwDatabaseError);
+  const gas = await bounds?.prove(requestOf(transfer));
+  if (gas !== undefined) return gas;
   await checkExecution({ ...context, chain: chainOf(context, transfer.privacy) }, transfer).catch((error) =>
     rethrowWithEvmVersion(context.chain, error),
   );
+  return undefined;
 }
 
 export type PricedIntent = TransactionIntent & { cost: bigint };
@@ -40,10 +54,12 @@ export async function simulateTransfer(
   return { ...transferIntent(transfer), cost: costOf(body) };
 }
 
+const isNewReference = batched(areNewReferences);
+
 /** Frees the reference from each payment that provably moved nothing. */
 async function freeUnpaidReference(context: PaymentContext, { account, reference }: Transfer): Promise<void> {
-  if (reference === undefined) return;
   const { store } = context;
+  if (reference === undefined || (await isNewReference(store, reference))) return;
   for (;;) {
     const id = await paymentWithReference(store, account.address, reference);
     const holder = id === undefined ? undefined : await transactionById(store, id);

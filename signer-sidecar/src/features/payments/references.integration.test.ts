@@ -1,6 +1,7 @@
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { areNewReferences } from '../nonces/new-references.ts';
 import { hasReference } from './history-rows.ts';
 import { unsavedWithReference } from './references.ts';
 
@@ -65,4 +66,10 @@ test('keeps references apart that differ visibly or in case', async () => {
 test('finds a look-alike among the payments of the current batch', async () => {
   const unsaved = [undefined, 'inv-1', 'INV\u20111'].map((reference, at) => ({ id: String(at), reference }));
   expect(await unsavedWithReference(store, unsaved, 'INV-\uff11')).toBe('2');
+});
+
+test('calls a reference new only if no stored one and no other of the batch looks the same', async () => {
+  await missed(['A-1', 'B\u20111'], 'A-1');
+  const batch = ['A\u20131', 'B-1', 'C-1', 'C\u20111', 'D', 'D', 'a-1'];
+  expect(await areNewReferences(store, batch)).toEqual([false, false, false, false, false, false, true]);
 });

@@ -58,8 +58,9 @@ export async function prepareInTurn(
     const again = block && (await context.authorization.authorize(caller, account, intent));
     if (again && 'needsApproval' in again) return again;
     await refuseLeak(context, request);
-    if (transfer) await checkTransfer(context, transfer);
-    const prepared = await prepareFor(context, request, { block, checkFunds: transfer !== undefined });
+    const provenGas = transfer && (await checkTransfer(context, transfer, context.gasBounds));
+    const prepared = await prepareFor(context, request, { block, provenGas, checkFunds: transfer !== undefined });
+    if (transfer && provenGas === undefined) context.gasBounds.remember(request, prepared.body);
     const larger = await enlarged(context, request, prepared.body, withHeadroom);
     const forEmptyPayee = mayPayOut(prepared.body)
       ? await enlarged(context, request, prepared.body, withPayeeGas)

@@ -74,7 +74,15 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Stor
     withTransferFlag(prepared.privateSend, authorization.recorded(caller, account, intent).payment);
   const { identity, idempotencyKey, turn } = caller;
   const { issuer, subject } = identity;
-  const terms = { issuer, subject, requestHash, idempotencyKey, nonce: request.nonce, privateSend };
+  const terms = {
+    issuer,
+    subject,
+    requestHash,
+    idempotencyKey,
+    reference: intent.reference,
+    nonce: request.nonce,
+    privateSend,
+  };
 
   // Calls of one JSON-RPC batch get their nonces in the order of the batch.
   if (turn !== undefined) await turn.reached;

@@ -3,6 +3,7 @@ import { privateDigest } from '../../adapters/geth/private-guard.ts';
 import { receiptsOf } from '../../adapters/geth/receipts.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import type { PayloadStore } from '../../adapters/tessera/client.ts';
+import { batched } from '../../base/batched.ts';
 import type { Caller } from '../../base/caller.ts';
 import {
   databaseUnavailable,
@@ -41,6 +42,27 @@ interface EarlierRow extends StoredRow {
   cancelled: boolean;
 }
 
+const countUses = batched((store: Store, keys: string[][]) =>
+  store.query<{ uses: number }>(
+    `SELECT ((SELECT count(*) FROM idempotency_keys WHERE issuer = k ->> 0 AND subject = k ->> 1 AND key = k ->> 2)
+       + (SELECT count(*) FROM transactions
+          WHERE issuer = k ->> 0 AND subject = k ->> 1 AND idempotency_key = k ->> 2 AND status IN ('failed', 'replaced'))
+       + (SELECT count(*) FROM approvals
+          WHERE issuer = k ->> 0 AND subject = k ->> 1 AND idempotency_key = k ->> 2 AND expires_at > now() - interval '7 days'))::int AS uses
+     FROM jsonb_array_elements($1::text::jsonb) WITH ORDINALITY AS wanted (k, n) ORDER BY n`,
+    [JSON.stringify(keys)],
+    'keys-uses',
+  ),
+);
+
+/** False if no transaction or approval request has had the caller's key, which is the usual case. Throws RpcError. */
+export async function mayRepeat(store: Store, { identity, idempotencyKey }: Caller): Promise<boolean> {
+  if (idempotencyKey === undefined) return false;
+  const key = [identity.issuer, identity.subject, idempotencyKey].map((text) => text.toWellFormed());
+  // A NUL would fail the requests of other users too.
+  return key.join().includes('\0') || (await countUses(store, key).catch(throwDatabaseError)).uses > 0;
+}
+
 /** Selects the key's current transaction, and abandoned ones that had the key. Of those, `followed` ones come first. */
 const EARLIER = `
   SELECT t.id, ${STATUS} AS status, t.nonce, t.raw, t.hash, t.private_args, false AS unsettled, false AS cancelled
@@ -64,10 +86,11 @@ const EARLIER = `
  */
 export async function sentEarlier(
   { store, chain }: KeyContext,
-  { identity, idempotencyKey }: Caller,
+  caller: Caller,
   requestHash: string,
 ): Promise<StoredTransaction | undefined> {
-  if (idempotencyKey === undefined) return undefined;
+  if (!(await mayRepeat(store, caller))) return undefined;
+  const { identity, idempotencyKey } = caller;
   const rows = await store
     .query<EarlierRow>(
       EARLIER,
@@ -99,11 +122,9 @@ export async function sentEarlier(
  * account, or default to another one.
  * @returns undefined if the key is new, or if the signer has only ever had one account
  */
-export async function accountOfKey(
-  { store, accounts }: KeyContext,
-  { identity, idempotencyKey }: Caller,
-): Promise<Account | undefined> {
-  if (idempotencyKey === undefined || accounts.known().length === 1) return undefined;
+export async function accountOfKey({ store, accounts }: KeyContext, caller: Caller): Promise<Account | undefined> {
+  if (accounts.known().length === 1 || !(await mayRepeat(store, caller))) return undefined;
+  const { identity, idempotencyKey } = caller;
   const [row] = await store
     .query<{ address: string }>(
       `SELECT t.address FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
@@ -125,12 +146,9 @@ interface KeyUse {
  * Finds the transaction that any key of the account has signed for the caller's idempotency key. An abandoned transaction counts
  * until a block decides its nonce, because a transaction of another key cannot displace it.
  */
-export async function useOfKey(
-  { store }: KeyContext,
-  { identity, idempotencyKey }: Caller,
-  account: Account,
-): Promise<KeyUse | undefined> {
-  if (idempotencyKey === undefined) return undefined;
+export async function useOfKey({ store }: KeyContext, caller: Caller, account: Account): Promise<KeyUse | undefined> {
+  if (!(await mayRepeat(store, caller))) return undefined;
+  const { identity, idempotencyKey } = caller;
   const counts = `${inLineage('t.address', '$4')} AND ${mayBeMined('t.nonce + 1')}`;
   const [row] = await store
     .query<KeyUse>(

@@ -8,7 +8,7 @@ import { requestApproval, sameTransfer } from '../approvals/request.ts';
 import { approvalOfKey } from '../approvals/rows.ts';
 import { type ApprovalResponse, approvalResponse } from '../approvals/views.ts';
 import { transferIntent } from '../payments/transfer.ts';
-import { accountOfKey } from '../transactions/idempotency.ts';
+import { accountOfKey, mayRepeat } from '../transactions/idempotency.ts';
 import { type DryRun, dryRun } from './dry-run.ts';
 import { type TransferBody, type TransferContext, transferOf } from './request.ts';
 
@@ -23,10 +23,9 @@ export async function transfer(
   const { identity, idempotencyKey, stopWaiting } = caller;
   const options = { wait: body.wait, stopWaiting };
   // A repeated request must find its approval request, even if the policies no longer require one.
-  const earlier =
-    idempotencyKey === undefined
-      ? undefined
-      : await approvalOfKey(context.store, identity, idempotencyKey).catch(throwDatabaseError);
+  const earlier = (await mayRepeat(context.store, caller))
+    ? await approvalOfKey(context.store, identity, idempotencyKey!).catch(throwDatabaseError)
+    : undefined;
   const repeating = earlier && (await context.accounts.find(context.store, earlier.address));
   const requested = await transferOf(context, body, repeating ?? (await accountOfKey(context, caller)));
   if (earlier !== undefined) {

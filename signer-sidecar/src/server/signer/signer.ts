@@ -28,6 +28,7 @@ import { RefusalLog } from '../../features/audit/refusals.ts';
 import type { ComparisonContext } from '../../features/database/compare.ts';
 import { Freezes } from '../../features/freezes/freezes.ts';
 import { ChainFactsCache } from '../../features/gas/chain-facts.ts';
+import { GasBounds } from '../../features/gas/gas-bounds.ts';
 import { signMessage, signTypedData } from '../../features/messages/sign-message.ts';
 import { FailoverRecovery } from '../../features/nonces/failover.ts';
 import { NonceAllocator } from '../../features/nonces/nonces.ts';
@@ -160,6 +161,7 @@ export class Signer {
       ...{ chainConfig, node, organization, hsm, store, chain, state, privates, log },
       ...{ accounts: this.accounts, audit, refusals, freezes, units, policies },
       facts: new ChainFactsCache(chain, () => ({ declared: engine?.snapshot()?.minGasPrice, isValidator })),
+      gasBounds: new GasBounds(chain),
       allocator: new NonceAllocator(store, chain, audit, log, onForeign, this.#recovery),
       sender: new Sender(chain, privates, store, log),
       authorization: new Authorization({ store, units, policies, authorizers, freezes, refusals, onRefusal }),
