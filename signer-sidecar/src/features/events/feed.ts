@@ -1,17 +1,27 @@
 /** Reads the event feed from a cursor. */
-import type { EventPage } from '@quorum-operator/common/contracts/events.ts';
+import { hash } from 'node:crypto';
+import type { EventPage, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
-import type { Store } from '../../adapters/store/store.ts';
+import type { Queries, Store } from '../../adapters/store/store.ts';
 import { cursorExpired, cursorLost } from '../../base/errors.ts';
-import { type FeedWindow, type Position, RETENTION_DAYS, readWindow } from './rows.ts';
+import {
+  eventsFrom,
+  type FeedHead,
+  type Position,
+  RETENTION_DAYS,
+  readHead,
+  readTerms,
+  type StoredEvent,
+  type Terms,
+} from './rows.ts';
 
 /** The feed, the position, and the time of publication. */
 export const CURSOR: RegExp = /^([0-9a-f]{8})-(\d{1,15})-([0-9a-z]{1,11})$/;
 
 /** Positions that a read with a filter examines. */
 const FILTERED = 1_000;
-const END = 10 ** 15;
+const START: Position = { position: 0, published: 0 };
 
 export interface FeedContext {
   readonly store: Store;
@@ -26,28 +36,55 @@ export interface FeedQuery {
 }
 
 const cursorOf = (feed: string, { position, published }: Position): string =>
-  `${feed.slice(0, 8)}-${position}-${published.toString(36)}`;
+  `${feed}-${position}-${published.toString(36)}`;
 
 /** @throws RpcError if events after the cursor may be missing */
-export async function readFeed({ store, units }: FeedContext, { after, limit, types }: FeedQuery): Promise<EventPage> {
-  const position = after === undefined ? undefined : after === 'now' ? END : Number(CURSOR.exec(after)![2]);
-  const count = types === undefined ? limit : FILTERED;
-  const window = await readWindow(store, position, count, types);
-  const { feed, oldest } = window;
-  if (after !== undefined && after !== 'now') checkCursor(after, position!, window);
-  const isCut = window.events.length > limit;
-  const last = isCut ? window.events[limit - 1]! : (window.last ?? { position: 0, published: 0 });
-  const events = window.events.slice(0, limit).map(async (event) => {
-    const { id, type, timestamp, data, unit } = event;
-    const amountText = data.amount && formatAmount(BigInt(data.amount), unit ?? (await units.read(data.token)));
-    return { id, cursor: cursorOf(feed, event), type, timestamp, data: { ...data, amountText } };
-  });
-  const more = isCut || last.position === (position ?? oldest - 1) + count;
-  return { events: await Promise.all(events), next: cursorOf(feed, last), more };
+export async function readFeed({ store, units }: FeedContext, query: FeedQuery): Promise<EventPage> {
+  // One connection serves all reads, so that no failover comes between them.
+  const { head, stored, terms, last } = await store.transaction((queries) => readPage(queries, query));
+  const events: SignerEvent[] = [];
+  for (const event of stored) {
+    const { type, address, subject, occurrence, micros } = event;
+    const { unit, ...fields } = { account: head.names[address]!, address, ...terms.get(subject!), ...event.data };
+    const data: Record<string, unknown> = fields;
+    for (const name in data) data[name] ??= undefined;
+    if (fields.amount) data.amountText = formatAmount(BigInt(fields.amount), unit ?? (await units.read(fields.token)));
+    const digest = hash('sha256', JSON.stringify([type, address, subject, occurrence ?? [micros, event.data]]));
+    const timestamp = new Date(micros / 1_000).toISOString();
+    events.push({
+      id: `evt_${digest.slice(0, 32)}`,
+      cursor: cursorOf(head.feed, event),
+      type,
+      timestamp,
+      data: fields,
+    });
+  }
+  return { events, next: cursorOf(head.feed, last), more: last.position < head.newest };
 }
 
-function checkCursor(cursor: string, position: number, { feed, oldest, published }: FeedWindow): void {
-  if (cursor.startsWith(feed.slice(0, 8)) && oldest > 1 && position < oldest) throw cursorExpired(RETENTION_DAYS);
-  const exists = position === 0 || published !== null;
-  if (!exists || cursor !== cursorOf(feed, { position, published: published ?? 0 })) throw cursorLost();
+interface Page {
+  readonly head: FeedHead;
+  readonly stored: readonly StoredEvent[];
+  readonly terms: ReadonlyMap<string, Terms>;
+  /** The last event that was examined. */
+  readonly last: Position;
+}
+
+async function readPage(queries: Queries, { after, limit, types }: FeedQuery): Promise<Page> {
+  const head = await readHead(queries);
+  const position = after === undefined ? 0 : after === 'now' ? head.newest : Number(CURSOR.exec(after)![2]);
+  // The cursor's own event is read with its successors, which proves that none of them was deleted.
+  const rows = await eventsFrom(queries, position, 1 + (types === undefined ? limit : FILTERED));
+  if (after !== undefined && after !== 'now') checkCursor(after, position, head.feed, rows[0]);
+  const matching = rows.filter((row) => row.position > position && (types?.includes(row.type) ?? true));
+  const stored = matching.slice(0, limit);
+  const last = (matching.length > limit ? stored : rows).at(-1) ?? START;
+  const terms = await readTerms(queries, [...new Set(stored.flatMap(({ subject }) => subject ?? []))]);
+  return { head, stored, terms, last };
+}
+
+/** @param first the first event from the cursor's position on */
+function checkCursor(cursor: string, position: number, feed: string, first: Position = START): void {
+  if (cursor.startsWith(feed) && first.position > Math.max(position, 1)) throw cursorExpired(RETENTION_DAYS);
+  if (cursor !== cursorOf(feed, position === 0 ? START : first)) throw cursorLost();
 }

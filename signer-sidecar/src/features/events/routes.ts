@@ -20,7 +20,13 @@ const eventsQuery = z.strictObject({
     .optional()
     .meta({ description: '`next` of the previous response, or "now" for the end. Defaults to the oldest event.' }),
   wait: z.coerce.number().int().min(0).max(60).default(0).meta({ description: 'Seconds to wait for an event.' }),
-  limit: z.coerce.number().int().min(1).max(1_000).default(200).meta({ description: 'The maximum number of events.' }),
+  limit: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .max(1_000)
+    .default(1_000)
+    .meta({ description: 'The maximum number of events.' }),
   types: z
     .string()
     .max(1_024)

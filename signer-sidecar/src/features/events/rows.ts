@@ -1,7 +1,8 @@
 /** SQL of the event feed. Most events are written by the triggers of migration 0032. */
-import { hash, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import type { EventType, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { MINT } from '../upgrades/older-rows.ts';
 
@@ -48,83 +49,59 @@ export interface Position {
   readonly published: number;
 }
 
-export interface StoredEvent extends Position, Omit<SignerEvent, 'cursor'> {
-  /** The unit that was recorded with a payment. */
-  readonly unit: Unit | undefined;
+export interface StoredEvent extends Position, NewEvent {
+  /** Microseconds since 1970. */
+  readonly micros: number;
 }
 
-export interface FeedWindow {
+export interface FeedHead {
   /** Changes with every restore. */
   readonly feed: string;
-  /** The position of the oldest event, or 1. */
-  readonly oldest: number;
-  /** Of the event at the position that was asked for. */
-  readonly published: number | null;
-  /** The last event that was examined. */
-  readonly last: Position | null;
-  readonly events: StoredEvent[];
+  readonly newest: number;
+  /** By address. */
+  readonly names: Record<string, string>;
 }
 
-const USER = "json_build_object('issuer', issuer, 'subject', subject)";
-
-/** The terms of a payment or request never change, so events do not repeat them. */
-const TERMS = `CASE WHEN e.type LIKE 'payment.%' THEN (
-    SELECT json_build_object('transactionId', transaction_id, 'token', token, 'recipient', recipient, 'amount', amount::text,
-      'reference', reference, 'operation', operation, 'approvalId', approval_id, 'unit', unit, 'user', coalesce(
-        (SELECT ${USER} FROM transactions WHERE id = e.subject), (SELECT ${USER} FROM signed_transfers WHERE id = e.subject)))
-    FROM payments WHERE transaction_id = e.subject)
-  WHEN e.type LIKE 'approval.%' THEN (
-    SELECT json_build_object('approvalId', id, 'token', right(token, 42), 'recipient', recipient, 'amount', amount::text,
-      'reference', reference, 'operation', CASE WHEN strpos(token, '${MINT}') > 0 THEN 'mint' END, 'user', ${USER},
-      'expiresAt', to_char(expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'))
-    FROM approvals WHERE id = e.subject) END`;
-
-interface Row extends Position, NewEvent {
-  readonly micros: number;
-  readonly account: string;
-  readonly terms: { unit?: Unit | null } | null;
-}
-
-/**
- * Examines `count` positions. One statement reads them and the cursor's event, so that no failover or pruning comes between.
- * @param after undefined for the start of the feed
- */
-export async function readWindow(
-  queries: Queries,
-  after: number | undefined,
-  count: number,
-  types: readonly string[] | undefined,
-): Promise<FeedWindow> {
-  const [found] = await queries.query<Omit<FeedWindow, 'events'> & { events: Row[] | null }>(
-    `SELECT coalesce(feed, id) AS feed, oldest::float8, (SELECT published::float8 FROM events WHERE position = after),
-       (SELECT json_build_object('position', position, 'published', published) FROM events
-        WHERE position <= after + $2 ORDER BY position DESC LIMIT 1) AS last,
-       (SELECT json_agg(found) FROM (
-          SELECT position, published, type, address, subject, occurrence, data, ${TERMS} AS terms,
-            (extract(epoch FROM at) * 1e6)::bigint AS micros, (SELECT name FROM accounts WHERE address = e.address) AS account
-          FROM events e WHERE position > after AND position <= after + $2 AND ($3::text[] IS NULL OR type = ANY ($3))
-          ORDER BY position LIMIT $2) AS found) AS events
-     FROM (SELECT * FROM database_identity LIMIT 1) AS identity, (SELECT coalesce(min(position), 1) AS oldest FROM events) AS kept,
-       coalesce($1::bigint, oldest - 1) AS after`,
-    [after ?? null, count, types ?? null],
+export async function readHead(queries: Queries): Promise<FeedHead> {
+  const [head] = await queries.query<FeedHead>(
+    `SELECT left(coalesce(feed, id), 8) AS feed, (SELECT coalesce(max(position), 0)::float8 FROM events) AS newest,
+       (SELECT json_object_agg(address, name) FROM accounts) AS names FROM database_identity`,
   );
-  return { ...found!, events: (found!.events ?? []).map(eventOf) };
+  return head!;
 }
 
-function eventOf({ position, published, type, address, subject, occurrence, micros, ...row }: Row): StoredEvent {
-  const { unit, ...terms } = row.terms ?? {};
-  const data: Record<string, unknown> = { account: row.account, address };
-  for (const [name, value] of Object.entries({ ...terms, ...row.data })) if (value !== null) data[name] = value;
-  const digest = hash('sha256', JSON.stringify([type, address, subject, occurrence ?? [micros, row.data]]));
-  return {
-    position,
-    published,
-    id: `evt_${digest.slice(0, 32)}`,
-    type,
-    timestamp: new Date(micros / 1_000).toISOString(),
-    data: data as SignerEvent['data'],
-    unit: unit ?? undefined,
-  };
+export function eventsFrom(queries: Queries, position: number, limit: number): Promise<StoredEvent[]> {
+  return queries.query(
+    `SELECT e.position::float8, published::float8, round(date_part('epoch', at) * 1e6) AS micros, type, address, subject,
+       occurrence, data FROM events e WHERE position >= $1 ORDER BY e.position LIMIT $2`,
+    [position, limit],
+  );
+}
+
+/** `unit` is the one that was recorded with a payment. Absent fields are null. */
+export type Terms = Partial<SignerEvent['data']> & { readonly unit?: Unit | null };
+
+/** Returns the terms of payments and approval requests by id. They never change, so events do not repeat them. */
+export async function readTerms(queries: Queries, ids: readonly string[]): Promise<Map<string, Terms>> {
+  if (ids.length === 0) return new Map();
+  const rows = await queries.query<Terms & AuditActor & { expires: Date | null }>(
+    `SELECT terms.* FROM unnest($1::uuid[]) AS wanted, LATERAL (
+       SELECT transaction_id AS "transactionId", approval_id AS "approvalId", token, recipient, amount::text, reference,
+         operation, unit, issuer, subject, NULL AS expires
+       FROM payments LEFT JOIN (SELECT issuer, subject FROM transactions WHERE id = wanted
+         UNION ALL SELECT issuer, subject FROM signed_transfers WHERE id = wanted LIMIT 1) AS sender ON true
+       WHERE transaction_id = wanted
+       UNION ALL SELECT NULL, id, right(token, 42), recipient, amount::text, reference,
+         CASE WHEN strpos(token, '${MINT}') > 0 THEN 'mint' END, NULL, issuer, subject, expires_at
+       FROM approvals WHERE id = wanted LIMIT 1) AS terms`,
+    [ids],
+  );
+  return new Map(
+    rows.map(({ issuer, subject, expires, ...terms }) => [
+      terms.transactionId ?? terms.approvalId!,
+      { ...terms, user: issuer === null ? undefined : { issuer, subject }, expiresAt: expires?.toISOString() },
+    ]),
+  );
 }
 
 /** Turns the triggers off for the rest of the transaction, or until `resumeEvents`. */

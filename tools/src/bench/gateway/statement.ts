@@ -50,7 +50,8 @@ export const statementBench: Bench = {
       return samples;
     };
     await storeEntries(postgres, 1, SMALL);
-    await inEachFormat(SMALL); // warm-up
+    // The heap reaches its working size only after some work, whatever the size of a statement.
+    for (let round = 0; round < 4; round += 1) await inEachFormat(SMALL);
     const small = await inEachFormat(SMALL);
     await storeEntries(postgres, SMALL + 1, LARGE);
     const pairs = (await inEachFormat(LARGE)).map((ours, index) => ({ ours, baseline: small[index]! }));

@@ -4,7 +4,11 @@
  */
 import { REVOKED_VOTE } from './0027-removed-users.ts';
 
-const TABLES = 'announced_states event_checks event_outbox events signed_hashes statement_entries statement_scans';
+const refuseIfClosed = (tables: string, operations: string): string =>
+  tables.replace(
+    /\w+/g,
+    `CREATE TRIGGER refuse_if_closed BEFORE ${operations} ON $& FOR EACH STATEMENT EXECUTE FUNCTION refuse_if_closed();`,
+  );
 
 /** SQL: the state of the transaction `row`, as the REST API reports it. */
 const stateOf = (row: string): string => `(CASE WHEN ${row}.replaced_by IS NOT NULL THEN 'replaced'
@@ -192,10 +196,7 @@ CREATE TABLE statement_entries (
   PRIMARY KEY (address, token, block, ordinal)
 );
 CREATE INDEX statement_differences ON statement_entries USING gist (span) WHERE span IS NOT NULL;
-${TABLES.split(' ')
-  .map(
-    (table) => `CREATE TRIGGER refuse_if_closed BEFORE INSERT OR UPDATE OR DELETE ON ${table}
-  FOR EACH STATEMENT EXECUTE FUNCTION refuse_if_closed();`,
-  )
-  .join('\n')}
+${refuseIfClosed('announced_states events signed_hashes statement_entries statement_scans', 'INSERT OR UPDATE OR DELETE')}
+-- Their rows are inserted one by one, and only together with another write that is refused.
+${refuseIfClosed('event_checks event_outbox', 'UPDATE OR DELETE')}
 `;
