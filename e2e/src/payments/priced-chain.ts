@@ -7,23 +7,29 @@ export class PricedChain {
   minimum: bigint = GWEI;
   readonly #flags = [`--gpo.maxprice=${GWEI}`, `--miner.gasprice=${GWEI}`, '--txpool.journal='];
   #network!: LocalNetwork;
+  /** Set before `start`. */
+  gcMode: 'Archive' | 'Full' = 'Archive';
 
   /** Returns the member's URL. */
   async start(binary: string, funded: string): Promise<string> {
     const alloc = { [funded]: { balance: String(10n ** 24n) } };
     const options = { validators: 1, members: 1, blockPeriodSeconds: 1, alloc, extraArgs: this.#flags };
-    this.#network = await LocalNetwork.start(binary, { ...options, gasHasPrice: true });
+    this.#network = await LocalNetwork.start(binary, { ...options, gasHasPrice: true, gcMode: this.gcMode });
     await this.#untilBlocksArrive();
     return `http://127.0.0.1:${this.#network.nodes[1]!.httpPort}`;
   }
 
   /** Restarts the validator with another --miner.gasprice. */
   async setMinimum(wei: bigint): Promise<void> {
-    const [validator] = this.#network.nodes;
     this.minimum = wei;
     this.#flags[1] = `--miner.gasprice=${wei}`;
-    await this.#network.stop(validator!, 'SIGTERM');
-    await this.#network.run(validator!);
+    await this.restart(0);
+  }
+
+  /** Restarts the validator (0) or the member (1). With `gcMode: Full`, that drops the state of old blocks. */
+  async restart(index: 0 | 1): Promise<void> {
+    await this.#network.stop(this.#network.nodes[index]!, 'SIGTERM');
+    await this.#network.run(this.#network.nodes[index]!);
     await this.#untilBlocksArrive();
   }
 

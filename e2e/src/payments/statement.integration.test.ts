@@ -227,6 +227,7 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)(
   'the coin where gas has a price (GOQUORUM_BIN, Postgres)',
   () => {
     const treasury = new Treasury(new PricedChain());
+    treasury.priced!.gcMode = 'Full';
     const reader = new FeedReader(treasury);
     treasury.follows = true;
     beforeAll(() => treasury.start(), 240_000);
@@ -282,6 +283,27 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)(
       expect(statement).toMatchObject({ closing: { balance }, reconciled: true, unrecorded: 0 });
       const { events } = (await reader.get('/v1/events', { types: 'payment.paid,funds.unrecorded_debit' })).body;
       expect(events.map(({ data }: SignerEvent) => data.amount)).toEqual(['1000', '3000']);
+    }, 240_000);
+
+    test('reads the history again, as after an upgrade, at a node without old state', async () => {
+      const { entries } = await reader.statement('native');
+      const { time: since, block } = entries[2]!;
+      const balance = String(await treasury.chain.getBalance(treasury.account, block - 1));
+      const [token] = (await treasury.newTokens(1)) as [string];
+      await treasury.priced!.restart(1);
+      await treasury.store.query('TRUNCATE statement_scans, statement_entries');
+      await treasury.declare([{ name: 'p', everyone: true, tokens: [{ address: token }] }]);
+      expect(await reader.statement('native')).toMatchObject({ entries, reconciled: true });
+      expect(await reader.statement('native', { since })).toMatchObject({
+        opening: { balance, source: 'derived' },
+        reconciled: true,
+      });
+      await reader.statement(token);
+      expect(await reader.statement(token, { since })).toMatchObject({
+        opening: { balance: '0', source: 'derived' },
+        credits: '1000000',
+        reconciled: true,
+      });
     }, 240_000);
   },
 );
