@@ -34,6 +34,7 @@ const rows: Row[] = [
   ['notReplaceable', errors.notReplaceable('it is mined', 'Read it.'), -32000, 409, 409, 'not_replaceable', false],
   ['transactionCancelled', errors.transactionCancelled('a'), -32000, 409, 409, 'cancelled', false],
   ['cursorExpired', errors.cursorExpired(30), -32602, 410, 410, 'cursor_expired', false],
+  ['tokenRefusesReference', errors.tokenRefusesReference(), -32000, 422, 422, 'would_revert', false],
   ['cursorLost', errors.cursorLost(), -32602, 410, 410, 'cursor_lost', false],
   ['tokenNotFollowed', errors.tokenNotFollowed('0x1'), -32602, 404, 404, 'token_not_followed', false],
   ['noSuchApproval', errors.noSuchApproval(), -32602, 404, 404, 'not_found', false],
