@@ -136,8 +136,8 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     await until(async () => (await read()).complete, undefined, 60_000);
     const { entries, ...summary } = await read();
     expect(entries.at(-1)).toMatchObject({ amount: '11', transactionId: id, reference: 'private-11' });
-    // The constructor credits the supply without an event.
-    expect(summary).toMatchObject({ difference: String(10n ** 15n), unrecorded: 0 });
+    expect(summary.unrecorded).toBe(0);
+    expect(BigInt(summary.closing.balance) + BigInt(summary.debits)).toBe(10n ** 15n);
     await declare({ maxPerTransaction: '12' });
     expect((await read()).reason).toBe('token_not_followed');
   });

@@ -106,7 +106,7 @@ export async function balanceOf(chain: ChainClient, token: string, owner: string
 
 /** Whether a call failed in the token's code, and not in the node. */
 export const isTokenFailure = (error: unknown): boolean =>
-  error instanceof UpstreamRpcError && /revert|invalid opcode|invalid jump|out of gas/i.test(error.message);
+  error instanceof UpstreamRpcError && /revert|invalid ?(fe)?opcode|invalid jump|out of gas/i.test(error.message);
 
 /** @returns undefined if a retry cannot help: the node has pruned the state, or the token cannot answer */
 export function balanceAt(

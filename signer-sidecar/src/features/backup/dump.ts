@@ -23,7 +23,7 @@ export interface DumpHeader {
 const ROWS_AT_ONCE = 100;
 
 /** Left out of the dump. The ledger is the largest part and can be rebuilt from the chain. Gateways register again, and triggers add up the totals. */
-export const REBUILT: RegExp = /^ledger_|^(gateways|amount_totals)$/;
+const REBUILT = /^ledger_|^(gateways|amount_totals)$/;
 
 /**
  * @param queries a transaction that began with BEGIN_DUMP

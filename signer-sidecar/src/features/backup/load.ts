@@ -2,9 +2,11 @@ import type { Exec, Queries } from '../../adapters/store/store.ts';
 import { expireApprovals } from '../approvals/rows.ts';
 import { IDENTITY_TABLE, markLoaded, recordTables } from '../database/rows.ts';
 import { resumeEvents, suspendEvents } from '../events/rows.ts';
-import { type DumpHeader, quoted, REBUILT } from './dump.ts';
+import { type DumpHeader, quoted } from './dump.ts';
 
 const ROWS_AT_ONCE = 100;
+/** Triggers fill this table, but an older gateway dumps it during an upgrade. */
+const TOTALS_TABLE = 'amount_totals';
 
 interface LoadOptions {
   /** Creates the signer's schema in an empty database, in the same transaction as `exec`. */
@@ -55,7 +57,7 @@ export async function loadDatabase(
       continue;
     }
     const table = parseLine<string>(row[1]!)!;
-    if (header.kind === 'signer' && REBUILT.test(table)) continue;
+    if (header.kind === 'signer' && table === TOTALS_TABLE) continue;
     if (!header.tables.includes(table))
       throw new Error(`the dump contains rows of table ${table}, which is not listed in its header`);
     if (header.kind === 'signer' && table === IDENTITY_TABLE) {
@@ -113,8 +115,7 @@ async function prepare(
         `the dump was written by a newer version (migration ${header.version}). Load it with that version`,
       );
     const tables = await recordTables(queries);
-    // During an upgrade, an older gateway also dumps the rebuilt tables that it does not know.
-    const listed = header.tables.filter((name) => !REBUILT.test(name));
+    const listed = header.tables.filter((name) => name !== TOTALS_TABLE);
     for (const table of listed.filter((name) => name !== IDENTITY_TABLE)) {
       if (!tables.includes(table)) throw new Error(`the dump lists table ${table}, which a signer does not have`);
       const [found] = await queries.query<{ some: boolean }>(`SELECT EXISTS (SELECT 1 FROM ${quoted(table)}) AS some`);

@@ -182,7 +182,12 @@ describe.skipIf(postgresBinaries() === undefined)("a signer's database (Postgres
     ] as [string, string[], string?][])
       await expect(load(lines, closed)).rejects.toMatchObject({ reason });
 
-    const outcomes = await Promise.allSettled([load(dump, id), load(dump, id)]);
+    const ofOlderGateway = edited('"tables":[', '"tables":["amount_totals",').toSpliced(
+      1,
+      0,
+      '{"t":"amount_totals","r":{}}',
+    );
+    const outcomes = await Promise.allSettled([load(ofOlderGateway, id), load(ofOlderGateway, id)]);
     expect(outcomes.sort((a, b) => a.status.localeCompare(b.status))).toMatchObject([
       { value: { accounts: 1 } },
       { reason: { reason: 'not_empty' } },

@@ -182,6 +182,8 @@ test('opens only the routes that read payments to the scope signer:payments:read
   expect(Object.fromEntries(outcomes.filter(([, reason]) => reason !== 'missing_scope'))).toEqual({
     'GET /v1/transactions': 200,
     'GET /v1/transactions/{id}': 'not_found',
+    'GET /v1/events': 200,
+    'GET /v1/statement': 200,
     'GET /v1/approvals': 200,
     'GET /v1/approvals/{id}': 'not_found',
   });
