@@ -23,7 +23,7 @@ const stepsOf = (seed: number, numRuns: number): Step[] => fc.sample(step, { see
 
 /**
  * Leaves the reader running.
- * @returns a new token, and "recipient amount" of each payment that the payer was told is signed
+ * @returns a new token, and "recipient amount" of each payment that a gateway reported as signed
  */
 export async function payDuringKills(
   treasury: Treasury,

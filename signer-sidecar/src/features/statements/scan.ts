@@ -48,7 +48,7 @@ export interface Posting extends Holding, BlockId {
   readonly transactionId?: string | undefined;
   /** Whether the signer signed the transaction. */
   readonly recorded?: boolean;
-  /** Of a difference: the blocks whose balances it makes uncertain, as a range of Postgres. */
+  /** Postgres range of the blocks with uncertain balances. Set only for a difference. */
   readonly span?: string;
 }
 

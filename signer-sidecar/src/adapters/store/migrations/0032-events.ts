@@ -98,8 +98,8 @@ ALTER TABLE transactions ADD COLUMN reopenings integer NOT NULL DEFAULT 0;
 ALTER TABLE database_identity ADD COLUMN feed text;
 
 -- Events without a position. n is taken before the commit, so readers never see it.
--- subject: a payment or approval request. occurrence: tells apart events with the same type, address and subject,
--- and is the same if a restored database records the event again. Null: the time and the data tell them apart.
+-- subject: a payment or approval request. occurrence: distinguishes events with the same type, address and subject,
+-- and is the same if a restored database records the event again. Null: the time and the data distinguish them.
 CREATE TABLE event_outbox (
   n bigserial PRIMARY KEY,
   at timestamptz NOT NULL DEFAULT clock_timestamp(),
