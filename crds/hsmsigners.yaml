@@ -901,16 +901,16 @@ spec:
                               maxLength: 42
                               pattern: ^0x[0-9a-fA-F]{40}$
                             recipients:
-                              description: Addresses that may be paid. If omitted, any address is allowed.
+                              description: Addresses, or names from spec.payees, that may be paid. If omitted, any address is allowed.
                               type: array
                               minItems: 1
                               maxItems: 1024
                               x-kubernetes-list-type: set
                               items:
                                 type: string
-                                minLength: 42
-                                maxLength: 42
-                                pattern: ^0x[0-9a-fA-F]{40}$
+                                minLength: 1
+                                maxLength: 70
+                                pattern: ^(0x[0-9a-fA-F]{40}|0|([^0]|0[^xX]).*)$
                             refuseRecipients:
                               description: "Recipients to refuse, even if recipients lists them: the token contract, the zero address, or the paying account. OwnAccount does not apply to a mint."
                               type: array
@@ -999,16 +999,16 @@ spec:
                               type: object
                               properties:
                                 recipients:
-                                  description: Addresses that may receive new tokens. If omitted, the token's recipients apply.
+                                  description: Addresses, or names from spec.payees, that may receive new tokens. If omitted, the token's recipients apply.
                                   type: array
                                   minItems: 1
                                   maxItems: 1024
                                   x-kubernetes-list-type: set
                                   items:
                                     type: string
-                                    minLength: 42
-                                    maxLength: 42
-                                    pattern: ^0x[0-9a-fA-F]{40}$
+                                    minLength: 1
+                                    maxLength: 70
+                                    pattern: ^(0x[0-9a-fA-F]{40}|0|([^0]|0[^xX]).*)$
                                 maxPerTransaction:
                                   description: Maximum amount of one mint, in base units, as a decimal string.
                                   type: string
@@ -1187,6 +1187,35 @@ spec:
                         message: "privateFor and privateFrom allow only private payments: set privateTransactions: true, or remove them"
                       - rule: self.methods.exists(m, m in ['eth_sendTransaction', 'eth_signTransaction']) || !(has(self.receivers) || has(self.selectors) || has(self.maxValuePerTransaction) || has(self.maxValuePerDay) || has(self.maxValuePerUserAndDay) || self.contractCreation || self.privateTransactions)
                         message: "receivers, selectors, values, contractCreation and privateTransactions apply only to transactions: add eth_sendTransaction to methods, or remove these fields"
+                payees:
+                  description: Names for addresses. A name works wherever a recipient is typed, and a payment to any other address gets a warning. Payees are loaded and versioned with the policies.
+                  type: array
+                  maxItems: 2000
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - address
+                    properties:
+                      name:
+                        description: Name of the payee, such as Acme GmbH. Users may type it in any letter case.
+                        type: string
+                        minLength: 1
+                        maxLength: 70
+                        x-kubernetes-validations:
+                          - rule: "!self.matches(r'^0[xX]|0[xX][0-9a-fA-F]{4}|[0-9a-fA-F]{32}')"
+                            message: "must not look like an address, or contain one: use a name such as Acme GmbH"
+                          - rule: "!self.matches(r'[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]|^\\p{Zs}|\\p{Zs}$')"
+                            message: must not contain control or invisible characters, or begin or end with a space
+                      address:
+                        description: Address of the payee. A mixed-case address must have a valid EIP-55 checksum.
+                        type: string
+                        minLength: 42
+                        maxLength: 42
+                        pattern: ^0x[0-9a-fA-F]{40}$
                 sessions:
                   description: Signing sessions. A user opens a session with their password, then signs without sending the password again.
                   type: object
@@ -2664,7 +2693,7 @@ spec:
                     - count
                   properties:
                     hash:
-                      description: SHA-256 of the policies in spec, hex.
+                      description: SHA-256 of the policies and payees in spec, hex.
                       type: string
                       minLength: 1
                       maxLength: 64

@@ -37,6 +37,7 @@ export interface Parties {
 
 /** The fields that dry runs, transfers, approval requests and payments share. */
 export interface Terms extends Amount, Parties {
+  readonly recipientName?: string | undefined;
   readonly operation?: 'mint' | undefined;
   readonly warnings?: readonly Warning[];
 }

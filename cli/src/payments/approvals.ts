@@ -7,7 +7,7 @@ import { proofOptions, withProof } from '../gateway/proof.ts';
 import type { Approval, RestrictedApproval, Transfer } from '../gateway/responses.ts';
 import { amountColumns, amountOf, renderWarnings } from './amounts.ts';
 import { confirmed } from './confirm.ts';
-import { partiesOf } from './parties.ts';
+import { partiesOf, withName } from './parties.ts';
 import { cellsOf, type Listing, listOutputOption, renderList } from './rows.ts';
 import { EXIT_HELP, reportOutcome, untilSettled, waitOf, waitOption } from './send.ts';
 
@@ -129,8 +129,14 @@ const approvalListing: Listing<Approval> = {
     blocked_message: ({ blocked }) => blocked?.message,
     next_step: ({ nextStep }) => nextStep,
     reference_sent_to: (approval) => approval.sendReference && (approval.private ? 'parties' : 'all members'),
+    recipient_name: ({ recipientName }) => recipientName,
   },
-  text: { amount: amountOf, operation: ({ operation }) => operation, private_for: partiesOf },
+  text: {
+    amount: amountOf,
+    recipient: ({ recipient, recipientName }) => withName(recipient, recipientName),
+    operation: ({ operation }) => operation,
+    private_for: partiesOf,
+  },
   occasional: ['reference_sent_to', 'operation', 'private_for', 'warnings', 'blocked'],
   brief: ['id', 'state', 'approvals', 'user', 'amount', 'token', 'recipient', 'reference'],
 };
@@ -153,7 +159,9 @@ function renderApproval(approval: Approval | RestrictedApproval): string {
     ...approvalListing.text,
     amount: () => `${operation === 'mint' ? 'mint of ' : ''}${amountOf(approval)}${signed}`,
   };
-  const names = Object.keys(columns).filter((name) => !(name in amountColumns) && name !== 'warnings');
+  const names = Object.keys(columns).filter(
+    (name) => !(name in amountColumns) && !['warnings', 'recipient_name'].includes(name),
+  );
   const cells = cellsOf<Approval>(columns, approval, names);
   const rows = names.map((name, index) => [`${name.replaceAll('_', ' ')}:`, cells[index]!]);
   return table(rows.filter(([, cell]) => cell !== '')) + renderWarnings(warnings);

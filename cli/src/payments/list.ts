@@ -5,7 +5,7 @@ import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
 import type { Payment } from '../gateway/responses.ts';
 import { amountColumns, amountOf, gasFeeOf, inTokenUnits } from './amounts.ts';
-import { partiesOf } from './parties.ts';
+import { partiesOf, withName } from './parties.ts';
 import { type Listing, listOutputOption, renderList } from './rows.ts';
 
 export const payments: Runnable = command({
@@ -25,7 +25,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     '--approver <SUBJECT>': 'Select payments that this user approved. Your own subject needs no --all',
     '--account <ACCOUNT>': 'Select payments from this account, by name or address',
     '--token <ADDRESS>': "Select payments of this ERC-20 contract, or native for the chain's coin",
-    '--recipient <ADDRESS>': 'Select payments to this address',
+    '--recipient <RECIPIENT>': 'Select payments to this address or payee',
     '--reference <TEXT>': 'Select payments with this reference, or one that looks the same',
     '--amount <N>': 'Select payments of exactly this amount',
     '--min-amount <N>': 'Select payments of at least this amount',
@@ -119,9 +119,11 @@ export const paymentListing: Listing<Payment> = {
     debited: ({ debited }) => debited,
     value: ({ value }) => value,
     replaced_by: ({ replacedBy }) => replacedBy,
+    recipient_name: ({ recipientName }) => recipientName,
   },
   text: {
     amount: amountOf,
+    recipient: ({ recipient, recipientName }) => withName(recipient, recipientName),
     received: ({ token, amount, received, receivedText }) =>
       received === amount ? undefined : amountOf({ token, amount: received, amountText: receivedText }),
     operation: ({ operation }) => operation,

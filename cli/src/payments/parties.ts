@@ -4,3 +4,7 @@ import type { Parties } from '../gateway/responses.ts';
 export function partiesOf({ privateFor }: Parties): string | undefined {
   return privateFor && (privateFor.join(', ') || 'no other party');
 }
+
+/** Puts the address first, so that a name in a right-to-left script cannot reorder it. */
+export const withName = (address: string | undefined, name: string | undefined): string | undefined =>
+  name === undefined ? address : `${address} (${name})`;

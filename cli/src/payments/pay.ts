@@ -44,9 +44,9 @@ const options = {
 export const pay: Runnable = command({
   name: 'pay',
   usage: ['AMOUNT RECIPIENT [options]'],
-  description: `Transfer ERC-20 tokens or the chain's coin from a signer's account to the address RECIPIENT. See docs/payments.md.
+  description: `Transfer ERC-20 tokens or the chain's coin from a signer's account to RECIPIENT, an address or a payee's name. See docs/payments.md.
 
-The command warns of dust, and of paying the token contract, the zero address or the account itself. At a terminal, the warning comes before the password prompt.
+The command warns of dust, and of paying the token contract, the zero address, the account itself or an address that is not among the declared payees. At a terminal, the warning comes before the password prompt.
 
 Exit codes: ${EXIT_HELP}. After 4 or 5, repeat the command with the same idempotency key. A dry run exits with 0 (allowed), 1 (refused) or 3 (needs approval).
 

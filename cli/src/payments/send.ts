@@ -8,7 +8,7 @@ import { printable, printableJson } from '../base/printable.ts';
 import { ForeignResponseError, GatewayError, NoResponseError } from '../gateway/client.ts';
 import type { Terms, Transfer, Warning } from '../gateway/responses.ts';
 import { amountOf, gasFeeOf } from './amounts.ts';
-import { partiesOf } from './parties.ts';
+import { partiesOf, withName } from './parties.ts';
 
 export const EXIT = { mined: 0, refused: 1, awaiting_approval: 3, sent: 4, unknown: 5 } as const;
 
@@ -109,7 +109,7 @@ export async function reportOutcome(
 /** Returns the amount, token, recipient and parties as a part of a sentence. */
 export function describeTerms(terms: Terms & { readonly receiver?: string }): string {
   const parties = partiesOf(terms);
-  return `${withToken(amountOf(terms)!, terms.token)} to ${terms.receiver}${parties ? ` (private for ${parties})` : ''}`;
+  return `${withToken(amountOf(terms)!, terms.token)} to ${withName(terms.receiver, terms.recipientName)}${parties ? ` (private for ${parties})` : ''}`;
 }
 
 function describe(transfer: Transfer): string {

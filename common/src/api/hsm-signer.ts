@@ -31,6 +31,7 @@ import { successionRules } from './key-succession.ts';
 import { customResources } from './kinds.ts';
 import { ledger } from './ledger.ts';
 import { nameRules } from './name-rules.ts';
+import { payees } from './payees.ts';
 import { pod } from './pod.ts';
 import { policies, policyDefault, policyStatus } from './policies.ts';
 import { gatewayAccess } from './quorum-node.ts';
@@ -138,6 +139,11 @@ const specShape = z.strictObject({
   issuers,
   policyDefault,
   policies,
+  payees: payees
+    .optional()
+    .describe(
+      'Names for addresses. A name works wherever a recipient is typed, and a payment to any other address gets a warning. Payees are loaded and versioned with the policies.',
+    ),
   sessions: z
     .strictObject({
       defaultMinutes: integer(1, 10_080)

@@ -215,7 +215,7 @@ export const policyDefault = z
 
 export const policyStatus = z
   .object({
-    hash: text(64).describe('SHA-256 of the policies in spec, hex.'),
+    hash: text(64).describe('SHA-256 of the policies and payees in spec, hex.'),
     count: integer(0, 32).describe('Number of policies.'),
     doors: listMap(
       z

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { address, integer, listAtomic, listMap, listSet, text } from './common.ts';
+import { addressOrPayee } from './payees.ts';
 
 /** 78 digits hold any value below 2^256. */
 const baseUnits = text(78).regex(/^(0|[1-9][0-9]*)$/);
@@ -17,14 +18,16 @@ const approval = z.strictObject({
 
 export const MISTAKEN_RECIPIENTS = ['TokenContract', 'ZeroAddress', 'OwnAccount'] as const;
 
-const recipients = listSet(z.array(address).min(1).max(1_024));
+const recipients = listSet(z.array(addressOrPayee).min(1).max(1_024));
 
 const tesseraKey = text(44, 44).regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/);
 
 const mint = z.strictObject({
   recipients: recipients
     .optional()
-    .describe("Addresses that may receive new tokens. If omitted, the token's recipients apply."),
+    .describe(
+      "Addresses, or names from spec.payees, that may receive new tokens. If omitted, the token's recipients apply.",
+    ),
   maxPerTransaction: baseUnits.optional().describe('Maximum amount of one mint, in base units, as a decimal string.'),
   maxPerDay: baseUnits
     .optional()
@@ -38,7 +41,9 @@ const mint = z.strictObject({
 // A default for a new field would change the hash of existing policies, and older gateways could not load them.
 const token = z.strictObject({
   address: address.describe('Address of the ERC-20 contract.'),
-  recipients: recipients.optional().describe('Addresses that may be paid. If omitted, any address is allowed.'),
+  recipients: recipients
+    .optional()
+    .describe('Addresses, or names from spec.payees, that may be paid. If omitted, any address is allowed.'),
   refuseRecipients: listSet(z.array(z.enum(MISTAKEN_RECIPIENTS)).min(1).max(MISTAKEN_RECIPIENTS.length))
     .optional()
     .describe(

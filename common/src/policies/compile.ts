@@ -3,6 +3,7 @@ import type { PolicyToken } from '../api/policy-tokens.ts';
 import { keccak256 } from '../ethereum/keccak.ts';
 import { canonicalPolicies, PoliciesInvalidError, type PolicySettings, policiesHash } from './document.ts';
 import { localTime, minutes, type Window } from './local-time.ts';
+import { type PayeeBook, payeeBook, withAddresses } from './payees.ts';
 import type { MistakenRecipient } from './recipients.ts';
 
 /** Amounts are in base units. */
@@ -56,12 +57,14 @@ export interface PolicySnapshot {
   document: string;
   policies: readonly CompiledPolicy[];
   settings: PolicySettings;
+  payees: PayeeBook;
 }
 
 /** @throws PoliciesInvalidError for what the schema cannot detect, such as an unknown time zone */
 export function compilePolicies(list: readonly Policy[], settings: PolicySettings = {}): PolicySnapshot {
   const document = canonicalPolicies(list, settings);
-  return { hash: policiesHash(list, settings), document, policies: list.map(compile), settings };
+  const policies = withAddresses(list, settings.payees).map(compile);
+  return { hash: policiesHash(list, settings), document, policies, settings, payees: payeeBook(settings.payees) };
 }
 
 function compile(policy: Policy): CompiledPolicy {
@@ -103,6 +106,14 @@ function compileTokens(policy: string, tokens: readonly PolicyToken[]): Map<stri
   for (const { address, refuseRecipients, privateFor, privateFrom, mint, ...transfer } of tokens) {
     if (compiled.has(address.toLowerCase())) {
       throw new PoliciesInvalidError(`policy ${policy}: tokens lists ${address} twice; merge the entries`);
+    }
+    const unknown = [...(transfer.recipients ?? []), ...(mint?.recipients ?? [])].find(
+      (each) => !each.startsWith('0x'),
+    );
+    if (unknown !== undefined) {
+      throw new PoliciesInvalidError(
+        `policy ${policy}: recipients lists ${JSON.stringify(unknown)}, which is not in spec.payees; add the payee, or remove the recipient`,
+      );
     }
     const shared = { refuseRecipients, privateFor: privateFor && new Set(privateFor), privateFrom };
     compiled.set(address.toLowerCase(), {

@@ -1,10 +1,13 @@
 /** policies.json, which the operator writes to ConfigMap `<signer>-policies` and signing gateways read. */
+
 import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { address } from '../api/common.ts';
+import { type Payee, payees } from '../api/payees.ts';
 import { type Policy, policies } from '../api/policies.ts';
 import { canonicalJson } from '../base/canonical-json.ts';
 import { parseJson } from '../base/json.ts';
+import { withAddresses } from './payees.ts';
 
 export const POLICIES_FILE = 'policies.json';
 
@@ -25,6 +28,16 @@ export function parseStatementTokens(text: string): string[] {
   const { data: tokens } = z.array(address).safeParse(parseJson(text));
   if (tokens === undefined) throw new PoliciesInvalidError(`${STATEMENT_TOKENS_FILE} must be a JSON list of addresses`);
   return [...new Set(tokens.map((token) => token.toLowerCase()))];
+}
+
+/** Holds `spec.payees`, which is part of the policies' hash. Older gateways ignore the file. Absent if the list is empty. */
+export const PAYEES_FILE = 'payees.json';
+
+/** @throws PoliciesInvalidError */
+export function parsePayees(text: string): Payee[] {
+  const { data: list } = payees.safeParse(parseJson(text));
+  if (list === undefined) throw new PoliciesInvalidError(`${PAYEES_FILE} must be a JSON list of names and addresses`);
+  return list;
 }
 
 const accountsSchema = z.object({ active: z.array(z.string()), retired: z.array(z.string()) });
@@ -55,30 +68,32 @@ const settingsSchema = z.object({
   recordPrivateTransfers: z.literal(true).optional(),
 });
 
-export type PolicySettings = z.output<typeof settingsSchema>;
+export type PolicySettings = z.output<typeof settingsSchema> & { payees?: readonly Payee[] | undefined };
 
 const documentSchema = z.strictObject({ version: z.literal(1), policies, ...settingsSchema.shape });
 
 export function policySettings(spec: {
   policyDefault?: string | undefined;
   audit?: { recordPrivateTransfers?: boolean | undefined } | undefined;
+  payees?: readonly Payee[] | undefined;
 }): PolicySettings {
   return {
     policyDefault: spec.policyDefault === 'Deny' ? 'Deny' : undefined,
     recordPrivateTransfers: spec.audit?.recordPrivateTransfers || undefined,
+    payees: spec.payees?.length ? spec.payees : undefined,
   };
 }
 
 const hasSettings = (settings: PolicySettings): boolean => Object.values(settings).some((value) => value !== undefined);
 
 /** Whether gateways of release 0.2.0 and earlier cannot load the file. */
-export function needsPaymentControls(list: readonly Policy[], settings: PolicySettings): boolean {
+export function needsPaymentControls(list: readonly Policy[], { payees: _, ...settings }: PolicySettings): boolean {
   return hasSettings(settings) || list.some(({ tokens, primaryTypes }) => (tokens ?? primaryTypes) !== undefined);
 }
 
 /** The text that the hash covers: the list, or with settings an object that contains it. */
 export function canonicalPolicies(list: readonly Policy[], settings: PolicySettings = {}): string {
-  return canonicalJson(hasSettings(settings) ? { ...settings, policies: list } : list);
+  return canonicalJson(hasSettings(settings) ? { ...settings, policies: withAddresses(list, settings.payees) } : list);
 }
 
 /** Hex SHA-256 of the policies' canonical JSON. The operator and the gateways compute the same value. */
@@ -87,7 +102,7 @@ export function policiesHash(list: readonly Policy[], settings?: PolicySettings)
 }
 
 export function policiesDocument(list: readonly Policy[], settings?: PolicySettings): string {
-  return `${canonicalJson({ version: 1, policies: list, ...settings })}\n`;
+  return `${canonicalJson({ version: 1, policies: withAddresses(list, settings?.payees), ...settings, payees: undefined })}\n`;
 }
 
 export class PoliciesInvalidError extends Error {

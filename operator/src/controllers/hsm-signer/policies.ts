@@ -7,6 +7,7 @@ import {
   policiesHash,
   policySettings,
 } from '@quorum-operator/common/policies/document.ts';
+import { payeesProblem } from '@quorum-operator/common/policies/payees.ts';
 import { type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { DnsReport } from '../../domain/workload/networking/dns.ts';
 
@@ -31,8 +32,10 @@ export function hasOlderGateway(gateways: readonly GatewayPolicies[]): boolean {
 
 /** Finds policy errors that the schema cannot, such as an unknown time zone. */
 export function policiesProblem({ spec }: Pick<HsmSigner, 'spec'>): string | undefined {
+  const problem = payeesProblem(spec.payees);
+  if (problem !== undefined) return `spec.payees: ${problem}`;
   try {
-    compilePolicies(spec.policies);
+    compilePolicies(spec.policies, policySettings(spec));
     return undefined;
   } catch (error) {
     if (error instanceof PoliciesInvalidError) return `spec.policies: ${error.message}`;

@@ -1,8 +1,10 @@
 /** The fields of REST responses that are written for people. None of them decides what is signed. */
+import { payeeNameField } from '@quorum-operator/common/contracts/payees.ts';
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { z } from 'zod';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { ViewContext } from './context.ts';
+import { payeeName, payeesOf } from './payees.ts';
 import { type ReviewedTransfer, type Warning, warningsField, warningsOf } from './warnings.ts';
 
 export const textOf = (field: string): z.ZodString =>
@@ -17,7 +19,7 @@ export const unitFields = {
 };
 
 export const amountFields = { amountText: textOf('amount').optional(), ...unitFields };
-export const reviewFields = { ...amountFields, warnings: warningsField };
+export const reviewFields = { ...amountFields, recipientName: payeeNameField, warnings: warningsField };
 export const movedFields = {
   receivedText: textOf('received').optional(),
   debited: z.string().optional().meta({
@@ -57,12 +59,17 @@ export async function withAmountText<Item extends Amounts>(
 
 /** Returns `reviewFields` and `receivedText`. Never rejects. */
 export async function review(
-  { units, accounts }: ViewContext,
+  context: ViewContext,
   transfer: ReviewedTransfer & Amounts,
-): Promise<Readable & { warnings: Warning[] }> {
+): Promise<Readable & { recipientName: string | undefined; warnings: Warning[] }> {
+  const { units, accounts } = context;
   const unit = transfer.unit ?? (await units.read(transfer.token));
   const retired = accounts.known().flatMap((account) => (account.retired ? [account.address] : []));
-  return { ...readable(transfer, unit), warnings: warningsOf(transfer, unit, retired) };
+  return {
+    ...readable(transfer, unit),
+    recipientName: payeeName(context, transfer.recipient),
+    warnings: warningsOf(transfer, unit, retired, payeesOf(context).names),
+  };
 }
 
 export async function withReview<View extends ReviewedTransfer>(

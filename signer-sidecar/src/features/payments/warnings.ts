@@ -10,7 +10,13 @@ const RECIPIENT_REASONS = {
 
 const warningSchema = z
   .strictObject({
-    reason: z.enum(['dust', 'unit_unavailable', 'retired_account', ...Object.values(RECIPIENT_REASONS)]),
+    reason: z.enum([
+      'dust',
+      'unit_unavailable',
+      'retired_account',
+      ...Object.values(RECIPIENT_REASONS),
+      'unknown_payee',
+    ]),
     message: z.string(),
   })
   .meta({ id: 'Warning' });
@@ -35,9 +41,17 @@ export interface ReviewedTransfer {
 /**
  * @param unit undefined if no node could supply it
  * @param retired the addresses of the signer's retired keys
+ * @param payees the declared names, by address
  */
-export function warningsOf(transfer: ReviewedTransfer, unit: Unit | undefined, retired: readonly string[]): Warning[] {
-  return [amountWarning(transfer, unit), recipientWarning(transfer, retired)].filter((each) => each !== undefined);
+export function warningsOf(
+  transfer: ReviewedTransfer,
+  unit: Unit | undefined,
+  retired: readonly string[],
+  payees?: ReadonlyMap<string, string>,
+): Warning[] {
+  return [amountWarning(transfer, unit), recipientWarning(transfer, retired), payeeWarning(transfer, payees)].filter(
+    (each) => each !== undefined,
+  );
 }
 
 /** Dust is less than a hundredth of a token. */
@@ -71,4 +85,9 @@ function recipientWarning(
   if (kind === undefined) return undefined;
   const result = kind === 'OwnAccount' ? 'Nobody else is paid.' : 'Funds sent there are usually lost.';
   return { reason: RECIPIENT_REASONS[kind], message: `The recipient is ${RECIPIENT_NAMES[kind]}. ${result}` };
+}
+
+function payeeWarning({ recipient }: ReviewedTransfer, payees?: ReadonlyMap<string, string>): Warning | undefined {
+  if (!payees?.size || payees.has(recipient)) return undefined;
+  return { reason: 'unknown_payee', message: 'The recipient is not a declared payee. Check the whole address.' };
 }

@@ -9,7 +9,9 @@ import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import {
   ACCOUNTS_FILE,
   MIN_GAS_PRICE_FILE,
+  PAYEES_FILE,
   parseAccounts,
+  parsePayees,
   parsePolicies,
   parseStatementTokens,
   STATEMENT_TOKENS_FILE,
@@ -76,14 +78,17 @@ export class PolicyFile {
 
   check(): void {
     try {
-      const { policies, accounts, price, tokens } = read(this.#file);
-      const text = JSON.stringify([policies, accounts, price, tokens]);
+      const { policies, accounts, price, tokens, payees } = read(this.#file);
+      const text = JSON.stringify([policies, accounts, price, tokens, payees]);
       if (text === this.#text) {
         this.#error = undefined;
         return;
       }
       const parsed = parsePolicies(policies);
-      const next = compilePolicies(parsed.policies, parsed.settings);
+      const next = compilePolicies(parsed.policies, {
+        ...parsed.settings,
+        ...(payees !== undefined && { payees: parsePayees(payees) }),
+      });
       this.#snapshot = {
         ...next,
         ...(accounts !== undefined && { accounts: parseAccounts(accounts) }),
@@ -113,14 +118,16 @@ export class PolicyFile {
 }
 
 /** Reads all files from the same version of the mount. */
-function read(file: string): { policies: string } & Record<'accounts' | 'price' | 'tokens', string | undefined> {
+function read(
+  file: string,
+): { policies: string } & Record<'accounts' | 'price' | 'tokens' | 'payees', string | undefined> {
   try {
     const resolved = realpathSync(file);
     // Policies last: if the kubelet deletes this version meanwhile, the accounts must not seem absent.
-    const [accounts, price, tokens] = [ACCOUNTS_FILE, MIN_GAS_PRICE_FILE, STATEMENT_TOKENS_FILE]
+    const [accounts, price, tokens, payees] = [ACCOUNTS_FILE, MIN_GAS_PRICE_FILE, STATEMENT_TOKENS_FILE, PAYEES_FILE]
       .map((name) => join(dirname(resolved), name))
       .map((path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
-    return { policies: readFileSync(resolved, 'utf8'), accounts, price, tokens };
+    return { policies: readFileSync(resolved, 'utf8'), accounts, price, tokens, payees };
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? 'unreadable';
     throw new Error(

@@ -1,5 +1,4 @@
 import { COIN, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
-import { getAddress } from 'ethers';
 import { z } from 'zod';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { transferData } from '../../adapters/geth/erc20.ts';
@@ -14,8 +13,11 @@ import type { Account } from '../accounts/accounts.ts';
 import { isNamed, namedAccount } from '../accounts/accounts.ts';
 import type { ApprovalContext } from '../approvals/context.ts';
 import { noDecimals, parseAmount } from '../payments/amount.ts';
+import { checked, recipientOf, recipientText } from '../payments/payees.ts';
 import { waitSeconds } from '../payments/payment-fields.ts';
 import { chainOf, type Transfer } from '../payments/transfer.ts';
+
+export { checked };
 
 export interface TransferContext extends ApprovalContext {
   readonly state: PrivateState | undefined;
@@ -33,8 +35,9 @@ export const transferBody = z
           'Amount as a decimal string, in whole base units (wei). With amountUnits "token", in token units. Digits may be grouped, as in "1,250,000.50". The ambiguous "1,250" is refused.',
         examples: ['1000000'],
       }),
-    receiver: address.meta({
-      description: 'Address of the recipient. A mixed-case address must have a valid EIP-55 checksum.',
+    receiver: recipientText.meta({
+      description:
+        'Address of the recipient, or the name of a payee. A mixed-case address must have a valid EIP-55 checksum.',
     }),
     token: address
       .optional()
@@ -88,7 +91,7 @@ export async function transferOf(
   repeating: Account | undefined,
 ): Promise<Transfer> {
   const account = accountOf(context, body.account, repeating);
-  const recipient = checked(body.receiver, 'receiver');
+  const recipient = recipientOf(context, body.receiver, 'receiver');
   const token = body.token === undefined ? undefined : checked(body.token, 'token');
   const operation = operationOf(body);
   const sendReference = sendReferenceOf(body);
@@ -117,7 +120,7 @@ function sendReferenceOf(body: TransferBody): Transfer['sendReference'] {
   });
 }
 
-function privacyOf({ privates }: TransferContext, body: TransferBody): PrivateArgs | undefined {
+export function privacyOf({ privates }: TransferContext, body: TransferBody): PrivateArgs | undefined {
   const privacy = privateArgs(body);
   if (privacy === undefined) return undefined;
   if (body.token === undefined) {
@@ -130,7 +133,7 @@ function privacyOf({ privates }: TransferContext, body: TransferBody): PrivateAr
   return privacy;
 }
 
-function accountOf(
+export function accountOf(
   { accounts }: TransferContext,
   nameOrAddress: string | undefined,
   repeating: Account | undefined,
@@ -144,16 +147,7 @@ function accountOf(
   return namedAccount(isOneAccount ? payers.slice(0, 1) : active, nameOrAddress);
 }
 
-/** Returns the address in lower case. A mixed-case address must have a valid checksum. */
-function checked(text: string, field: string): string {
-  try {
-    return getAddress(text).toLowerCase();
-  } catch {
-    throw invalidParams(`${field}: invalid EIP-55 address checksum`, { field, action: 'Check the address for typos.' });
-  }
-}
-
-async function unitOf(
+export async function unitOf(
   { state, units }: TransferContext,
   chain: ChainClient,
   body: TransferBody,

@@ -6,6 +6,7 @@ import {
   ACCOUNTS_FILE,
   accountsDocument,
   MIN_GAS_PRICE_FILE,
+  PAYEES_FILE,
   POLICIES_FILE,
   policiesDocument,
   policySettings,
@@ -15,10 +16,11 @@ import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { type SignerParent, signerChild } from '../parent.ts';
 
 export function policyFiles(spec: HsmSigner['spec']): Record<string, string> {
-  const policies = policiesDocument(spec.policies, policySettings(spec));
+  const settings = policySettings(spec);
   const tokens = spec.statements?.tokens ?? [];
   return {
-    [POLICIES_FILE]: policies,
+    [POLICIES_FILE]: policiesDocument(spec.policies, settings),
+    ...(settings.payees && { [PAYEES_FILE]: JSON.stringify(settings.payees) }),
     [ACCOUNTS_FILE]: accountsDocument(spec.keys),
     ...(tokens.length > 0 && { [STATEMENT_TOKENS_FILE]: JSON.stringify(tokens) }),
   };

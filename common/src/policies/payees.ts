@@ -1,0 +1,77 @@
+/** The names that `spec.payees` gives to addresses. */
+import { isAddress } from 'ethers';
+import { ADDRESS_LIKE, type Payee } from '../api/payees.ts';
+import type { Policy } from '../api/policies.ts';
+
+/** Addresses are in lower case. */
+export interface PayeeBook {
+  /** By `payeeKey` of the name. */
+  readonly addresses: ReadonlyMap<string, string>;
+  /** By address. */
+  readonly names: ReadonlyMap<string, string>;
+}
+
+/** Returns the same text for spellings that differ only in letter case, spacing or Unicode form. */
+export const payeeKey = (name: string): string => name.normalize('NFKC').toLowerCase().replace(/\s+/g, ' ').trim();
+
+export function payeeBook(payees: readonly Payee[] = []): PayeeBook {
+  return {
+    addresses: new Map(payees.map(({ name, address }) => [payeeKey(name), address.toLowerCase()])),
+    names: new Map(payees.map(({ name, address }) => [address.toLowerCase(), name])),
+  };
+}
+
+/** Digits, and Latin, Cyrillic and Greek letters, each followed by the Latin letter that it resembles. */
+const RESEMBLES = new Map(
+  [
+    '0o 1l Il ıi',
+    'Аa аa Вb Сc сc ԁd Еe еe Нh һh Іl іi Јj јj Кk Мm Оo оo Рp рp Ѕs ѕs Тt Хx хx Уy уy',
+    'Αa αa Βb Εe Ηh Ιl ιi Κk Μm Νn Οo οo Ρp ρp Τt νv Χx Υy Ζz',
+  ].flatMap((pairs) => pairs.split(' ').map((pair) => [pair[0]!, pair[1]!] as const)),
+);
+
+/** Removes accents, spaces and punctuation. A separator between digits stays, because 1-12 is not 11-2. */
+const bare = (name: string): string =>
+  name.normalize('NFKD').replace(/[\u0300-\u036f]|(?<!\d)[^\p{L}\p{M}\p{N}]|[^\p{L}\p{M}\p{N}](?!\d)/gu, '');
+
+/** Two names look alike if one of these functions gives both the same result. */
+const APPEARANCES: readonly ((name: string) => string)[] = [
+  (name) => bare(payeeKey(name)),
+  (name) => payeeKey(bare(name).replace(/./gu, (each) => RESEMBLES.get(each) ?? each)).replaceAll('rn', 'm'),
+];
+
+/** Finds the first mistake that the schema cannot detect. */
+export function payeesProblem(payees: readonly Payee[] = []): string | undefined {
+  for (const { name, address } of payees) {
+    if (/\p{Default_Ignorable_Code_Point}/u.test(name)) return `"${name}" has an invisible character; type it again`;
+    if (!/[\p{L}\p{N}]/u.test(name)) return `"${name}" has no letter or digit; choose another name`;
+    if (ADDRESS_LIKE.test(payeeKey(name))) return `"${name}" looks like an address; choose another name`;
+    if (!isAddress(address)) return `the address of "${name}" has an invalid EIP-55 checksum; check it for typos`;
+  }
+  for (const appearance of APPEARANCES) {
+    const alike = firstPair(payees, ({ name }) => appearance(name));
+    if (alike !== undefined) return `${alike} look alike; rename or remove one`;
+  }
+  const same = firstPair(payees, ({ address }) => address.toLowerCase());
+  return same && `${same} have the same address; remove one`;
+}
+
+/** Names the first two payees that have the same key. */
+function firstPair(payees: readonly Payee[], keyOf: (payee: Payee) => string): string | undefined {
+  const pair = [...Map.groupBy(payees, keyOf).values()].find((group) => group.length > 1);
+  return pair && `"${pair[0]!.name}" and "${pair[1]!.name}"`;
+}
+
+/** Replaces the payees' names in `recipients` with addresses, which gateways of every release can read. An unknown name stays. */
+export function withAddresses(list: readonly Policy[], payees: readonly Payee[] | undefined): readonly Policy[] {
+  if (payees === undefined) return list;
+  const { addresses } = payeeBook(payees);
+  const resolved = <Rules extends { recipients?: string[] | undefined }>(rules: Rules): Rules => ({
+    ...rules,
+    recipients: rules.recipients && [...new Set(rules.recipients.map((each) => addresses.get(payeeKey(each)) ?? each))],
+  });
+  return list.map((policy) => ({
+    ...policy,
+    tokens: policy.tokens?.map((token) => ({ ...resolved(token), mint: token.mint && resolved(token.mint) })),
+  }));
+}

@@ -1,0 +1,54 @@
+/** Translates between payees' names and addresses. Only addresses are signed and stored. */
+import { ADDRESS_LIKE } from '@quorum-operator/common/api/payees.ts';
+import { type PayeeBook, payeeBook, payeeKey } from '@quorum-operator/common/policies/payees.ts';
+import { getAddress } from 'ethers';
+import { z } from 'zod';
+import { invalidParams, policiesNotLoaded } from '../../base/errors.ts';
+import { address } from '../../base/rest-shared.ts';
+import type { ViewContext } from './context.ts';
+
+export type PayeeContext = Pick<ViewContext, 'policies'>;
+
+/** An address or a payee's name, for `recipientOf`. */
+export const recipientText = z.string().min(1).max(256);
+
+const NO_PAYEES = payeeBook();
+
+export const payeesOf = ({ policies }: PayeeContext): PayeeBook => policies?.engine.snapshot()?.payees ?? NO_PAYEES;
+
+/** Returns the name that the address has now. */
+export const payeeName = (context: PayeeContext, recipient: string | undefined): string | undefined =>
+  recipient === undefined ? undefined : payeesOf(context).names.get(recipient.toLowerCase());
+
+/**
+ * Returns the lower-case address for an address or a payee's name.
+ * @throws RpcError that names `field`
+ */
+export function recipientOf(context: PayeeContext, text: string, field: string): string {
+  if (ADDRESS_LIKE.test(text)) return checked(text, field);
+  const { addresses } = payeesOf(context);
+  const found = addresses.get(payeeKey(text));
+  if (found !== undefined) return found;
+  if (context.policies !== undefined && context.policies.engine.snapshot() === undefined) throw policiesNotLoaded();
+  throw invalidParams(`${field}: must be an address: 0x and 40 hex digits, or the name of a declared payee`, {
+    field,
+    action:
+      addresses.size === 0
+        ? 'Give the address. The signer has no spec.payees.'
+        : 'Check the spelling. kubectl quorum payees and GET /v1/payees list the names.',
+  });
+}
+
+/** Returns the address in lower case. A mixed-case address must have a valid checksum. */
+export function checked(text: string, field: string): string {
+  const invalid = (problem: string | undefined): Error =>
+    invalidParams(`${field}: ${problem}`, { field, action: 'Check the address for typos.' });
+  const { error } = address.safeParse(text);
+  if (error !== undefined) throw invalid(error.issues[0]?.message);
+  const lower = text.toLowerCase();
+  try {
+    return text === lower ? lower : getAddress(text).toLowerCase();
+  } catch {
+    throw invalid('invalid EIP-55 address checksum');
+  }
+}
