@@ -25,6 +25,7 @@ ENV npm_config_nodedir=/usr/local
 COPY package.json package-lock.json ./
 COPY scripts/prepare.mjs scripts/
 COPY common/package.json common/
+COPY page/package.json page/
 COPY operator/package.json operator/
 COPY signer-sidecar/package.json signer-sidecar/
 COPY cli/package.json cli/
@@ -35,6 +36,7 @@ RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,t
     export NODE_EXTRA_CA_CERTS=/run/ca.crt && npm ci --no-audit --no-fund
 COPY scripts/bundle.mjs scripts/
 COPY common/src common/src
+COPY page/src page/src
 COPY operator/src operator/src
 COPY signer-sidecar/src signer-sidecar/src
 COPY cli/src cli/src

@@ -19,6 +19,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
+import { buildPage } from '../page/src/server/build.mjs';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..');
 const platform = `linux-${process.arch}`;
@@ -107,6 +108,20 @@ const separateAwsSdk = (folder, single, outputs) => ({
   },
 });
 
+/**
+ * Replaces the page's build step with its result, so that a program carries the page's files and needs no esbuild.
+ * @param outputs receives the outputs of the page's metafile
+ */
+const builtPage = (outputs) => ({
+  name: 'built-page',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /page.src.server.build\.mjs$/ }, async () => {
+      const { files, metafile } = await buildPage();
+      Object.assign(outputs, metafile.outputs);
+      return { contents: `export const buildPage = async () => (${JSON.stringify({ files })});` };
+    }),
+});
+
 // A property of globalThis, because a constant called `require` would clash with one that bundled code declares.
 const requireBanner =
   "import { createRequire as bundleRequire } from 'node:module'; globalThis.require ??= bundleRequire(import.meta.url);";
@@ -179,11 +194,11 @@ function compile(entry, outfile, single, { plugins = [], ...options } = {}) {
 async function bundle(name, { entry, binaries = [], single = false }) {
   const folder = path.join(out, name);
   rmSync(folder, { recursive: true, force: true });
-  const sdkOutputs = {};
-  const plugins = [separateAwsSdk(folder, single, sdkOutputs)];
+  const nestedOutputs = {};
+  const plugins = [separateAwsSdk(folder, single, nestedOutputs), builtPage(nestedOutputs)];
   const options = { plugins, inject: single ? ['cli/src/node20.ts'] : [] };
   const { metafile } = await compile(entry, path.join(folder, single ? name : 'main.mjs'), single, options);
-  Object.assign(metafile.outputs, sdkOutputs);
+  Object.assign(metafile.outputs, nestedOutputs);
   const imported = Object.values(metafile.outputs).flatMap(({ imports }) => imports.filter((i) => i.external));
   for (const name of Object.keys(external)) {
     if (imported.some(({ path: specifier }) => specifier === name || specifier.startsWith(`${name}/`))) {

@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { parseJson } from '../base/json.ts';
 import { evidence, listener, nodeIdentity, port } from './config-file.ts';
 import { trustedIssuer } from './issuers-file.ts';
+import { pageSignIn } from './page.ts';
 import { gatewayPermissioningSchema } from './permissioning.ts';
 
 /** Hard size limit of one request body, regardless of `maxBodyBytes`. */
@@ -183,6 +184,8 @@ export const gatewayConfigSchema = z.strictObject({
   /** Ignored by a gateway that is given an issuers file. */
   issuers: z.array(trustedIssuer).default([]),
   cors: z.strictObject({ origins: z.array(z.string()).default([]) }).prefault({}),
+  /** Turns on the payments page. Release 0.4.0 and earlier refuse this field. */
+  page: pageSignIn.optional(),
   limits: z
     .strictObject({
       /** Sustained rate per subject. */

@@ -1,6 +1,9 @@
 /** Second JSON-RPC path (HTTP POST and WebSocket), in geth's format (ADR 0038). Version 0.1.0 returns 404. */
 export const GETH_PATH = '/geth';
 
+/** Path of the payments page, at the gateway and below the proxy's URL. It is also the OIDC redirect URI. */
+export const PAGE_PATH = '/page/';
+
 /** Formats a gateway error for GETH_PATH, where `error.data` cannot carry the reason and the action. */
 export function messageWithAdvice(message: string, { reason, action }: { reason: string; action: string }): string {
   return `${message.replace(/\.$/, '')}. ${action.replace(/\.$/, '')}. [${reason}]`;

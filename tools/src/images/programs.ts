@@ -10,10 +10,10 @@ import { HOST_ARCHITECTURE, nativeIncompatibility } from './native.ts';
 export const SOURCES: readonly string[] = [
   'package.json',
   'package-lock.json',
-  ...['common', 'operator', 'signer-sidecar', 'cli', 'tools', 'e2e'].map((name) => `${name}/package.json`),
+  ...['common', 'page', 'operator', 'signer-sidecar', 'cli', 'tools', 'e2e'].map((name) => `${name}/package.json`),
   'scripts/bundle.mjs',
   'scripts/prepare.mjs',
-  ...['common', 'operator', 'signer-sidecar', 'cli'].map((name) => `${name}/src`),
+  ...['common', 'page', 'operator', 'signer-sidecar', 'cli'].map((name) => `${name}/src`),
   'e2e/fixtures',
 ];
 

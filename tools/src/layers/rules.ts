@@ -2,7 +2,7 @@
 import type { IForbiddenRuleType } from 'dependency-cruiser';
 
 /** A package imports only packages before it, in its tests too. */
-export const PACKAGES = ['common', 'signer-sidecar', 'operator', 'cli', 'tools', 'e2e'];
+export const PACKAGES = ['common', 'page', 'signer-sidecar', 'operator', 'cli', 'tools', 'e2e'];
 
 /** A layer imports only layers before it. */
 const LAYERS = {
@@ -18,7 +18,7 @@ export const FEATURES: RegExp = /^signer-sidecar\/src\/features\//;
 export const UNTYPED_NODE_USE: RegExp =
   /\.(call|batch)\(|\bbatch(Of|WithSplitting)\b|missing trie node|\.test\([\w.]+\.message\)/;
 
-const PRODUCT = '^(common|signer-sidecar|operator|cli)/src/';
+const PRODUCT = '^(common|page|signer-sidecar|operator|cli)/src/';
 const oneOf = (names: readonly string[]): string => `(${names.join('|')})`;
 
 const packageOrder = PACKAGES.slice(0, -1).map((name, index) => ({

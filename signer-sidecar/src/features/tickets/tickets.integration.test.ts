@@ -372,7 +372,7 @@ test('stops querying the database for an address with too many invalid tickets',
   const request = { headers: { upgrade: 'websocket' }, url: '/?ticket=x' };
   const refusals = await Promise.all(
     Array.from({ length: 400 }, () =>
-      authenticator.identify(request as never, '192.0.2.1').catch(({ httpStatus }) => httpStatus),
+      authenticator.identify(request as never, '192.0.2.1', true).catch(({ httpStatus }) => httpStatus),
     ),
   );
   expect(new Set(refusals)).toEqual(new Set([401, 429]));

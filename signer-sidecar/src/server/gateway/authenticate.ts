@@ -41,10 +41,11 @@ const scopesByRole: Record<CertificateRole, Scopes> = {
 
 type Allowance = [limiter: RateLimiter, key: string];
 
-/** With neither, the connection's certificate is used. */
 interface PresentedCredentials {
   token: string | undefined;
   ticket: string | undefined;
+  /** Whether the connection's certificate is used if there is no token or ticket. */
+  byCertificate: boolean;
 }
 
 export class Authenticator {
@@ -76,11 +77,15 @@ export class Authenticator {
     this.#trusted = trusted;
   }
 
-  /** @throws RpcError 401 or 429 */
-  async identify(request: IncomingMessage, address: string): Promise<Identity> {
+  /**
+   * @param byCertificate whether the connection's client certificate may authenticate this request
+   * @throws RpcError 401 or 429
+   */
+  async identify(request: IncomingMessage, address: string, byCertificate: boolean): Promise<Identity> {
     // Browsers cannot set WebSocket headers, so they offer the subprotocol `bearer.<JWT>` next to `quorum-rpc`.
     const token = bearer(request.headers.authorization) ?? offeredProtocol(request, 'bearer.');
-    const presented: PresentedCredentials = { token, ticket: token === undefined ? ticketOf(request) : undefined };
+    const ticket = token === undefined ? ticketOf(request) : undefined;
+    const presented: PresentedCredentials = { token, ticket, byCertificate };
     const known = this.#known(request, presented);
     if (known !== undefined) {
       this.bans.authenticated(address);
@@ -93,13 +98,14 @@ export class Authenticator {
     return { ...identity, clientAddress: address };
   }
 
-  #known(request: IncomingMessage, { token, ticket }: PresentedCredentials): Identity | undefined {
+  #known(request: IncomingMessage, { token, ticket, byCertificate }: PresentedCredentials): Identity | undefined {
     if (token !== undefined) return this.#tokens.cached(token);
-    return ticket === undefined ? this.#knownCertificate(request) : undefined;
+    return ticket === undefined && byCertificate ? this.#knownCertificate(request) : undefined;
   }
 
-  async #verified(request: IncomingMessage, { token, ticket }: PresentedCredentials): Promise<Identity> {
+  async #verified(request: IncomingMessage, { token, ticket, byCertificate }: PresentedCredentials): Promise<Identity> {
     if (token !== undefined) return this.#tokens.verify(token);
+    if (ticket === undefined && !byCertificate) throw missingToken();
     if (ticket === undefined) return this.#certificate(request);
     if (this.#tickets !== undefined) return this.#tickets.identify(ticket);
     throw badTicket(

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { CLIENT_CAPACITY, type ConnectionLimits } from '@quorum-operator/common/base/connection-limits.ts';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { MAX_BODY_COST } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { isPagePath, servePage } from '@quorum-operator/page/serve.ts';
 import type { Logger } from 'pino';
 import { WebSocketServer } from 'ws';
 import type { Nodes } from '../../adapters/geth/forward/nodes.ts';
@@ -39,6 +40,7 @@ import { Drain, type DrainTimes } from './drain.ts';
 import { EventFeed } from './event-feed.ts';
 import { Listener } from './listener.ts';
 import { meteredConnectionLimits, registerCertificateMetrics } from './listener-metrics.ts';
+import { acceptsCertificate, hasPageOrigin } from './page-origin.ts';
 import { bodyMemory, chargeParsed, parsedCost, readChargedBody } from './request-body.ts';
 import { refusalText, refuseCalls, refuseUpgrade, write } from './response.ts';
 import { checkScope, parseRestBody, problem, type RestRouter } from './rest.ts';
@@ -158,16 +160,24 @@ export class Gateway {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse, client: Client): Promise<void> {
-    const { authenticator, rest, metrics } = this.#parts;
+    const { authenticator, config, rest, metrics } = this.#parts;
     const started = performance.now();
     const { socket } = request;
     let release: (() => void) | undefined;
     try {
       if (client.refusal !== undefined) throw client.refusal;
-      if (this.#cors(request, response) === 'answered') return;
+      if (config.page !== undefined && isPagePath(path(request))) {
+        this.#drain.beforeResponse(response);
+        return await servePage(request, response, path(request), { signIn: config.page });
+      }
+      if (!hasPageOrigin(config, request, client) && this.#cors(request, response) === 'answered') return;
       const target = isRest(request) ? rest.match(request.method ?? '', path(request)) : undefined;
       if (target === undefined) checkTarget(request);
-      const identity = await authenticator.identify(request, client.address);
+      const identity = await authenticator.identify(
+        request,
+        client.address,
+        acceptsCertificate(config, request, client),
+      );
       release = this.#connections.hold(socket, identityKey(identity));
       if (target === undefined) await this.#serveRpc(request, response, client, identity);
       else await this.#serveRest(request, response, client, identity, target);
@@ -342,7 +352,12 @@ export class Gateway {
       const { origin } = request.headers;
       if (origin !== undefined && !this.#allowed(origin)) throw originDenied(origin.slice(0, 200));
       if (dialect === undefined) throw wrongHttp(404);
-      const identity = await this.#parts.authenticator.identify(request, client.address);
+      const { authenticator, config } = this.#parts;
+      const identity = await authenticator.identify(
+        request,
+        client.address,
+        acceptsCertificate(config, request, client),
+      );
       const access = identity.kind === 'ticket' ? undefined : accessProof(request);
       if (socket.destroyed) return;
       if (this.#drain.closed) throw draining();
