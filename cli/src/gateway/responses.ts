@@ -1,5 +1,6 @@
 /** The fields of the gateway's responses that the commands read (docs/reference/signer-openapi.json). Amounts are in base units. */
 
+import type { RequestedFile } from '@quorum-operator/common/contracts/payment-file.ts';
 export interface User {
   readonly issuer: string;
   readonly subject: string;
@@ -43,6 +44,7 @@ export interface Terms extends Amount, Parties {
 }
 
 export interface Approval extends Terms {
+  readonly file?: RequestedFile;
   readonly id: string;
   readonly state: string;
   readonly account: string;

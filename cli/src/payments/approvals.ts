@@ -6,7 +6,9 @@ import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
 import type { Approval, RestrictedApproval, Transfer } from '../gateway/responses.ts';
 import { amountColumns, amountOf, renderWarnings } from './amounts.ts';
-import { confirmed } from './confirm.ts';
+import { confirm } from './confirm.ts';
+import { FILE_EXIT_HELP, followFile, postFile, reportFile } from './file-run.ts';
+import { renderRequestedFile, rowsText } from './file-text.ts';
 import { partiesOf, withName } from './parties.ts';
 import { cellsOf, type Listing, listOutputOption, renderList } from './rows.ts';
 import { EXIT_HELP, reportOutcome, untilSettled, waitOf, waitOption } from './send.ts';
@@ -33,7 +35,7 @@ export const approvals: Runnable = command({
   usage: ['[list] [options]', 'show|approve|reject|withdraw ID [options]'],
   description: `Manage payments that wait for approval by other users. See docs/payments.md.
 
-Exit codes of approve: ${EXIT_HELP}. The command is safe to repeat.
+Exit codes of approve: ${EXIT_HELP}. ${FILE_EXIT_HELP}. The command is safe to repeat.
 
 Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scopes rpc://eth_getTransactionByHash and, except for list and show, rpc://eth_sendTransaction. For list and show, signer:payments:read is enough.`,
   examples: {
@@ -59,7 +61,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     const { output, reason } = values;
     if (output === 'csv') throw new Error('-o csv is only for approvals list');
     const path = `/v1/approvals/${id}`;
-    if (action === 'approve') return reportOutcome(approve(values, path), { output });
+    if (action === 'approve') return approve(values, path, output);
     const approval = await withGateway(values, (gateway) =>
       action === 'show'
         ? gateway.call<Approval | RestrictedApproval>('GET', path)
@@ -79,21 +81,35 @@ async function list(values: Values): Promise<number> {
   return 0;
 }
 
-function approve(values: Values, path: string): Promise<Transfer> {
+function approve(values: Values, path: string, output: 'text' | 'json'): Promise<number> {
   const wait = waitOf(values.wait);
   return withGateway(values, async (gateway) => {
-    const approval = await gateway.call<Approval | RestrictedApproval>('GET', path);
-    if ('restricted' in approval)
-      throw new Error(`you are not an approver of this request, which is ${printable(approval.state)}`);
-    const noun = approval.operation ?? 'payment';
-    process.stderr.write(renderApproval(approval));
-    if (!values.yes && !process.stdin.isTTY)
-      throw new Error(`cannot ask for confirmation without a terminal. To approve this ${noun}, add --yes`);
-    if (!values.yes && !(await confirmed(`Approve this ${noun}?`))) throw new Error(`the ${noun} was not approved`);
-    return withProof(values, (proof) =>
-      untilSettled(() => gateway.call<Transfer>('POST', `${path}/approve`, { wait }, proof, wait)),
+    const reviewed = gateway
+      .call<Approval | RestrictedApproval>('GET', path)
+      .then((found) => review(found, values.yes));
+    // reportOutcome reports a failed review.
+    if ((await reviewed.catch(() => undefined))?.file) {
+      const paying = withProof(values, (proof) =>
+        followFile((step) => postFile(gateway, `${path}/approve`, { wait: step }, proof), wait),
+      );
+      return reportFile(paying, output);
+    }
+    const send = (proof: Record<string, string>): Promise<Transfer> =>
+      untilSettled(() => gateway.call<Transfer>('POST', `${path}/approve`, { wait }, proof, wait));
+    return reportOutcome(
+      reviewed.then(() => withProof(values, send)),
+      { output },
     );
   });
+}
+
+async function review(approval: Approval | RestrictedApproval, isConfirmed: boolean): Promise<Approval> {
+  if ('restricted' in approval)
+    throw new Error(`you are not an approver of this request, which is ${printable(approval.state)}`);
+  const noun = approval.file ? 'file' : (approval.operation ?? 'payment');
+  process.stderr.write(renderApproval(approval));
+  if (!isConfirmed) await confirm(`approve this ${noun}`, `the ${noun} was not approved`);
+  return approval;
 }
 
 const approvalListing: Listing<Approval> = {
@@ -130,6 +146,7 @@ const approvalListing: Listing<Approval> = {
     next_step: ({ nextStep }) => nextStep,
     reference_sent_to: (approval) => approval.sendReference && (approval.private ? 'parties' : 'all members'),
     recipient_name: ({ recipientName }) => recipientName,
+    file: ({ file }) => file && `${rowsText(file.count)}, ${file.signed} signed`,
   },
   text: {
     amount: amountOf,
@@ -137,7 +154,7 @@ const approvalListing: Listing<Approval> = {
     operation: ({ operation }) => operation,
     private_for: partiesOf,
   },
-  occasional: ['reference_sent_to', 'operation', 'private_for', 'warnings', 'blocked'],
+  occasional: ['file', 'reference_sent_to', 'operation', 'private_for', 'warnings', 'blocked'],
   brief: ['id', 'state', 'approvals', 'user', 'amount', 'token', 'recipient', 'reference'],
 };
 
@@ -151,9 +168,9 @@ function renderApproval(approval: Approval | RestrictedApproval): string {
   if ('restricted' in approval) {
     return `${printable(`Request ${approval.id} is ${approval.state}.`)} Its details are for its requester and approvers.\n`;
   }
-  const { amount, decimals, operation, warnings } = approval;
+  const { amount, decimals, operation, warnings, file } = approval;
   // The decimals are only the token's claim. The base units are what is signed.
-  const signed = decimals ? ` (${amount} base units)` : '';
+  const signed = decimals && !file ? ` (${amount} base units)` : '';
   const columns = {
     ...approvalListing.columns,
     ...approvalListing.text,
@@ -164,5 +181,7 @@ function renderApproval(approval: Approval | RestrictedApproval): string {
   );
   const cells = cellsOf<Approval>(columns, approval, names);
   const rows = names.map((name, index) => [`${name.replaceAll('_', ' ')}:`, cells[index]!]);
-  return table(rows.filter(([, cell]) => cell !== '')) + renderWarnings(warnings);
+  return (
+    (file ? renderRequestedFile(file) : '') + table(rows.filter(([, cell]) => cell !== '')) + renderWarnings(warnings)
+  );
 }

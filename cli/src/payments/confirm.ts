@@ -11,3 +11,9 @@ export function confirmed(question: string): Promise<boolean> {
     });
   });
 }
+
+/** Throws unless the user agrees to `action`, such as "approve this payment". */
+export async function confirm(action: string, otherwise: string): Promise<void> {
+  if (!process.stdin.isTTY) throw new Error(`cannot ask for confirmation without a terminal. To ${action}, add --yes`);
+  if (!(await confirmed(`${action[0]!.toUpperCase()}${action.slice(1)}?`))) throw new Error(otherwise);
+}

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { command, oneOf, type Runnable, type ValuesOf } from '../base/command-line.ts';
+import { command, INCOMPLETE, oneOf, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
@@ -8,6 +8,8 @@ import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
 import type { DryRun, Transfer } from '../gateway/responses.ts';
 import { amountOf, renderWarnings } from './amounts.ts';
+import { payFile, readPaymentFile } from './file.ts';
+import { FILE_EXIT_HELP } from './file-run.ts';
 import {
   describeTerms,
   EXIT,
@@ -20,6 +22,9 @@ import {
 } from './send.ts';
 
 const options = {
+  '-f, --file <FILE>':
+    'Pay the unpaid rows of a CSV file with the columns recipient, amount (in token units), reference and optionally token',
+  '-y, --yes': 'With --file: do not ask for confirmation',
   '--token <ADDRESS>': "Address of the ERC-20 contract. Default: the chain's coin",
   '--units <UNITS>': { help: 'Unit of AMOUNT. Token units allow decimal places', choices: ['base', 'token'] },
   '--account <ACCOUNT>': 'Name or address of the paying account. Default: the only account',
@@ -43,12 +48,12 @@ const options = {
 
 export const pay: Runnable = command({
   name: 'pay',
-  usage: ['AMOUNT RECIPIENT [options]'],
+  usage: ['AMOUNT RECIPIENT [options]', '--file FILE [options]'],
   description: `Transfer ERC-20 tokens or the chain's coin from a signer's account to RECIPIENT, an address or a payee's name. See docs/payments.md.
 
 The command warns of dust, and of paying the token contract, the zero address, the account itself or an address that is not among the declared payees. At a terminal, the warning comes before the password prompt.
 
-Exit codes: ${EXIT_HELP}. After 4 or 5, repeat the command with the same idempotency key. A dry run exits with 0 (allowed), 1 (refused) or 3 (needs approval).
+Exit codes: ${EXIT_HELP}. After 4 or 5, repeat the command with the same idempotency key. ${FILE_EXIT_HELP}. A dry run exits with 0 (allowed), 1 (refused) or 3 (needs approval).
 
 Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scope rpc://eth_sendTransaction.`,
   examples: {
@@ -56,12 +61,20 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
       '12.50 "$PAYEE" --units token --token "$ERC20" --reference acme/invoice-4711 -n demo-alpha --token-file token.jwt',
     'Pay from a workstation without a kubeconfig':
       '500000 "$PAYEE" --token "$ERC20" --url https://signer.bank.example --token-file token.jwt',
+    'Pay a spreadsheet of invoices': '--file invoices.csv --token "$ERC20" -n demo-alpha --token-file token.jwt',
     'Check a payment against the limits':
       '500000 "$PAYEE" --token "$ERC20" --dry-run -n demo-alpha --token-file token.jwt',
   },
-  arguments: '<amount> <recipient>',
+  arguments: '[amount] [recipient]',
+  once: ['file'],
   options,
-  async run(values, [amount = '', recipient = '']) {
+  async run(values, [amount, recipient], args) {
+    if (values.file !== undefined) {
+      refuseBesideFile(values, amount, args);
+      const body = { ...sharedFields(values), file: await readPaymentFile(values.file) };
+      return withGateway(values, (gateway) => payFile(gateway, body, values));
+    }
+    if (amount === undefined || recipient === undefined) return INCOMPLETE;
     const { output, 'idempotency-key': idempotencyKey = randomUUID() } = values;
     const body = transferBody(values, amount, recipient);
     if (!/^[\x21-\x7e]{1,200}$/.test(idempotencyKey))
@@ -125,20 +138,41 @@ function refuseWarnings({ warnings }: DryRun): void {
   if (warnings.length > 0) throw new WarningError(warnings);
 }
 
+function refuseBesideFile(values: ValuesOf<typeof options>, amount: string | undefined, args: readonly string[]): void {
+  const other = (['reference', 'mint', 'idempotency-key'] as const).find((name) => values[name]);
+  if (amount !== undefined || other !== undefined)
+    throw new Error(
+      `--file cannot be combined with ${other ? `--${other}` : 'AMOUNT and RECIPIENT'}. Each row is a transfer that its reference identifies`,
+    );
+  if (values.units === 'base' && args.some((arg) => /^--units(=|$)/.test(arg)))
+    throw new Error("--file cannot be combined with --units base. A file's amounts are in token units");
+}
+
 function transferBody(values: ValuesOf<typeof options>, amount: string, receiver: string) {
-  const { token, account, reference, 'private-for': privateFor, 'mandatory-for': mandatoryFor } = values;
+  const { token, reference, units: amountUnits } = values;
+  if (values['send-reference'] && (reference === undefined || token === undefined))
+    throw new Error('--send-reference needs --reference and --token');
+  return {
+    ...sharedFields(values),
+    amount,
+    receiver,
+    reference,
+    amountUnits,
+    operation: values.mint ? 'mint' : undefined,
+  };
+}
+
+/** The fields that a transfer and a payment file have in common. */
+function sharedFields(values: ValuesOf<typeof options>) {
+  const { token, account, 'private-for': privateFor, 'mandatory-for': mandatoryFor } = values;
   const { 'private-from': privateFrom, 'privacy-flag': flag } = values;
   const isPrivate = values.private || privateFor.length > 0;
   if (!isPrivate && (privateFrom ?? flag ?? mandatoryFor[0]) !== undefined)
     throw new Error('--private-from, --privacy-flag and --mandatory-for need --private-for or --private');
-  if (values['send-reference'] && (reference === undefined || token === undefined))
-    throw new Error('--send-reference needs --reference and --token');
   return {
-    ...{ amount, receiver, token, account, reference, privateFrom },
+    ...{ token, account, privateFrom },
     // Older gateways refuse the field, even if it is false.
     sendReference: values['send-reference'] || undefined,
-    amountUnits: values.units,
-    operation: values.mint ? 'mint' : undefined,
     wait: waitOf(values.wait),
     privateFor: isPrivate ? privateFor : undefined,
     privacyFlag: flag === undefined ? undefined : Number(oneOf('privacy-flag', flag, ['0', '1', '2', '3'])),

@@ -52,12 +52,10 @@ const isUnconfirmed = (error: unknown): boolean =>
  * @throws UnknownOutcomeError if no later response settles such an attempt. A refusal does not: the earlier attempt may
  * still be running, or the JWT may have expired since.
  */
-export async function untilSettled(send: () => Promise<Transfer>, pauseMs = 1_000): Promise<Transfer> {
+export async function retried<Result>(send: () => Promise<Result>, pauseMs = 1_000): Promise<Result> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const transfer = await send();
-      if (!STATES.includes(transfer?.state)) throw new ForeignResponseError(200);
-      return transfer;
+      return await send();
     } catch (error) {
       const isFinal = isUnconfirmed(error) || (error instanceof GatewayError && FINAL.includes(error.reason));
       const status = error instanceof GatewayError || error instanceof ForeignResponseError ? error.status : undefined;
@@ -69,6 +67,14 @@ export async function untilSettled(send: () => Promise<Transfer>, pauseMs = 1_00
       await sleep(pauseMs * attempt);
     }
   }
+}
+
+export function untilSettled(send: () => Promise<Transfer>, pauseMs?: number): Promise<Transfer> {
+  return retried(async () => {
+    const transfer = await send();
+    if (!STATES.includes(transfer?.state)) throw new ForeignResponseError(200);
+    return transfer;
+  }, pauseMs);
 }
 
 export interface ReportOptions {

@@ -1,5 +1,6 @@
 /** The response of GET /v1/events. Amounts are decimal strings in base units, and addresses are in lower case. */
 import { z } from 'zod';
+import { fileTotal } from './payment-file.ts';
 import { statementEntry } from './statement.ts';
 
 export const EVENT_TYPES = [
@@ -23,6 +24,10 @@ const eventData = statementEntry.partial().extend({
   recipient: z.string().optional(),
   operation: z.literal('mint').optional(),
   approvalId: z.uuid().optional(),
+  totals: z
+    .array(fileTotal.omit({ amountText: true }))
+    .optional()
+    .meta({ description: 'Set for the approval request of a payment file.' }),
   expiresAt: z.iso.datetime().optional(),
   user: user.optional().meta({ description: 'The user who requested the payment.' }),
   by: user.optional().meta({ description: 'The user who approved, rejected, withdrew, settled or froze.' }),

@@ -28,7 +28,7 @@ const fileRow = z.strictObject({
   reference: z.string(),
 });
 
-const fileTotal = z.strictObject({ token, count: z.int(), amount: z.string(), amountText: z.string() });
+export const fileTotal = z.strictObject({ token, count: z.int(), amount: z.string(), amountText: z.string() });
 export type FileTotal = z.output<typeof fileTotal>;
 
 const summary = {

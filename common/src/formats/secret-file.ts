@@ -13,7 +13,7 @@ export function decodeSecret(file: Buffer): string {
 }
 
 /** Without a byte order mark, UTF-16 is detected by the zero bytes of its ASCII characters. */
-function encodingOf(file: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' {
+export function encodingOf(file: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if (file[0] === 0xff && file[1] === 0xfe) return 'utf-16le';
   if (file[0] === 0xfe && file[1] === 0xff) return 'utf-16be';
   const zerosAt = (parity: number): number => file.filter((byte, at) => byte === 0 && at % 2 === parity).length;

@@ -1,4 +1,3 @@
-import { writeFileSync } from 'node:fs';
 import { moveStep } from '@quorum-operator/cli/test/payments/move-step.ts';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
@@ -46,24 +45,6 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
     return read(id);
   }
 
-  async function login(user: User): Promise<string[]> {
-    const { authorization, 'quorum-session': session } = await treasury.headers(user);
-    const { pki } = treasury;
-    writeFileSync(pki.file('jwt'), authorization!.replace('Bearer ', ''));
-    writeFileSync(pki.file('session'), session!);
-    const url = `https://127.0.0.1:${treasury.port(0)}`;
-    return [
-      '--url',
-      url,
-      '--ca-file',
-      pki.file('organization-ca.crt'),
-      '--token-file',
-      pki.file('jwt'),
-      '--session-file',
-      pki.file('session'),
-    ];
-  }
-
   test('refuses a payment and its dry run without coin for gas, and names the address to fund', async () => {
     const { account } = treasury;
     expect(await pay()).toMatchObject({ status: 422, reason: 'insufficient_funds', account });
@@ -76,7 +57,7 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
       '--dry-run',
       '-o',
       'json',
-      ...(await login('alice')),
+      ...(await treasury.login('alice')),
     );
     expect([code, JSON.parse(stdout)]).toMatchObject([
       1,
@@ -179,7 +160,7 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
       '--following',
       '-o',
       'json',
-      ...(await login('adele')),
+      ...(await treasury.login('adele')),
     );
     expect(JSON.parse(stdout).replacements, stderr).toMatchObject(
       queue.map((each) => ({ id: each.id, gasPrice: '2000000000' })),
@@ -248,7 +229,7 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
   test('the commands that a rotation prints empty the old key', async () => {
     await treasury.declarePrice(2n * GWEI);
     await treasury.rollOut(ROTATION.declared);
-    const flags = await login('adele');
+    const flags = await treasury.login('adele');
     const step = () => moveStep(flags.slice(0, -2), treasury.account, treasury.addressOf('second'), token);
     for (const count of [2, 1]) {
       const commands = (await step()).detail!.match(/(?<=kubectl quorum )pay .*(?= --signer)/g)!;

@@ -95,6 +95,21 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     );
   });
 
+  test("compares a file's row with a private payment whose terms are not recorded", async () => {
+    const send = (amount: string) =>
+      call('payer', '/v1/payment-files', {
+        token,
+        rows: [{ recipient: receiver, amount, reference: 'row-1' }],
+        privateFor: [],
+        wait: 60,
+      });
+    const { rows } = await send('2');
+    expect(rows).toMatchObject([{ state: 'paid' }]);
+    expect((await send('2')).rows).toEqual(rows);
+    expect((await send('3')).errors).toMatchObject([{ line: 1, reason: 'reference_conflict' }]);
+    expect(await storedText()).not.toContain(receiver.slice(2));
+  });
+
   test('enforces a daily limit on the private payload, and records only the amount', async () => {
     await declare({ maxPerDay: '100' });
     const { id } = await pay('60');

@@ -340,6 +340,17 @@ export class Treasury {
     };
   }
 
+  /** Returns the plugin's options for a user with a session. */
+  async login(user: User): Promise<string[]> {
+    const { authorization, 'quorum-session': session } = await this.headers(user);
+    this.#write(authorization!.replace('Bearer ', ''), `${user}.jwt`);
+    this.#write(session!, `${user}.session`);
+    return [
+      ...['--url', `https://localhost:${this.port(0)}`, '--ca-file', this.pki.file('organization-ca.crt')],
+      ...['--token-file', this.pki.file(`${user}.jwt`), '--session-file', this.pki.file(`${user}.session`)],
+    ];
+  }
+
   /** Sends a GET request if there is no body. */
   async call(user: User, path: string, body?: unknown, options: CallOptions = {}): Promise<Reply> {
     const headers = await this.headers(user, options);

@@ -45,6 +45,8 @@ const rows: Row[] = [
   ['notRequester', errors.notRequester(), -32001, 403, 403, 'not_requester', false],
   ['requesterDisabled', errors.requesterDisabled(), -32001, 403, 403, 'requester_disabled', false],
   ['tooManyApprovals', errors.tooManyApprovals(5), -32000, 409, 409, 'too_many_approvals', false],
+  ['fileRefused', errors.fileRefused([]), -32000, 200, 422, 'file_refused', false],
+  ['tooManyFiles', errors.tooManyFiles(), -32005, 503, 503, 'too_many_files', true],
   ['missingToken', errors.missingToken(), -32001, 401, 401, 'missing_token', false],
   ['badToken', errors.badToken('it has expired', 'Get another one.'), -32001, 401, 401, 'invalid_token', false],
   ['badTicket', errors.badTicket('it has ended', 'Get another one.'), -32001, 401, 401, 'invalid_ticket', false],

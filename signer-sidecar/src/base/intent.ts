@@ -34,6 +34,13 @@ export type TransactionBody = Common &
 
 export type SignaturePurpose = 'transaction' | 'sign-transaction' | 'message' | 'typed-data';
 
+export interface FileShare {
+  /** The file's total of the token or coin that is paid, in base units. */
+  readonly total: bigint;
+  /** The number of rows that are checked together. */
+  readonly rows: number;
+}
+
 /** The parts of a signing request that authorization depends on. */
 export type Intent =
   | {
@@ -56,6 +63,8 @@ export type Intent =
       /** The unit of the token that is paid, for messages only. */
       unit?: Unit | undefined;
       reference?: string | undefined;
+      /** Set for a payment file. Approval thresholds and limits per transaction then apply to `total`. */
+      file?: FileShare | undefined;
       /** Set if the transaction takes the nonce of one that the daily limits have already counted. */
       replaces?: {
         /** Wei. */

@@ -9,6 +9,7 @@ import { type Bench, selectBenches } from './bench.ts';
 import { haltBench, outageBench, rollOutBench } from './consensus/consensus.ts';
 import { type Figure, figureLine, summaryLines } from './figures.ts';
 import { callBench } from './gateway/call.ts';
+import { fileBench } from './gateway/file.ts';
 import { followingBench } from './gateway/following.ts';
 import { historyBench } from './gateway/history.ts';
 import { minedBench } from './gateway/mined.ts';
@@ -31,6 +32,7 @@ const benches: readonly Bench[] = [
   networkBench,
   floodBench,
   transferBench,
+  fileBench,
   backlogBench,
   minedBench,
   ...quotaBenches,

@@ -63,11 +63,26 @@ export type Purpose =
       payment?: Payment | undefined;
     }
   /** No signature: a user acted on a transfer that needs approval. */
-  | { kind: 'approval'; action: ApprovalAction; payment: Payment; requester: AuditActor; reason?: string | undefined }
+  | {
+      kind: 'approval';
+      action: ApprovalAction;
+      payment: Payment;
+      requester: AuditActor;
+      reason?: string | undefined;
+      file?: FileSummary | undefined;
+    }
   /** No signature: an administrator decided whether the unconfirmed transaction `hash` paid. */
   | { kind: 'settlement'; hash: string; paid: boolean; payment: Payment; reason: string }
   /** No signature: an administrator stopped or resumed signing. */
   | { kind: 'freeze'; action: 'freeze' | 'unfreeze'; reason?: string | undefined };
+
+/** The rows of a payment file that an approval request covers. */
+export interface FileSummary {
+  /** SHA-256 of the JSON array of each row's [token, recipient, amount, reference]. The coin's token is null. */
+  sha256: string;
+  /** In base units. `token` is absent for the native coin. */
+  totals: { token?: string | undefined; count: number; amount: string }[];
+}
 
 export type ApprovalAction = 'request' | 'approve' | 'reject' | 'withdraw';
 

@@ -29,6 +29,7 @@ import { sql as replacements } from './migrations/0030-replacements.ts';
 import { sql as sentReferences } from './migrations/0031-sent-references.ts';
 import { sql as events } from './migrations/0032-events.ts';
 import { sql as amountTotals } from './migrations/0033-amount-totals.ts';
+import { sql as paymentFiles } from './migrations/0034-payment-files.ts';
 import type { Exec, Queries } from './store.ts';
 
 /** In order. Never change a released migration: add a new one instead. */
@@ -63,6 +64,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 31, name: 'sent-references', sql: sentReferences },
   { version: 32, name: 'events', sql: events },
   { version: 33, name: 'amount-totals', sql: amountTotals },
+  { version: 34, name: 'payment-files', sql: paymentFiles },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

@@ -1,4 +1,5 @@
-import { conflict, forbidden, notFound } from './kinds.ts';
+import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
+import { busy, conflict, failed, forbidden, notFound } from './kinds.ts';
 import type { RpcError } from './rpc-error.ts';
 
 export interface ApprovalRule {
@@ -101,12 +102,23 @@ export const requesterDisabled = (): RpcError =>
     'Reject the request. If the payment is due, another user must request it.',
   );
 
-export const tooManyApprovals = (limit: number): RpcError =>
+export const tooManyApprovals = (limit: number, what = 'transfers'): RpcError =>
   conflict(
     'too_many_approvals',
-    `this user already has ${limit} transfers that wait for approval`,
+    `this user already has ${limit} ${what} that wait for approval`,
     'Wait until some are approved, or withdraw them.',
   );
 
 export const noSuchRecord = (what: string, action: string): RpcError =>
   notFound('not_found', `${what} does not exist`, action);
+
+export const fileRefused = (errors: readonly FileProblem[]): RpcError =>
+  failed(
+    'file_refused',
+    `the payment file has ${errors.length === 1 ? 'an error' : `${errors.length} errors`}; this request signed nothing`,
+    'Resolve the errors, and try again.',
+    { errors },
+  );
+
+export const tooManyFiles = (): RpcError =>
+  busy('too_many_files', 'this gateway is busy with other payment files', 'Send the file again in a few seconds.');

@@ -1,5 +1,5 @@
 /** The checks of a transfer that read approval requests under the account's lock. */
-import type { Queries } from '../../adapters/store/store.ts';
+
 import { approvalClosed, referenceConflict, requesterDisabled } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
@@ -8,13 +8,16 @@ import type { LockedAccount } from '../nonces/locked.ts';
 import { hasReference } from '../payments/history-rows.ts';
 import { matchingTerms, refusePaidReference } from '../payments/references.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
+import { pendingRows } from './file-rows.ts';
 import { approvalById, IS_PENDING, lockApproval } from './rows.ts';
 import { countedVotes } from './state.ts';
 
 /** @throws RpcError if another payment or pending approval request of the account has the transfer's reference */
 export async function checkReference(locked: LockedAccount, intent: TransactionIntent, nonce?: number): Promise<void> {
   const { reference, approval } = intent;
-  if (reference === undefined || locked.newReferences.has(reference)) return;
+  if (reference === undefined) return;
+  await refuseReferenceOfFile(locked, intent, reference);
+  if (locked.newReferences.has(reference)) return;
   await refusePaidReference(locked, intent, reference, nonce);
   const [row] = await locked.queries.query<{ id: string }>(
     `SELECT id FROM approvals a
@@ -27,15 +30,32 @@ export async function checkReference(locked: LockedAccount, intent: TransactionI
   throw referenceConflict({ approvalId: row.id }, matchingTerms(intent, { ...holder, amount: String(holder.amount) }));
 }
 
+async function refuseReferenceOfFile(
+  locked: LockedAccount,
+  intent: TransactionIntent,
+  reference: string,
+): Promise<void> {
+  const { queries, address, newReferences } = locked;
+  const rows = newReferences.has(reference)
+    ? locked.once('pending rows', () => pendingRows(queries, address, [...newReferences]))
+    : pendingRows(queries, address, [reference]);
+  const row = (await rows).get(reference);
+  if (row === undefined || row.approvalId === intent.approval?.id) return;
+  throw referenceConflict(
+    { approvalId: row.approvalId },
+    matchingTerms(intent, { ...row, token: row.token ?? undefined }),
+  );
+}
+
 /**
  * Locks the approval request that is being signed, and returns its requirement if a vote no longer counts.
  * @throws RpcError if the request is closed, or its requester is disabled
  */
 export async function lostApproval(
-  queries: Queries,
+  account: LockedAccount,
   { id, approvers }: NonNullable<TransactionIntent['approval']>,
 ): Promise<NeedsApproval | undefined> {
-  const locked = await lockApproval(queries, id);
+  const locked = await account.once(id, () => lockApproval(account.queries, id));
   if (locked.state !== 'pending') throw approvalClosed(id, locked.state);
   if (!locked.requesterEnabled) throw requesterDisabled();
   const counted = countedVotes(locked);

@@ -35,12 +35,13 @@ import { type ApprovalResponse, approvalResponse } from './views.ts';
  */
 export async function approve(
   context: ApprovalContext,
-  id: string,
+  found: CurrentApproval,
   caller: Caller,
   wait: number,
 ): Promise<ApprovalResponse> {
   const options = { wait, stopWaiting: caller.stopWaiting };
-  const approval = await vote(context, await findApproval(context, id), caller);
+  const { id } = found;
+  const approval = await vote(context, found, caller);
   if (approval.state !== 'pending' || !isFullyApproved(approval)) {
     return approvalResponse(context, approval, options);
   }
@@ -70,7 +71,7 @@ function withNextStep(error: RpcError, approval: CurrentApproval): RpcError {
   return new RpcError(code, message, { ...data, action }, { httpStatus });
 }
 
-async function vote(context: ApprovalContext, found: CurrentApproval, caller: Caller): Promise<Approval> {
+export async function vote(context: ApprovalContext, found: CurrentApproval, caller: Caller): Promise<Approval> {
   const { id, required } = found;
   const transfer = requestedTransfer(context, found);
   const voter = participantOf(caller);
@@ -95,15 +96,9 @@ async function vote(context: ApprovalContext, found: CurrentApproval, caller: Ca
 }
 
 /** The requester's policies and limits apply, and the approver's session signs. */
-function sign(
-  context: ApprovalContext,
-  approval: Approval,
-  approver: Caller,
-): Promise<{ transfer: Transfer; sent: Sent | NeedsApproval }> {
-  const { id, requester } = approval;
-  const approvers = countedVotes(approval);
+export function asRequester({ id, requester }: Approval, approver: Caller): Caller {
   const { kind, scopes, expiresAt } = approver.identity;
-  const caller: Caller = {
+  return {
     identity: { kind, scopes, expiresAt, ...requester },
     rules: [...approver.rules, `approval ${id}`],
     // Makes concurrent and repeated attempts one transaction. A client's key cannot contain a space.
@@ -111,6 +106,16 @@ function sign(
     stopWaiting: approver.stopWaiting,
     approver,
   };
+}
+
+function sign(
+  context: ApprovalContext,
+  approval: Approval,
+  approver: Caller,
+): Promise<{ transfer: Transfer; sent: Sent | NeedsApproval }> {
+  const { id } = approval;
+  const approvers = countedVotes(approval);
+  const caller = asRequester(approval, approver);
   return context.payments.withPayingKey(requestedTransfer(context, approval), caller, async (transfer) => ({
     transfer,
     sent: await context.payments.send(transfer, caller, { id, approvers }),

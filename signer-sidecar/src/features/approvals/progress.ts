@@ -4,7 +4,8 @@ import { databaseError, type RpcError, requesterDisabled } from '../../base/erro
 import { unlockedAccount } from '../nonces/locked.ts';
 import { checkReference } from './admission.ts';
 import type { ApprovalContext } from './context.ts';
-import { type CurrentApproval, countedVotes, isFullyApproved, requestedTransfer } from './state.ts';
+import { checkFunds } from './file-funds.ts';
+import { type CurrentApproval, countedVotes, isFullyApproved, requestedTransfer, unsignedGroups } from './state.ts';
 
 export const progressSchema = z.strictObject({
   blocked: z
@@ -37,7 +38,7 @@ export async function obstacleOf(
   if (approval.refusal !== undefined) return approval.refusal;
   try {
     await context.freezes.check(requestedTransfer(context, approval).account);
-    if (simulate) await simulateSigning(context, approval);
+    if (simulate) await (approval.file ? checkFileFunds : simulateSigning)(context, approval);
     return undefined;
   } catch (error) {
     return databaseError(error);
@@ -56,6 +57,15 @@ async function simulateSigning(context: ApprovalContext, approval: CurrentApprov
   if (!intent.cost) return;
   await unlocked.funds.check(chain, { native: intent.cost });
   await policies?.choose(unlocked, { identity: approval.requester }, account, intent);
+}
+
+/** The rows are simulated only when the file is paid, because that can take seconds. */
+async function checkFileFunds(context: ApprovalContext, approval: CurrentApproval): Promise<void> {
+  const [shortage] = await checkFunds(
+    context,
+    await unsignedGroups(context, approval, requestedTransfer(context, approval)),
+  );
+  if (shortage !== undefined) throw shortage;
 }
 
 export function progressOf(approval: CurrentApproval, obstacle: RpcError | undefined): Progress {

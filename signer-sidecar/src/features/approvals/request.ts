@@ -22,7 +22,7 @@ import {
   type Participant,
 } from './rows.ts';
 
-const MAX_PENDING_PER_USER = 1_000;
+export const MAX_PENDING_PER_USER = 1_000;
 
 export function participantOf({ identity: { issuer, subject, roles = [] } }: Caller): Participant {
   return { issuer, subject, roles };
@@ -98,6 +98,7 @@ export function approvalEntry(
     reference,
     sendReference,
     privacy,
+    file,
     requester: { issuer, subject },
   }: NewApproval,
   account: Account,
@@ -105,12 +106,13 @@ export function approvalEntry(
   verdict: Verdict,
   reason?: string,
 ): AuditEntry {
-  const method = action === 'request' ? 'POST /v1/transfers' : `POST /v1/approvals/{id}/${action}`;
+  const method =
+    action === 'request' ? `POST /v1/${file ? 'payment-files' : 'transfers'}` : `POST /v1/approvals/{id}/${action}`;
   const amountText = formatAmount(amount, units.known(token));
   const payment = {
     amountText,
     token,
-    recipient,
+    recipient: file ? undefined : recipient,
     amount: String(amount),
     reference,
     sendReference,
@@ -118,6 +120,6 @@ export function approvalEntry(
     operation,
     ...privacy,
   };
-  const purpose = { kind: 'approval' as const, action, payment, requester: { issuer, subject }, reason };
+  const purpose = { kind: 'approval' as const, action, payment, requester: { issuer, subject }, reason, file };
   return auditEntry({ who: identity, method, verdict }, account, NO_DIGEST, purpose);
 }

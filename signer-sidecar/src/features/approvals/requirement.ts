@@ -61,3 +61,38 @@ function nearestFirst(
 }
 
 const requirementOf = ({ policy, count, roles }: Requirement): Requirement => ({ policy, count, roles });
+
+/**
+ * Returns the rule that meets all the rules of a payment file.
+ * @throws RpcError if no role may approve under all of them
+ */
+export function strictest<Rule extends Requirement>(rules: readonly Rule[]): Rule | undefined {
+  const [highest] = rules.toSorted((a, b) => b.count - a.count);
+  if (highest === undefined) return undefined;
+  const roles = highest.roles.filter((role) => rules.every((rule) => rule.roles.includes(role)));
+  if (roles.length > 0) return { ...highest, roles };
+  const needed = [...new Set(rules.map((rule) => `${rule.roles.join(' or ')} (policy ${rule.policy})`))];
+  const message = `the rows need different approvers: ${needed.join(', ')}`;
+  throw policyRefused([{ rule: 'approval', message, action: 'Split the file by token or policy.' }]);
+}
+
+/** Like `currentRequirement`, for the groups of a file's rows. */
+export async function fileRequirement(
+  engine: PolicyEngine | undefined,
+  spending: Pick<DaySpending, 'choose'>,
+  waiting: Omit<WaitingRequest, 'intent'>,
+  intents: readonly TransactionIntent[],
+): ReturnType<typeof currentRequirement> {
+  // A count of 0 marks the groups for which no policy asks for approvals.
+  const required = { ...waiting.required, count: 0 };
+  const groups = await Promise.all(
+    intents.map((intent) => currentRequirement(engine, spending, { ...waiting, intent, required })),
+  );
+  const blocked = groups.find((group) => group.blocked)?.blocked;
+  try {
+    const rules = groups.map((group) => group.required).filter(({ count }) => count > 0);
+    return { required: strictest(rules) ?? waiting.required, blocked };
+  } catch (error) {
+    return { required: waiting.required, blocked: error as RpcError };
+  }
+}

@@ -1,7 +1,8 @@
+import { paymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
 import { noSuchApproval, throwDatabaseError } from '../../base/errors.ts';
 import { parseQuery } from '../../base/rest-input.ts';
-import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
+import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { isAdministrator, nextPage, pageQuery, reasonBody, unknownCursor } from '../../base/rest-shared.ts';
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { mayLearnState, mayNotListAll, readsAllPayments, restrictedSchema, wantsAll } from '../payments/access.ts';
@@ -10,7 +11,7 @@ import { approve, close } from './approvals.ts';
 import type { ApprovalContext } from './context.ts';
 import { participantOf } from './request.ts';
 import { APPROVAL_STATES, approvalById } from './rows.ts';
-import { findApproval, mayView, visibleApprovals } from './state.ts';
+import { type CurrentApproval, findApproval, mayView, visibleApprovals } from './state.ts';
 import { approvalSchema, approvalView, approvalViews, transferResponses, transferResult } from './views.ts';
 
 const READ_SCOPE = 'rpc://eth_getTransactionByHash';
@@ -33,7 +34,9 @@ function idOf(request: RestRequest): string {
   return parsed.data.id.toLowerCase();
 }
 
-export function approvalRoutes(context: ApprovalContext): RestRoute[] {
+export type ApproveFile = (found: CurrentApproval, request: RestRequest<{ wait: number }>) => Promise<RestResponse>;
+
+export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFile): RestRoute[] {
   return [
     route({
       method: 'GET',
@@ -98,13 +101,20 @@ export function approvalRoutes(context: ApprovalContext): RestRoute[] {
       scope: WRITE_SCOPE,
       enrolledOnly: true,
       summary: "Approves another user's transfer. The last approval signs and sends it.",
-      note: "Also requires the user's session or password. If signing is refused, the approval stays recorded; repeat the request to try again.",
+      note: "Also requires the user's session or password. If signing is refused, the approval stays recorded; repeat the request to try again. For a payment file, the response is that of POST /v1/payment-files: repeat the request while its state is paying.",
       credentials: ['session', 'password'],
       params,
       body: approveBody,
-      responses: transferResponses,
-      handle: async (request) =>
-        transferResult(context, await approve(context, idOf(request), request.caller, request.body.wait)),
+      responses: {
+        200: { ...transferResponses[200], body: z.union([transferResponses[200].body, paymentFile]) },
+        202: { ...transferResponses[202], body: z.union([...transferResponses[202].body.options, paymentFile]) },
+        207: { description: 'A payment file is incomplete.', body: paymentFile },
+      },
+      async handle(request) {
+        const found = await findApproval(context, idOf(request));
+        if (found.file !== undefined) return approveFile(found, request);
+        return transferResult(context, await approve(context, found, request.caller, request.body.wait));
+      },
     }),
     closeRoute(context, 'reject', 'Rejects a pending request, as an approver or an administrator.'),
     closeRoute(context, 'withdraw', "Withdraws the caller's pending request."),

@@ -1,12 +1,12 @@
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
-import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { AuditActor, FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
 import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateArgs, PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
 import type { Transfer } from '../payments/transfer.ts';
 import { mayBeMined } from '../transactions/rows.ts';
-import { MINT } from '../upgrades/older-rows.ts';
+import { FILE, MINT } from '../upgrades/older-rows.ts';
 
 export const APPROVAL_STATES = ['pending', 'signed', 'rejected', 'withdrawn', 'expired'] as const;
 export type ApprovalState = (typeof APPROVAL_STATES)[number];
@@ -29,6 +29,8 @@ export interface NewApproval extends Omit<Transfer, 'account'> {
   readonly token: string;
   readonly requester: Participant;
   readonly required: Requirement;
+  /** Set for a payment file. `amount` is then the total of `token`, and `recipient` means nothing. */
+  readonly file?: FileSummary | undefined;
 }
 
 export interface Approval extends NewApproval {
@@ -40,7 +42,7 @@ export interface Approval extends NewApproval {
   readonly expiresAt: string;
   /** Oldest first. A vote is not `valid` if its user's state or password changed while the request was pending. */
   readonly votes: readonly (Participant & { readonly at: string; readonly valid: boolean })[];
-  /** Set for `signed`. */
+  /** Set for `signed`. For a file, that of any row. */
   readonly transaction: { id: string; hash: string; privateSend: PrivateSend | undefined } | undefined;
   /** The token's unit when the request was signed. */
   readonly unit?: Unit | undefined;
@@ -48,7 +50,9 @@ export interface Approval extends NewApproval {
   readonly reason: string | undefined;
 }
 
-const SIGNED = `FROM payments p JOIN transactions t ON t.id = p.transaction_id WHERE p.approval_id = a.id AND ${mayBeMined()}`;
+/** A file's approval covers one signature per row, whatever becomes of its transaction. */
+const SIGNED = `FROM payments p JOIN transactions t ON t.id = p.transaction_id
+  WHERE p.approval_id = a.id AND (a.token LIKE '${FILE}%' OR ${mayBeMined()}) AND NOT has_unsigned_rows(a.id) OFFSET 0`;
 
 /** SQL for approval request `a`. */
 export const IS_SIGNED: string = `EXISTS (SELECT 1 ${SIGNED})`;
@@ -69,6 +73,7 @@ const SELECT = `SELECT * FROM (
   SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.private_args AS private_send,
     coalesce(signed.address, a.address) AS payer, signed.unit, ${isEnabled('a.user_id')} AS enabled,
     (SELECT true FROM sent_references WHERE approval_id = a.id) AS send_reference,
+    (SELECT summary FROM approval_files WHERE approval_id = a.id) AS file,
     CASE WHEN signed.id IS NOT NULL THEN 'signed' WHEN a.closed IS NOT NULL THEN a.closed
       WHEN a.expires_at <= clock_timestamp() THEN 'expired' ELSE 'pending' END AS state,
     (SELECT coalesce(json_agg(json_build_object('issuer', v.issuer, 'subject', v.subject, 'roles', v.roles,
@@ -85,6 +90,7 @@ interface Row {
   amount_text: string;
   reference: string | null;
   send_reference: true | null;
+  file: FileSummary | null;
   private_args: string | null;
   issuer: string;
   subject: string;
@@ -126,7 +132,8 @@ function approvalOf(row: Row): Approval {
   return {
     id,
     address,
-    token: token.replace(MINT, ''),
+    token: token.slice(-42),
+    file: row.file ?? undefined,
     operation: token.startsWith(MINT) ? 'mint' : undefined,
     recipient,
     amount: BigInt(row.amount_text),
@@ -197,10 +204,14 @@ export function listApprovals(queries: Queries, page: ApprovalPage): Promise<App
   );
 }
 
-export async function countPending(queries: Queries, { issuer, subject }: AuditActor): Promise<number> {
+export async function countPending(
+  queries: Queries,
+  { issuer, subject }: AuditActor,
+  kind: '' | typeof FILE = '',
+): Promise<number> {
   const [row] = await queries.query<{ count: string | number }>(
     `SELECT count(*) AS count FROM approvals a
-     WHERE issuer = $1 AND subject = $2 AND expires_at > now() AND ${IS_PENDING}`,
+     WHERE issuer = $1 AND subject = $2 AND expires_at > now() AND token LIKE '${kind}%' AND ${IS_PENDING}`,
     [issuer, subject],
   );
   return Number(row!.count);
@@ -212,7 +223,7 @@ export async function insertApproval(
   approval: NewApproval & { readonly idempotencyKey: string | undefined; readonly expiresAfterMinutes: number },
 ): Promise<void> {
   const { id, address, recipient, amount, reference, privacy, requester, required } = approval;
-  const token = approval.operation === 'mint' ? MINT + approval.token : approval.token;
+  const token = (approval.file ? FILE : approval.operation === 'mint' ? MINT : '') + approval.token;
   await queries.query(
     `WITH sent AS (INSERT INTO sent_references SELECT $5::uuid WHERE $17)
      INSERT INTO approvals (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,

@@ -1,13 +1,16 @@
 /** Applies the current policies to stored approval requests: what each needs, and who may see and decide it. */
 import { noSuchApproval, type RpcError, throwDatabaseError } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
+import type { TransactionIntent } from '../../base/intent.ts';
+import { asTransfer, policyGroups } from '../payments/file.ts';
 import { candidateKeys } from '../payments/paying-key.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import { policiesOf } from '../policies/check.ts';
 import { DaySpending } from '../policies/spending.ts';
 import { ruledTransfer } from '../policies/token-rules.ts';
 import type { ApprovalContext } from './context.ts';
-import { currentRequirement } from './requirement.ts';
+import { rowsOfRequest } from './file-rows.ts';
+import { currentRequirement, fileRequirement } from './requirement.ts';
 import {
   type Approval,
   type ApprovalPage,
@@ -106,12 +109,29 @@ export async function underCurrentPolicies(
   const spending = totals.get(account.address) ?? new DaySpending(context.store, account.address);
   totals.set(account.address, spending);
   const approvers = votes.filter(({ valid }) => valid);
-  const intent = { ...transferIntent(transfer), unit: context.units.known(transfer.token) };
-  const waiting = { requester, account, intent, required: declared, approvers };
-  const { required, blocked } = await currentRequirement(context.policies?.engine, spending, waiting).catch(
-    throwDatabaseError,
-  );
+  const intentOf = (part: Transfer): TransactionIntent => ({
+    ...transferIntent(part),
+    unit: context.units.known(part.token),
+  });
+  const waiting = { requester, account, required: declared, approvers };
+  const engine = context.policies?.engine;
+  const { required, blocked } = await (approval.file
+    ? fileRequirement(engine, spending, waiting, (await unsignedGroups(context, approval, transfer)).map(intentOf))
+    : currentRequirement(engine, spending, { ...waiting, intent: intentOf(transfer) })
+  ).catch(throwDatabaseError);
   return { ...approval, required, approverRoles: required.roles, refusal: blocked };
+}
+
+/** Returns what a file's request has yet to pay, as one transfer per group of rows. */
+export async function unsignedGroups(
+  context: ApprovalContext,
+  { id, file }: Approval,
+  transfer: Transfer,
+): Promise<Transfer[]> {
+  const rows = (await rowsOfRequest(context.store, id, transfer).catch(throwDatabaseError)).filter(
+    ({ signed }) => !signed,
+  );
+  return policyGroups(context, rows).map((group) => asTransfer(group, file!.totals));
 }
 
 /**

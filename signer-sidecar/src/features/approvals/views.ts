@@ -1,9 +1,11 @@
+import { requestedFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
-import { approvalClosed, type RpcError } from '../../base/errors.ts';
+import { approvalClosed, type RpcError, throwDatabaseError } from '../../base/errors.ts';
 import type { RestResponse } from '../../base/rest-route.ts';
 import { userSchema } from '../../base/rest-shared.ts';
+import { rowView, rowWarnings, totalViews } from '../payments/file.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
-import { review, reviewFields, withReview } from '../payments/readable.ts';
+import { review, reviewFields, unitView, withReview } from '../payments/readable.ts';
 import {
   type ResponseOptions,
   type TransferFields,
@@ -13,6 +15,7 @@ import {
 } from '../payments/response.ts';
 import type { ReviewedTransfer } from '../payments/warnings.ts';
 import type { ApprovalContext } from './context.ts';
+import { countUnsigned, rowsOfRequest } from './file-rows.ts';
 import { obstacleOf, progressOf, progressSchema } from './progress.ts';
 import { APPROVAL_STATES, type Approval } from './rows.ts';
 import {
@@ -29,7 +32,10 @@ export const approvalSchema = z
     state: z.enum(APPROVAL_STATES),
     account: z.string(),
     token: z.string(),
-    recipient: z.string(),
+    recipient: z
+      .string()
+      .meta({ description: 'Empty for a payment file. `token` and `amount` are then one of `file.totals`.' }),
+    file: requestedFile.optional(),
     amount: z.string().meta({ description: 'Amount in base units, as a decimal string.' }),
     reference: z.string().optional(),
     sendReference: transferResponse.shape.sendReference,
@@ -43,7 +49,7 @@ export const approvalSchema = z
     approvers: z
       .array(z.strictObject({ ...userSchema.shape, at: z.iso.datetime() }))
       .meta({ description: 'The approvals that count, or that counted when the request was signed or closed.' }),
-    transactionId: z.uuid().optional().meta({ description: 'Set for a signed request.' }),
+    transactionId: z.uuid().optional().meta({ description: 'Set for a signed request, except that of a file.' }),
     closedBy: userSchema.optional(),
     reason: z.string().optional().meta({ description: 'Why the request was rejected or withdrawn.' }),
     ...progressSchema.shape,
@@ -73,7 +79,34 @@ export const awaitingApproval = z
 export type ApprovalResponse = TransferResponse | z.output<typeof awaitingApproval>;
 
 export async function approvalView(context: ApprovalContext, approval: CurrentApproval): Promise<ApprovalView> {
-  return withReview(context, viewOf(approval, await obstacleOf(context, approval, true)), approval.unit);
+  const view = await reviewed(context, approval, viewOf(approval, await obstacleOf(context, approval, true)));
+  if (view.file === undefined) return view;
+  const rows = await rowsOfRequest(context.store, approval.id, requestedTransfer(context, approval)).catch(
+    throwDatabaseError,
+  );
+  const details = { rows: rows.map((row) => rowView(context, row)), warnings: await rowWarnings(context, rows) };
+  return { ...view, file: { ...view.file, ...details } };
+}
+
+async function reviewed(
+  context: ApprovalContext,
+  { id, file, unit }: Approval,
+  view: ApprovalView,
+): Promise<ApprovalView> {
+  if (file === undefined) return withReview(context, view, unit);
+  const totals = await totalViews(context, file.totals);
+  const count = totals.reduce((sum, total) => sum + total.count, 0);
+  const signed = count - (await countUnsigned(context.store, id).catch(throwDatabaseError));
+  return {
+    ...view,
+    ...unitView(view.token, context.units.known(view.token)),
+    recipient: '',
+    transactionId: undefined,
+    // A client that knows no files shows only this text.
+    amountText: totals.map((total) => total.amountText).join(' + '),
+    warnings: [],
+    file: { count, signed, totals },
+  };
 }
 
 /** Simulates only the requests that have all their approvals, and none after a node has failed, so that a list stays fast. */
@@ -88,7 +121,7 @@ export async function approvalViews(
     if (obstacle !== undefined && obstacle.httpStatus >= 500) hasNode = false;
     views.push(viewOf(approval, obstacle));
   }
-  return Promise.all(views.map((view, at) => withReview(context, view, approvals[at]!.unit)));
+  return Promise.all(views.map((view, at) => reviewed(context, approvals[at]!, view)));
 }
 
 function viewOf(approval: CurrentApproval, obstacle: RpcError | undefined): ApprovalView {

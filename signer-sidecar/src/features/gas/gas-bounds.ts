@@ -56,8 +56,15 @@ export class GasBounds {
       bound.at = this.#now();
       return undefined;
     }
-    const { from, to, data } = request;
-    const result = await simulate(this.#chain, { from, to, data, gas: hex(bound.gas) }).catch(() => undefined);
-    return typeof result === 'string' && SUCCESS.test(result) ? bound.gas : undefined;
+    return (await succeedsWithin(this.#chain, request, bound.gas)) ? bound.gas : undefined;
   }
+}
+
+/** Whether a transfer succeeds at the latest block with this gas. False proves nothing. Never rejects. */
+export async function succeedsWithin(chain: ChainClient, request: TransactionRequest, gas: bigint): Promise<boolean> {
+  if (gas > MAX_GAS) return false;
+  const { from, to, data, value } = request;
+  const call = { from, to, data, gas: hex(gas), value: value > 0n ? hex(value) : undefined };
+  const result = await simulate(chain, call).catch(() => undefined);
+  return typeof result === 'string' && SUCCESS.test(result);
 }

@@ -20,6 +20,7 @@ export class LockedAccount {
   readonly records = new Map<string, TransactionRecord>();
   /** See `areNewReferences`. */
   readonly newReferences = new Set<string>();
+  readonly #reads = new Map<string, Promise<unknown>>();
 
   /** @param address the account, whose row in `nonces` is locked */
   constructor(queries: Transaction, address: string) {
@@ -33,6 +34,12 @@ export class LockedAccount {
   async findNewReferences(references: readonly string[]): Promise<void> {
     const areNew = await areNewReferences(this.queries, references);
     for (const [at, reference] of references.entries()) if (areNew[at]) this.newReferences.add(reference);
+  }
+
+  /** Reads something once for all requests of the batch. */
+  once<T>(name: string, read: () => Promise<T>): Promise<T> {
+    if (!this.#reads.has(name)) this.#reads.set(name, read());
+    return this.#reads.get(name) as Promise<T>;
   }
 
   /** Sets what is stored with transaction `id` if it is signed. */

@@ -57,7 +57,7 @@ export function noDecimals(token: string): RpcError {
 }
 
 /** Converts spaces and full-width characters. NFKC on the whole text would also turn 10² into 102. */
-function normalized(text: string): string {
+export function normalized(text: string): string {
   return text.trim().replace(/[\p{Zs}\uff01-\uff5e]/gu, (character) => character.normalize('NFKC'));
 }
 

@@ -38,7 +38,7 @@ export async function checkTransfer(
   return undefined;
 }
 
-export type PricedIntent = TransactionIntent & { cost: bigint };
+export type PricedIntent = TransactionIntent & { cost: bigint; gas: bigint };
 
 /** Checks a transfer that is not signed now, and returns its intent with the cost, for the caller to check. Stores no private payload. */
 export async function simulateTransfer(
@@ -51,7 +51,7 @@ export async function simulateTransfer(
   await refuseLeak(context, request);
   await checkTransfer(context, transfer);
   const body = await prepare(request, await facts.get(), chain, chainConfig.chainId, { block, checkFunds: true });
-  return { ...transferIntent(transfer), cost: costOf(body) };
+  return { ...transferIntent(transfer), cost: costOf(body), gas: body.gas };
 }
 
 const isNewReference = batched(areNewReferences);

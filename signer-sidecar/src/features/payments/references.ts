@@ -9,6 +9,11 @@ import { FULL_DISCLOSURE, paymentOf } from '../policies/disclosure.ts';
 import { mayBeMined } from '../transactions/rows.ts';
 import { hasReference, transactionById } from './history-rows.ts';
 
+/** SQL for the payment of transaction `t`, given the key and the nonce of a new transfer. */
+export const holdsReference = (address: string, nonce: string): string =>
+  `((SELECT outcome <> 'moved' FROM payment_outcomes WHERE transaction_id = t.id) IS NOT TRUE
+    AND ${mayBeMined(`CASE WHEN t.address = ${address} THEN ${nonce}::bigint ELSE t.nonce + 1 END`)})`;
+
 /**
  * Returns the ID of the payment that holds the reference, other than `except`. Ignores `unpaid`, which release 0.3.0 set without proof.
  * @param nonce the nonce of the new transfer, if known. An abandoned transaction cannot be mined beside it with the same one.
@@ -23,8 +28,7 @@ export async function paymentWithReference(
   const [row] = await queries.query<{ id: string }>(
     `SELECT t.id FROM payments p JOIN transactions t ON t.id = p.transaction_id
      WHERE ${hasReference('$2')} AND ${inLineage('t.address', '$1')} AND t.id IS DISTINCT FROM $4::uuid
-       AND NOT EXISTS (SELECT 1 FROM payment_outcomes o WHERE o.transaction_id = t.id AND o.outcome <> 'moved')
-       AND ${mayBeMined('CASE WHEN t.address = $1 THEN $3::bigint ELSE t.nonce + 1 END')}
+       AND ${holdsReference('$1', '$3')}
      ORDER BY p.unpaid, t.created_at LIMIT 1`,
     [address, reference, nonce ?? null, except ?? null],
     'payments-reference',

@@ -1,6 +1,6 @@
 import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { tokenCallData } from '../../adapters/geth/erc20.ts';
-import type { TransactionIntent } from '../../base/intent.ts';
+import type { FileShare, TransactionIntent } from '../../base/intent.ts';
 import type { PrivateArgs } from '../../base/private-args.ts';
 import type { Account } from '../accounts/accounts.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
@@ -21,6 +21,7 @@ export interface Transfer {
   /** Appends the reference to the token's calldata. */
   readonly sendReference?: true | undefined;
   readonly privacy: PrivateArgs | undefined;
+  readonly share?: FileShare | undefined;
 }
 
 export function requestOf(transfer: Transfer): TransactionRequest {
@@ -32,7 +33,12 @@ export function requestOf(transfer: Transfer): TransactionRequest {
 }
 
 export function transferIntent(transfer: Transfer): TransactionIntent {
-  return { ...intentOf('eth_sendTransaction', requestOf(transfer)), isTransfer: true, reference: transfer.reference };
+  return {
+    ...intentOf('eth_sendTransaction', requestOf(transfer)),
+    isTransfer: true,
+    reference: transfer.reference,
+    file: transfer.share,
+  };
 }
 
 /** Returns the nodes that have the token's state. */

@@ -33,16 +33,21 @@ export function disclosureBy(policies: readonly CompiledPolicy[], intent: Intent
 export function paymentOf(intent: Intent, disclosure: Disclosure): Payment | undefined {
   if (intent.kind !== 'transaction' || intent.to === undefined) return undefined;
   const { reference, approval } = intent;
+  const approved = approval && {
+    approvalId: approval.id,
+    approvers: approval.approvers.map(({ issuer, subject }) => ({ issuer, subject })),
+  };
   const transfer = tokenTransferOf(intent);
   if (transfer === undefined) {
-    return intent.value > 0n ? { amount: String(intent.value), recipient: intent.to, reference } : undefined;
+    return intent.value > 0n
+      ? { amount: String(intent.value), ...approved, recipient: intent.to, reference }
+      : undefined;
   }
   const { recipient, amount, parties } = intent.private && approval === undefined ? disclosure : FULL_DISCLOSURE;
   if (!recipient && !amount && !parties && !intent.isTransfer) return undefined;
   return {
     amount: amount ? String(transfer.amount) : undefined,
-    approvalId: approval?.id,
-    approvers: approval?.approvers.map(({ issuer, subject }) => ({ issuer, subject })),
+    ...approved,
     operation: transfer.operation,
     ...(recipient || parties ? intent.parties : undefined),
     recipient: recipient ? transfer.recipient : undefined,

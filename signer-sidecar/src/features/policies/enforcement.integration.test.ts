@@ -17,6 +17,7 @@ import type { RpcError } from '../../base/errors.ts';
 import type { LocalMethod } from '../../base/methods.ts';
 import type { Signer } from '../../server/signer/signer.ts';
 import { approve, close } from '../approvals/approvals.ts';
+import { findApproval } from '../approvals/state.ts';
 import { transferBody } from '../transfers/request.ts';
 import { transfer } from '../transfers/transfer.ts';
 import { PolicyEngine } from './engine.ts';
@@ -328,7 +329,11 @@ describe('one gateway', () => {
       const id = await pay('100', as('ann'));
       const { signed } = sidecar.hsm;
       beforeLock(() => change(id));
-      expect(await approve(sidecar.signer.context, id, as('ben'), 0).catch((error) => error.data)).toMatchObject({
+      expect(
+        await approve(sidecar.signer.context, await findApproval(sidecar.signer.context, id), as('ben'), 0).catch(
+          (error) => error.data,
+        ),
+      ).toMatchObject({
         state,
       });
       expect(sidecar.hsm.signed).toBe(signed);

@@ -1,7 +1,7 @@
 import { COIN, formatAmount, type Unit, withToken } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { CompiledPolicy } from '@quorum-operator/common/policies/compile.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
-import type { Intent } from '../../base/intent.ts';
+import type { Intent, TransactionIntent } from '../../base/intent.ts';
 import { ruledTransfer } from './token-rules.ts';
 
 /** A policy's limit, and the amount that one request counts against it. In wei, or in base units of `token`. */
@@ -48,7 +48,7 @@ export function limitsOf(
       unit: token === undefined ? COIN : intent.unit,
       operation,
       limit,
-      amount: isDaily ? (added ?? amount) : amount,
+      amount: isDaily ? (added ?? amount) : withFileTotal(intent, amount, token),
       day: isDaily ? day : undefined,
       user,
     });
@@ -63,6 +63,13 @@ export function limitsOf(
     add(operation === undefined ? rule : `${operation}.${rule}`, ruled.rules[rule], amount, token, operation);
   }
   return limits;
+}
+
+/** A payment file counts against a limit per transaction with its total, and with the gas of one row. */
+function withFileTotal({ file, value }: TransactionIntent, amount: bigint, token: string | undefined): bigint {
+  if (file === undefined) return amount;
+  if (token !== undefined) return file.total;
+  return (value > 0n ? file.total : 0n) + (amount - value) / BigInt(file.rows);
 }
 
 export const describeAmount = ({ amount, token, unit }: Limit): string => withToken(formatAmount(amount, unit), token);

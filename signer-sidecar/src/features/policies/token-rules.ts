@@ -92,11 +92,15 @@ export function tokenParties(policy: CompiledPolicy, intent: Intent): Denial | u
 
 /** Returns the policy's approval rule, unless the transfer is small enough or has its approvals. */
 export function missingApproval(policy: CompiledPolicy, intent: Intent): ApprovalRule | undefined {
-  if (intent.kind === 'transaction' && intent.replaces?.isApproved) return undefined;
+  if (intent.kind !== 'transaction' || intent.replaces?.isApproved) return undefined;
   const ruled = ruledTransfer(policy, intent);
-  if (ruled?.rules.approval === undefined || ruled.transfer.amount <= ruled.rules.approval.above) return undefined;
+  if (
+    ruled?.rules.approval === undefined ||
+    (intent.file?.total ?? ruled.transfer.amount) <= ruled.rules.approval.above
+  )
+    return undefined;
   const { count, roles, expiresAfterMinutes } = ruled.rules.approval;
-  const approvers = intent.kind === 'transaction' ? (intent.approval?.approvers ?? []) : [];
+  const approvers = intent.approval?.approvers ?? [];
   const qualified = approvers.filter((approver) => approver.roles.some((role) => roles.includes(role)));
   return qualified.length >= count ? undefined : { policy: policy.name, count, roles, expiresAfterMinutes };
 }

@@ -29,7 +29,7 @@ export async function admit(
   { locked, id, nonce }: Reserved,
 ): Promise<Admitted | NeedsApproval> {
   await context.freezes.check(account, locked.queries);
-  const lost = intent.approval && (await lostApproval(locked.queries, intent.approval));
+  const lost = intent.approval && (await lostApproval(locked, intent.approval));
   if (lost) return lost;
   await checkReference(locked, intent, nonce);
   return chargeFirst([withHeadroomAt(nonce), forEmptyPayee, estimated], async (body) => {

@@ -110,7 +110,7 @@ function operationOf({ operation, token }: TransferBody): Transfer['operation'] 
   });
 }
 
-function sendReferenceOf(body: TransferBody): Transfer['sendReference'] {
+export function sendReferenceOf(body: TransferBody): Transfer['sendReference'] {
   if (!body.sendReference) return undefined;
   const missing = (['reference', 'token'] as const).find((field) => body[field] === undefined);
   if (missing === undefined) return true;

@@ -17,6 +17,11 @@ const FEATURES = {
       'the transaction was not replaced: an older gateway shares the database and could let its payment be made twice',
     action: 'Finish the upgrade of the nodes, then repeat the request.',
   },
+  paymentFile: {
+    migration: 34,
+    problem: 'the approval request was not stored: an older gateway shares the database and cannot show its rows',
+    action: 'Finish the upgrade of the nodes, then send the file again.',
+  },
   sendReference: {
     migration: 31,
     problem:

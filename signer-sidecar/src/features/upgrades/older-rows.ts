@@ -11,6 +11,9 @@ import { NO_DISCLOSURE, paymentOf } from '../policies/disclosure.ts';
  */
 export const MINT = 'mint:';
 
+/** Like `MINT`, for a payment file. */
+export const FILE = 'file:';
+
 /** Decodes a transaction that was stored without a row in `payments`. `tokensOnly` ignores its coin. */
 export function decodePayment(raw: string, privateSend?: PrivateSend, tokensOnly = false): Payment | undefined {
   const { to, value, data } = Transaction.from(raw);

@@ -1,3 +1,4 @@
+import { fileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
 import type { RestRoute } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE } from '../../base/scopes.ts';
@@ -27,6 +28,7 @@ const problemSchema = z
       .optional()
       .meta({ description: 'Set for reference_conflict: the state of the payment that has the reference.' }),
     matches: matchesField,
+    errors: z.array(fileProblem).optional().meta({ description: 'Set for file_refused.' }),
     outcome: z
       .string()
       .optional()

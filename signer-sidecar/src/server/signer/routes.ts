@@ -8,6 +8,7 @@ import { databaseRoutes } from '../../features/database/routes.ts';
 import { eventRoutes } from '../../features/events/routes.ts';
 import { freezeRoutes } from '../../features/freezes/routes.ts';
 import { ledgerRoutes } from '../../features/ledger/routes.ts';
+import { fileApprover, paymentFileRoutes } from '../../features/payment-files/routes.ts';
 import { transactionRoutes } from '../../features/payments/history-routes.ts';
 import { settlementRoutes } from '../../features/payments/settlement-routes.ts';
 import { policyRoutes } from '../../features/policies/routes.ts';
@@ -35,7 +36,7 @@ export function signerRoutes({ context, tickets, users, reportKey }: RouteParts)
   const { store, organization } = context;
   const routes = [
     accountRoutes(context),
-    approvalRoutes(context),
+    approvalRoutes(context, fileApprover(context)),
     auditRoutes(store),
     balanceRoutes(context),
     users ? credentialRoutes(users) : [],
@@ -43,6 +44,7 @@ export function signerRoutes({ context, tickets, users, reportKey }: RouteParts)
     eventRoutes(context),
     freezeRoutes(context),
     ledgerRoutes(store, organization),
+    paymentFileRoutes(context),
     policyRoutes(store, organization),
     replacementRoutes(context),
     reportKey ? reportRoutes(context, organization, reportKey) : [],

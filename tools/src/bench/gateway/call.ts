@@ -1,6 +1,6 @@
+import { inParallel } from '@quorum-operator/common/base/parallel.ts';
 import type { Bench } from '../bench.ts';
 import { Connections } from '../connections.ts';
-import { inParallel } from '../parallel.ts';
 import { cpuSeconds, treeCpuSeconds } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import { findNginx, startNginx } from './nginx.ts';

@@ -1,11 +1,11 @@
 import { Agent, get } from 'node:https';
 import { json } from 'node:stream/consumers';
+import { inParallel } from '@quorum-operator/common/base/parallel.ts';
 import type { EventPage } from '@quorum-operator/common/contracts/events.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import type { Bench } from '../bench.ts';
 import { Connections } from '../connections.ts';
 import type { Gateway } from '../gateway-process.ts';
-import { inParallel } from '../parallel.ts';
 import { treeCpuSeconds } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import { PAYEE } from './chain.ts';

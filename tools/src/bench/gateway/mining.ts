@@ -1,8 +1,8 @@
+import { inParallel } from '@quorum-operator/common/base/parallel.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
 import type { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { toQuantity } from 'ethers';
 import { Connections, type Endpoint } from '../connections.ts';
-import { inParallel } from '../parallel.ts';
 import type { TokenChain } from './chain.ts';
 import type { CountedBlock } from './sustained-rate.ts';
 import { IN_FLIGHT } from './test-bed.ts';

@@ -1,11 +1,11 @@
 import { type Policy, policy } from '@quorum-operator/common/api/policies.ts';
+import { inParallel } from '@quorum-operator/common/base/parallel.ts';
 import { ISSUER, post } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { toBeHex } from 'ethers';
 import type { Bench } from '../bench.ts';
 import { Connections, type Endpoint } from '../connections.ts';
 import type { Figure } from '../figures.ts';
 import type { Gateway } from '../gateway-process.ts';
-import { inParallel } from '../parallel.ts';
 import { treeCpuSeconds } from '../processes.ts';
 import { PAYEE } from './chain.ts';
 import { inTurns, medians, type Pair, pairText } from './rounds.ts';

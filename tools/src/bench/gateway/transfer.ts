@@ -1,7 +1,7 @@
+import { inParallel } from '@quorum-operator/common/base/parallel.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import type { Bench } from '../bench.ts';
 import { Connections } from '../connections.ts';
-import { inParallel } from '../parallel.ts';
 import { cpuSeconds, treeCpuSeconds } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import { PAYEE } from './chain.ts';

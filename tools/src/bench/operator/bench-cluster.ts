@@ -2,6 +2,7 @@ import type { consortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import type { quorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { GROUP, labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import { inParallel } from '@quorum-operator/common/base/parallel.ts';
 import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, NAMESPACES } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
@@ -10,7 +11,6 @@ import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts
 import { type ApiServer, startApiServer } from '@quorum-operator/common/test/api-server/api-server.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
 import type { z } from 'zod';
-import { inParallel } from '../parallel.ts';
 import { AuditTail } from './audit-tail.ts';
 
 /**

@@ -4,9 +4,9 @@
  */
 import { createInterface } from 'node:readline';
 import { hex } from '@quorum-operator/common/base/hex.ts';
+import { inParallel } from '@quorum-operator/common/base/parallel.ts';
 import { Connections, type Endpoint } from '../connections.ts';
 import { type OpenLoop, openLoop } from '../open-loop.ts';
-import { inParallel } from '../parallel.ts';
 
 export interface GeneratorStart {
   readonly endpoint: Endpoint;

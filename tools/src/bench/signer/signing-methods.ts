@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { inParallel } from '@quorum-operator/common/base/parallel.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
 import { startHsm } from '@quorum-operator/signer-sidecar/adapters/hsm/client.ts';
@@ -12,7 +13,6 @@ import type { HsmClient } from '@quorum-operator/signer-sidecar/adapters/hsm/typ
 import { signTransaction } from '@quorum-operator/signer-sidecar/features/accounts/sign.ts';
 import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { pino } from 'pino';
-import { inParallel } from '../parallel.ts';
 import { cpuSecondsOf, descendants } from '../processes.ts';
 import type { EthersStart } from './ethers-main.ts';
 import { type Sample, sample } from './sample.ts';

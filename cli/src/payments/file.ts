@@ -1,0 +1,64 @@
+/** `pay --file`. The gateway reads the file, so that every client gets the same rows. */
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import { MAX_FILE_BYTES, type PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
+import type { ValuesOf } from '../base/command-line.ts';
+import { printableJson } from '../base/printable.ts';
+import { fileError } from '../base/secrets.ts';
+import { explainMissingRoute, type GatewayClient } from '../gateway/client.ts';
+import { type proofOptions, withProof } from '../gateway/proof.ts';
+import { confirm } from './confirm.ts';
+import { followFile, postFile, reportFile, reportRefusal } from './file-run.ts';
+import { renderProblems, renderRows, renderSummary } from './file-text.ts';
+import { EXIT, WarningError } from './send.ts';
+
+const PATH = '/v1/payment-files';
+
+type Values = ValuesOf<typeof proofOptions> &
+  Record<'dry-run' | 'fail-on-warning' | 'yes', boolean> & { output: 'text' | 'json' };
+
+/** Returns the file in base64. */
+export async function readPaymentFile(path: string): Promise<string> {
+  const bytes = await buffer(createReadStream(path, { end: MAX_FILE_BYTES, fd: path === '-' ? 0 : undefined })).catch(
+    fileError('--file', path),
+  );
+  if (bytes.length <= MAX_FILE_BYTES) return bytes.toString('base64');
+  throw new Error(
+    `--file ${path} is larger than ${MAX_FILE_BYTES / 2 ** 20} MiB. Remove other columns, or split it into files of at most 10,000 rows`,
+  );
+}
+
+/** Checks the file, asks, and pays. Returns the exit code. */
+export async function payFile(
+  gateway: GatewayClient,
+  body: { file: string; wait: number },
+  values: Values,
+): Promise<number> {
+  const { output } = values;
+  let checked: PaymentFile;
+  try {
+    checked = await postFile(gateway, PATH, { ...body, dryRun: true }).catch(explainMissingRoute('payment files'));
+    process.stderr.write(renderProblems('Warning', checked.warnings));
+    const warnings = checked.warnings.filter(({ reason }) => reason !== 'ignored_columns');
+    if (values['fail-on-warning'] && warnings.length > 0) throw new WarningError(warnings);
+  } catch (error) {
+    return reportRefusal(error, output, values['dry-run'] ? { dryRun: true, verdict: 'refused' } : {});
+  }
+  if (values['dry-run']) {
+    const { state: verdict, rows } = checked;
+    process.stdout.write(
+      output === 'json'
+        ? printableJson({ verdict, ...checked })
+        : `${renderRows(rows)}\nDry run. ${renderSummary(checked)}`,
+    );
+    return verdict === 'allowed' ? 0 : EXIT.awaiting_approval;
+  }
+  process.stderr.write(renderSummary(checked));
+  if (checked.unpaid.length > 0 && !values.yes) await confirm('pay this file', 'this run paid nothing');
+  return reportFile(
+    withProof(values, (proof) =>
+      followFile((wait, run = checked.run) => postFile(gateway, PATH, { ...body, run, wait }, proof), body.wait),
+    ),
+    output,
+  );
+}

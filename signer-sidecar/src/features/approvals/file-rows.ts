@@ -1,0 +1,80 @@
+/** SQL for the rows of a payment file that waits for approval. */
+import { IS_UNUSUAL } from '../../adapters/store/migrations/0024-payment-record.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import { inLineage } from '../accounts/lineages.ts';
+import type { FileRow } from '../payments/file.ts';
+import type { Transfer } from '../payments/transfer.ts';
+import type { NewApproval } from './rows.ts';
+
+/** SQL for `reference_key(reference)`, which is slow, and changes only unusual references. */
+const KEY = `CASE WHEN ${IS_UNUSUAL} THEN reference_key(reference) ELSE reference END`;
+
+/** SQL: a table `wanted` of the references in the JSON array $1, each as `given` and with its `key`. */
+export const WANTED: string = `(SELECT reference AS given, ${KEY} AS key
+  FROM json_array_elements_text($1::json) AS reference OFFSET 0) AS wanted`;
+
+export async function insertFile(queries: Queries, { id, file }: NewApproval, rows: readonly FileRow[]): Promise<void> {
+  const records = rows.map(({ line, token, recipient, amount, reference }) => ({
+    line,
+    token,
+    recipient,
+    amount: String(amount),
+    reference,
+  }));
+  await queries.query(
+    `WITH file AS (INSERT INTO approval_files VALUES ($1, $2::text::jsonb))
+     INSERT INTO approval_rows SELECT $1, ${KEY}, r.*
+     FROM json_to_recordset($3::json) AS r (line integer, token text, recipient text, amount numeric, reference text)`,
+    [id, JSON.stringify(file), JSON.stringify(records)],
+  );
+}
+
+export type StoredRow = FileRow & { readonly signed: boolean };
+
+/** @param shared the request's transfer, for the terms that all rows have in common */
+export async function rowsOfRequest(queries: Queries, id: string, shared: Transfer): Promise<StoredRow[]> {
+  const { account, sendReference, privacy } = shared;
+  const rows = await queries.query<Omit<StoredRow, 'amount'> & { amount: string }>(
+    'SELECT line, token, recipient, amount::text, reference, signed FROM approval_rows WHERE approval_id = $1 ORDER BY line',
+    [id],
+  );
+  return rows.map(({ line, token, recipient, amount, reference, signed }) => ({
+    line,
+    account,
+    token: token ?? undefined,
+    recipient,
+    amount: BigInt(amount),
+    reference,
+    sendReference,
+    privacy,
+    signed,
+  }));
+}
+
+export async function countUnsigned(queries: Queries, id: string): Promise<number> {
+  const sql = 'SELECT count(*)::int AS count FROM approval_rows WHERE approval_id = $1 AND NOT signed';
+  return (await queries.query<{ count: number }>(sql, [id]))[0]!.count;
+}
+
+export interface HeldRow {
+  readonly approvalId: string;
+  readonly token: string | null;
+  readonly recipient: string;
+  readonly amount: string;
+}
+
+/** Finds the unsigned rows of the account's pending files, by reference. */
+export async function pendingRows(
+  queries: Queries,
+  address: string,
+  references: readonly string[],
+): Promise<Map<string, HeldRow>> {
+  const rows = await queries.query<HeldRow & { given: string }>(
+    `SELECT given, approval_id AS "approvalId", token, recipient, amount::text FROM ${WANTED},
+       LATERAL (SELECT * FROM approval_rows WHERE key = wanted.key OFFSET 0) AS r
+     WHERE NOT signed AND (SELECT closed IS NULL AND expires_at > clock_timestamp() AND ${inLineage('a.address', '$2')}
+       FROM approvals a WHERE id = approval_id)`,
+    [JSON.stringify(references), address],
+  );
+  return new Map(rows.map((row) => [row.given, row]));
+}

@@ -1,0 +1,130 @@
+/** Stores a file's approval request, and finds it again by the file's references. */
+import { randomUUID } from 'node:crypto';
+import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
+import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
+import { ZeroAddress } from 'ethers';
+import type { Caller } from '../../base/caller.ts';
+import { noSuchApproval, tooManyApprovals } from '../../base/errors.ts';
+import { isSameUser } from '../../base/identity.ts';
+import { insertFile, rowsOfRequest } from '../approvals/file-rows.ts';
+import { approvalEntry, MAX_PENDING_PER_USER, participantOf } from '../approvals/request.ts';
+import { type Approval, approvalById, countPending, insertApproval } from '../approvals/rows.ts';
+import { findApproval, requestedTransfer } from '../approvals/state.ts';
+import { lockedChange } from '../nonces/locked.ts';
+import { digestOf, type FileRow, termsOf } from '../payments/file.ts';
+import { transferIntent } from '../payments/transfer.ts';
+import type { TransferContext } from '../transfers/request.ts';
+import { requireUpgraded } from '../upgrades/older-gateways.ts';
+import { FILE } from '../upgrades/older-rows.ts';
+import type { Due, FileRule } from './checks.ts';
+import { quoted } from './problems.ts';
+import type { ParsedFile } from './request.ts';
+import { attemptsOf, requestsOf } from './rows.ts';
+
+/** Per user. A list of requests reads the rows of every pending file. */
+const MAX_PENDING_FILES = 20;
+
+/** @returns undefined if a concurrent request has taken one of the references */
+export async function requestApproval(
+  context: TransferContext,
+  { rows, totals, payer }: Due,
+  rule: FileRule,
+): Promise<Approval | undefined> {
+  const { account, privacy, sendReference } = rows[0]!;
+  const { address } = account;
+  const { token, expiresAfterMinutes, ...required } = rule;
+  const amount = BigInt(totals.find((total) => total.token === token)!.amount);
+  const terms = { address, token, amount, recipient: ZeroAddress, reference: undefined, privacy, sendReference };
+  const approval = {
+    ...terms,
+    id: randomUUID(),
+    requester: participantOf(payer),
+    required,
+    file: { sha256: digestOf(rows), totals },
+  };
+  const rules = await context.authorization.authenticate(payer, account, transferIntent(rows[0]!));
+  await requireUpgraded(context.store, 'paymentFile');
+  return lockedChange(context, account, async ({ queries }, record) => {
+    const isPaid = [...(await attemptsOf(queries, address, rows)).values()].some(({ holds }) => holds);
+    if (isPaid || (await requestsOf(queries, address, rows)).size > 0) return undefined;
+    if ((await countPending(queries, payer.identity)) >= MAX_PENDING_PER_USER)
+      throw tooManyApprovals(MAX_PENDING_PER_USER);
+    if ((await countPending(queries, payer.identity, FILE)) >= MAX_PENDING_FILES)
+      throw tooManyApprovals(MAX_PENDING_FILES, 'payment files');
+    await insertApproval(queries, context.organization, {
+      ...approval,
+      idempotencyKey: undefined,
+      expiresAfterMinutes,
+    });
+    await insertFile(queries, approval, rows);
+    const verdict = {
+      policyVersion: context.policies!.engine.snapshot()?.hash,
+      result: 'allowed' as const,
+      rules: [...rules, `policy ${rule.policy}`],
+    };
+    await record(approvalEntry(context, 'request', approval, account, payer, verdict));
+    return approvalById(queries, approval.id);
+  });
+}
+
+export interface Coverage {
+  /** The caller's request for exactly this file. */
+  readonly request?: Approval;
+  /** The rows to sign. */
+  readonly rows: readonly FileRow[];
+  readonly errors: readonly FileProblem[];
+}
+
+/**
+ * Finds the request that has every unpaid row of the file, and no other unsigned one. The order of rows does not matter.
+ * @param approvalId the request that the run began with, which may have been closed since
+ */
+export async function coverageOf(
+  context: TransferContext,
+  caller: Caller,
+  file: ParsedFile,
+  unpaid: readonly FileRow[],
+  approvalId: string | undefined,
+): Promise<Coverage> {
+  const holders = await requestsOf(context.store, file.account.address, approvalId ? [] : unpaid);
+  const id = approvalId ?? holders.values().next().value;
+  if (id === undefined) return { rows: unpaid, errors: [] };
+  const request = await findApproval(context, id);
+  if (
+    request.file !== undefined &&
+    isSameUser(request.requester, caller.identity) &&
+    hasSameOptions(context, request, file)
+  ) {
+    const stored = await rowsOfRequest(context.store, id, requestedTransfer(context, request));
+    const isSigned = new Map(stored.map((row) => [termsOf(row), row.signed]));
+    const given = new Set(file.rows.map(termsOf));
+    if (
+      unpaid.every((row) => isSigned.has(termsOf(row))) &&
+      [...isSigned].every(([terms, signed]) => signed || given.has(terms))
+    )
+      return { request, rows: unpaid.filter((row) => !isSigned.get(termsOf(row))), errors: [] };
+  }
+  if (approvalId !== undefined) throw noSuchApproval();
+  const { held = [], free = [] } = Object.groupBy(unpaid, ({ reference }) =>
+    holders.has(reference) ? 'held' : 'free',
+  );
+  const errors = held.map(({ line, reference }) => ({
+    line,
+    column: 'reference',
+    reason: 'reference_conflict',
+    message: `${quoted(reference)} belongs to the pending approval request ${holders.get(reference)}, which has other rows or options, or another requester`,
+    action: 'Have that request approved, rejected or withdrawn, and run the file again.',
+  }));
+  return { rows: free, errors };
+}
+
+function hasSameOptions(
+  { accounts }: TransferContext,
+  request: Approval,
+  { account, rows: [first] }: ParsedFile,
+): boolean {
+  const [stored, given] = [request, first].map((each) =>
+    canonicalJson({ privacy: each?.privacy, sendReference: each?.sendReference }),
+  );
+  return stored === given && accounts.lineage(account).some(({ address }) => address === request.address);
+}

@@ -1,0 +1,32 @@
+import { printable } from '@quorum-operator/common/base/printable.ts';
+import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
+import { fileRefused, RpcError } from '../../base/errors.ts';
+
+export const quoted = (cell: string): string => `"${printable(cell.length > 80 ? `${cell.slice(0, 80)}…` : cell)}"`;
+
+/** Refuses a file whose rows cannot be read at all. */
+export function unreadable(reason: string, message: string, action: string, line?: number): RpcError {
+  return fileRefused([{ line, reason, message, action }]);
+}
+
+export function problemOf(
+  { message, data: { reason, action } }: RpcError,
+  line?: number,
+  column?: string,
+): FileProblem {
+  return { line, column, reason, message, action };
+}
+
+/** Returns a refusal, and rethrows an error that says nothing about the file, such as an outage. */
+export function refusal(error: unknown): RpcError {
+  if (error instanceof RpcError && !error.data.retryable && error.httpStatus < 500) return error;
+  throw error;
+}
+
+/** Sorts by line, and drops repetitions. */
+export function inOrder(problems: readonly FileProblem[]): FileProblem[] {
+  const distinct = new Map(
+    problems.map((problem) => [`${problem.line} ${problem.column} ${problem.message}`, problem]),
+  );
+  return [...distinct.values()].sort((a, b) => (a.line ?? 0) - (b.line ?? 0));
+}

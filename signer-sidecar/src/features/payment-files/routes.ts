@@ -1,0 +1,110 @@
+import { MAX_FILE_ROWS, type PaymentFile, paymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
+import { approvalClosed, fileRefused, RpcError, throwDatabaseError, tooManyFiles } from '../../base/errors.ts';
+import { type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
+import { vote } from '../approvals/approvals.ts';
+import { rowsOfRequest } from '../approvals/file-rows.ts';
+import type { ApproveFile } from '../approvals/routes.ts';
+import { requestedTransfer } from '../approvals/state.ts';
+import { mayLearnState } from '../payments/access.ts';
+import { totalsOf } from '../payments/file.ts';
+import { transferIntent } from '../payments/transfer.ts';
+import { checkRows } from './checks.ts';
+import { payFile } from './pay.ts';
+import { inOrder } from './problems.ts';
+import { fileBody, parseFile, sheetOf } from './request.ts';
+import { parseRun } from './run-id.ts';
+import type { FileContext } from './signing.ts';
+
+const STATUS = { allowed: 200, needs_approval: 200, paid: 200, awaiting_approval: 202, paying: 202, incomplete: 207 };
+
+/** Bounds the memory of a gateway's files. A small file counts as more rows, for its transfers in flight. */
+const MAX_ROWS_IN_MEMORY = 2 * MAX_FILE_ROWS;
+const MIN_ROWS = 1_000;
+let rowsInMemory = 0;
+
+async function respond(count: number, pay: () => Promise<PaymentFile>): Promise<RestResponse> {
+  const rows = Math.max(count, MIN_ROWS);
+  if (rowsInMemory + rows > MAX_ROWS_IN_MEMORY) throw tooManyFiles();
+  rowsInMemory += rows;
+  try {
+    const body = await pay().catch(throwDatabaseError);
+    return { status: STATUS[body.state], body };
+  } finally {
+    rowsInMemory -= rows;
+  }
+}
+
+export function paymentFileRoutes(context: FileContext): RestRoute[] {
+  return [
+    route({
+      method: 'POST',
+      path: '/v1/payment-files',
+      scope: 'rpc://eth_sendTransaction',
+      summary: 'Checks up to 10,000 payments, and pays those that are unpaid.',
+      note: "Also requires the user's session or password, except for a dry run. The request is always safe to repeat. After a lost response or a server error, some rows may be paid.",
+      credentials: ['session', 'password', 'none'],
+      body: fileBody,
+      responses: {
+        200: { description: 'Every row is paid, or the result of a dry run.', body: paymentFile },
+        202: {
+          description: 'The file waits for approval, or is being paid: repeat the request with `run`.',
+          body: paymentFile,
+        },
+        207: { description: 'The run has ended, and not every row is paid.', body: paymentFile },
+      },
+      async handle({ body, caller, isDraining }) {
+        context.assertUsable();
+        const { dryRun, wait, run } = body;
+        const sheet = sheetOf(body);
+        return respond(sheet.rows.length, async () => {
+          const file = await parseFile(context, body, sheet);
+          const { account, rows } = file;
+          const [first] = rows;
+          if (first === undefined) throw fileRefused(inOrder(file.errors));
+          if (!dryRun || caller.access !== undefined)
+            await context.authorization.authenticate(caller, account, transferIntent(first));
+          // Only a user of the account may learn which references are paid.
+          if (!mayLearnState(context, caller, { address: account.address, reference: first.reference })) {
+            const due = { rows, totals: totalsOf(rows), payer: caller, approval: undefined };
+            throw fileRefused(inOrder((await checkRows(context, due, { simulate: false, audit: !dryRun })).errors));
+          }
+          return payFile(context, file, {
+            caller,
+            dryRun,
+            wait,
+            isDraining,
+            runId: run && !dryRun ? parseRun(run) : undefined,
+          });
+        });
+      },
+    }),
+  ];
+}
+
+/** Records the caller's approval of a file, and pays with the caller's session once there are enough. */
+export function fileApprover(context: FileContext): ApproveFile {
+  return (found, { caller, body: { wait }, isDraining }) =>
+    respond(
+      found.file!.totals.reduce((sum, { count }) => sum + count, 0),
+      async () => {
+        const request = await vote(context, found, caller);
+        const shared = requestedTransfer(context, request);
+        const rows = await rowsOfRequest(context.store, request.id, shared);
+        const unsigned = rows.filter(({ signed }) => !signed);
+        if (request.state !== 'pending' && unsigned.length === rows.length)
+          throw approvalClosed(request.id, request.state);
+        const file = { account: shared.account, rows, errors: [], warnings: [] };
+        return payFile(context, file, {
+          caller,
+          wait,
+          isDraining,
+          approved: { request, rows: unsigned, errors: [] },
+        }).catch((error) => {
+          if (error instanceof RpcError && error.data.reason === 'file_refused')
+            error.data.action =
+              'Your approval is recorded. Approve again once the errors are resolved, or reject the request.';
+          throw error;
+        });
+      },
+    );
+}

@@ -1,0 +1,114 @@
+import { expect, test } from 'vitest';
+import { readSheet, type Sheet } from './sheet.ts';
+
+const [A, B] = ['11', '22'].map((byte) => `0x${byte.repeat(20)}`);
+const HEADER = 'recipient,amount,reference\n';
+const CLEAN = `${HEADER}${A},12.50,ACME 4711\n${B},1300,Müller – 17\n`;
+const GERMAN = `Receiver;Amount;Reference\r\n${A};12,50;ACME 4711\r\n${B};1.300;Müller – 17\r\n;;\r\n`;
+const utf16 = (text: string) => Buffer.from(text, 'utf16le');
+
+const read = (file: string | Buffer) => readSheet(Buffer.from(file));
+function errorsOf(file: string | Buffer) {
+  const brief = ({ errors }: Sheet) =>
+    errors.map(({ line, column, reason }) => [line, column, reason].filter(Boolean).join(' '));
+  try {
+    return brief(read(file));
+  } catch (error) {
+    return brief((error as { data: Sheet }).data);
+  }
+}
+const withAmounts = (amounts: string[]) =>
+  `recipient;amount;reference\n${amounts.map((amount, at) => `${A};${amount};r${at}`).join('\n')}`;
+
+test.each([
+  ['commas', CLEAN],
+  ['a byte order mark', `\ufeff${CLEAN}`],
+  ['Windows-1252 and semicolons', Buffer.from(GERMAN.replace('–', '\x96'), 'latin1')],
+  ['UTF-16 and tabs', utf16(`\ufeff${CLEAN.replaceAll(',', '\t')}`)],
+  ['UTF-16 without a byte order mark', utf16(CLEAN).swap16()],
+  ['carriage returns only', CLEAN.replaceAll('\n', '\r')],
+  ['sep=', `sep=|\n${CLEAN.replaceAll(',', '|')}`],
+  ['a title', `"Payment run; December\nAccount,${A}\n,,\n${CLEAN}`],
+  ['quoted and padded cells', CLEAN.replace(/[^,\n]+/g, ' "$&" ')],
+  ['separators at the ends of lines', CLEAN.replace(/\d\n/g, (end) => `${end[0]},,\n`)],
+  ['empty first columns and tabs', CLEAN.replace(/^./gm, ',,$&').replaceAll(',', '\t')],
+  ['a totals row', `${CLEAN}\nTotal:,"1,312.50",\n`],
+  ['a totals row without a label', `${GERMAN};1.312,50;`],
+  ['a repeated header', CLEAN.replace(B!, HEADER + B)],
+  ['references as text formulas', CLEAN.replace('ACME 4711', '="ACME 4711"')],
+  ['very many empty rows', CLEAN + ',,\n'.repeat(50_000)],
+])('reads the same payments from a file with %s', (_, file) => {
+  expect(read(file)).toMatchObject({
+    rows: [
+      { recipient: A, amount: '12.50', reference: 'ACME 4711' },
+      { recipient: B, amount: '1300', reference: 'Müller – 17' },
+    ],
+    errors: [],
+    warnings: [],
+  });
+});
+
+test('counts lines as an editor does, and names other columns once', () => {
+  const file = `Title\n\nNote,Reference,"Due\ndate",Amount,Recipient,Token address\n"two\r\nlines",a,,1,${A},${B}\n,,,\n,b,,2,Total`;
+
+  expect(read(file)).toEqual({
+    rows: [
+      { line: 5, recipient: A, amount: '1', reference: 'a', token: B },
+      { line: 8, recipient: 'Total', amount: '2', reference: 'b', token: '' },
+    ],
+    errors: [],
+    warnings: [{ reason: 'ignored_columns', message: expect.stringContaining('"Note"') }],
+  });
+});
+
+test.each([
+  ['1.250|12,50', '1250|12.50'],
+  ['1.250|12.50', '1.250|12.50'],
+  ['1,250|0,750', '1.250|0.750'],
+  ['1,250|1,000,000', '1250|1000000'],
+  ['1.250|1250.500', '1.250|1250.500'],
+  ['1\u202f250,5|3 EURT', '1250.5|3 EURT'],
+  ["1'250.5|12,50,000|.5", '1250.5|1250000|0.5'],
+])('reads the amounts %s as %s', (given, expected) => {
+  expect(read(withAmounts(given.split('|'))).rows.map(({ amount }) => amount)).toEqual(expected.split('|'));
+});
+
+test.each([
+  ['12|1.250', 'ambiguous_amount'],
+  ['1 000|1,250', 'ambiguous_amount'],
+  ['1.5|12,50', 'mixed_formats'],
+  ...['2.144E+22', '-5', '(5)', '5-', '€5', '1.2.3', '12.05.2026', '5%', '0x10', '.'].map((text) => [
+    `1|${text}`,
+    'invalid_amount',
+  ]),
+])('refuses the second amount of %s as %s', (given, reason) => {
+  expect(errorsOf(withAmounts(given.split('|')))).toEqual([`3 amount ${reason}`]);
+});
+
+test.each([
+  ['an unquoted decimal comma', `${HEADER}${A},12,50,a`, '2 malformed'],
+  ['an unquoted decimal comma before an empty cell', `recipient,amount,reference,note\n${A},12,50,a,`, '2 malformed'],
+  ['quotation marks around other rows', `${HEADER}${A},1,"a\n${B},2,b"`, '2 malformed'],
+  ['an unclosed quotation mark', `${CLEAN}${A},1,"a\n${B},2,b`, '4 malformed'],
+  ['a payment above the header', `${A},1,a\n${CLEAN}`, '1 malformed'],
+  ['a rounded reference', `${HEADER}${A},1,2.02612E+11`, '2 reference damaged_reference'],
+  [
+    'two encodings',
+    Buffer.concat([Buffer.from(CLEAN), Buffer.from(`${A},1,Jürgen`, 'latin1')]),
+    '3 reference damaged_reference',
+  ],
+  ['an export', `recipient,amount,reference,amount_decimal\n${A},1000000,a,1.00`, '1 base_units'],
+  ['a column that says wei', `recipient,amount,unit,reference\n${A},1,wei,a`, '1 base_units'],
+  ['a unit in the header', `recipient,amount (wei),reference\n${A},1,a`, '1 amount invalid_header'],
+  ['two recipient columns', `receiver,${HEADER}`, '1 recipient invalid_header'],
+  ['no header', `${A},1,a`, 'no_header'],
+  ['a workbook', 'PK\x03\x04', 'not_text'],
+  ['10,001 rows', withAmounts(Array(10_001).fill(1)), 'too_many_rows'],
+])('refuses %s', (_, file, error) => {
+  expect(errorsOf(file)).toEqual([error]);
+});
+
+test('warns of a wrong total, and keeps any other amount without a recipient as a row', () => {
+  expect(read(`${CLEAN}Total,1400,`).warnings).toMatchObject([{ line: 4, reason: 'wrong_total' }]);
+  expect(read(`${CLEAN},1400,`).rows[2]).toMatchObject({ line: 4, recipient: '' });
+});

@@ -1,0 +1,177 @@
+/** Reads the payments of a spreadsheet as text. No row that may be a payment is skipped. */
+import { type FileProblem, MAX_FILE_ROWS } from '@quorum-operator/common/contracts/payment-file.ts';
+import { fileRefused } from '../../base/errors.ts';
+import { parseQuantity } from '../payments/amount.ts';
+import { MAX_AMOUNT_LENGTH, numberFormat, readingsOf } from './number-format.ts';
+import { quoted, unreadable } from './problems.ts';
+import {
+  type Column,
+  columnOf,
+  MISREAD_UTF8,
+  plainName,
+  readTable,
+  type Table,
+  type TableRecord,
+  tooManyRows,
+} from './table.ts';
+
+/** An absent recipient, amount or reference has an error already. `token` is absent if the file has no such column. */
+export type TextRow = { line: number } & Partial<Record<Column, string | undefined>>;
+
+export interface Sheet {
+  readonly rows: readonly TextRow[];
+  readonly errors: readonly FileProblem[];
+  readonly warnings: readonly FileProblem[];
+}
+
+const REQUIRED = ['recipient', 'amount', 'reference'] as const;
+type Cells = TextRow & Record<(typeof REQUIRED)[number], string>;
+
+/** Columns of the plugin's exports of payments and approval requests, in which `amount` is in base units. */
+const EXPORT_COLUMNS = ['amountdecimal', 'amounttext', 'decimals', 'policyversion', 'approverroles'];
+const TOTAL = /^((grand |sub-?)?total(s|e|t)?|totaal|(gesamt)?summe|gesamt|sum(m?a)?|somme|合計|合计)( ?\(.*\))? ?:?$/i;
+
+/** @throws RpcError file_refused if no row can be read */
+export function readSheet(bytes: Buffer): Sheet {
+  const table = readTable(bytes);
+  const columns = columnsOf(table);
+  const cellsOf = ({ line, cells }: TableRecord): Cells => {
+    const cell = (column: Column): string => cells[columns.indexOf(column)] ?? '';
+    const token = columns.includes('token') ? cell('token') : undefined;
+    return { line, recipient: cell('recipient'), amount: cell('amount'), reference: cell('reference'), token };
+  };
+  const errors = table.titles.map(cellsOf).flatMap(aboveHeader);
+  const payments: Cells[] = [];
+  const totals: Cells[] = [];
+  for (const record of table.records) {
+    const row = cellsOf(record);
+    if (REQUIRED.every((column) => columnOf(row[column]) === column)) continue;
+    const damage = damageOf(table, record, columns.indexOf('amount'));
+    if (damage !== undefined) errors.push(damage);
+    else (isTotal(row, record, payments, record === table.records.at(-1)) ? totals : payments).push(row);
+  }
+  if (payments.length > MAX_FILE_ROWS) throw tooManyRows();
+  const read = numberFormat(payments.map(({ amount }) => amount));
+  const rows = payments.map((row) => {
+    const taken = (column: Column, value: string | FileProblem): string | undefined => {
+      if (typeof value === 'string') return value;
+      errors.push({ line: row.line, column, ...value });
+      return undefined;
+    };
+    return {
+      ...row,
+      amount: taken('amount', row.amount && read(row.amount)),
+      reference: taken('reference', intact(row.reference)),
+    };
+  });
+  return { rows, errors, warnings: [...ignoredColumns(table), ...wrongTotal(totals.at(-1), rows)] };
+}
+
+function columnsOf({ header: { line, cells }, records }: Table): (Column | undefined)[] {
+  const unit = cells.findIndex((cell) => /^(amount)?units?$/.test(plainName(cell)));
+  const hasBaseUnit = records.some((record) => /^(base|g?wei)\b/i.test(record.cells[unit] ?? ''));
+  const sign = hasBaseUnit ? cells[unit] : cells.find((cell) => EXPORT_COLUMNS.includes(plainName(cell)));
+  if (sign !== undefined) {
+    const action =
+      'Save a file with only recipient, amount, reference and token, and amounts in token units. An export has those in amount_decimal.';
+    throw unreadable(
+      'base_units',
+      `the column ${quoted(sign)} marks a file whose amounts are in base units`,
+      action,
+      line,
+    );
+  }
+  const columns = cells.map(columnOf);
+  const errors = [...REQUIRED, 'token'].flatMap((column) => {
+    const count = columns.filter((each) => each === column).length;
+    if (count === 1 || (count === 0 && column === 'token')) return [];
+    const message = `the header has ${count === 0 ? 'no column' : `${count} columns`} for the ${column}`;
+    return { line, column, reason: 'invalid_header', message, action: `Name exactly one column ${column}.` };
+  });
+  if (errors.length > 0) throw fileRefused(errors);
+  return columns;
+}
+
+function ignoredColumns({ header }: Table): FileProblem[] {
+  const names = [...new Set(header.cells.filter((cell) => cell !== '' && columnOf(cell) === undefined))];
+  return names.length === 0
+    ? []
+    : [{ reason: 'ignored_columns', message: `Ignored columns: ${names.map(quoted).join(', ')}.` }];
+}
+
+/** Sorting a sheet can move its header below the payments. */
+function aboveHeader({ line, recipient, amount, reference }: Cells): FileProblem[] {
+  const isPayment = recipient !== '' && reference !== '' && Object.values(readingsOf(amount)).some(Boolean);
+  return isPayment
+    ? [
+        {
+          line,
+          reason: 'malformed',
+          message: 'a payment stands above the header',
+          action: 'Move the header to the top.',
+        },
+      ]
+    : [];
+}
+
+/** Finds an unquoted separator, which would read 12,50 as 12, and a stray quotation mark that encloses later rows. */
+function damageOf(
+  { header, delimiter }: Table,
+  { line, cells }: TableRecord,
+  amountAt: number,
+): FileProblem | undefined {
+  const problem = (message: string, action: string): FileProblem => ({ line, reason: 'malformed', message, action });
+  const width = header.cells.length;
+  const isRow = (text: string): boolean => text.split(delimiter).length >= width;
+  if (cells.some((cell) => cell.split('\n').slice(1).some(isRow)))
+    return problem('a quoted cell contains what looks like further rows', 'Remove its quotation marks or line breaks.');
+  const maySplitAmount = delimiter === ',' && /^[\d.]+,[\d.]+$/.test(`${cells[amountAt]},${cells[amountAt + 1]}`);
+  const isShifted = cells.length > width || cells.findLastIndex(Boolean) > header.cells.findLastIndex(Boolean);
+  if (!cells.slice(width).some(Boolean) && !(maySplitAmount && isShifted)) return undefined;
+  return problem(
+    'the row has more cells than the header has names',
+    `Put quotation marks around a cell that contains ${quoted(delimiter)}.`,
+  );
+}
+
+/** Without a label, only a last row that has the sum counts. Any other is a payment that lacks its recipient. */
+function isTotal(row: Cells, { cells }: TableRecord, above: readonly Cells[], isLast: boolean): boolean {
+  if (![row.recipient, row.reference].every((cell) => cell === '' || TOTAL.test(cell))) return false;
+  if (cells.some((cell) => TOTAL.test(cell))) return true;
+  const amounts = isLast ? above.map(({ amount }) => amount) : [];
+  return isLast && isSum(row.amount, amounts.map(numberFormat(amounts)));
+}
+
+function isSum(total: string, amounts: readonly unknown[]): boolean {
+  const quantityOf = (amount: unknown): bigint =>
+    typeof amount === 'string' && amount !== ''
+      ? parseQuantity(amount.split(' ')[0]!, { decimals: MAX_AMOUNT_LENGTH })
+      : 0n;
+  const sum = amounts.reduce<bigint>((partial, amount) => partial + quantityOf(amount), 0n);
+  return Object.values(readingsOf(total)).some((reading) => quantityOf(reading) === sum);
+}
+
+function wrongTotal(total: Cells | undefined, rows: readonly TextRow[]): FileProblem[] {
+  if (
+    !total?.amount ||
+    isSum(
+      total.amount,
+      rows.map(({ amount }) => amount),
+    )
+  )
+    return [];
+  const message = `The total ${quoted(total.amount)} is not the sum of the rows. Check that no row is missing.`;
+  return [{ line: total.line, column: 'amount', reason: 'wrong_total', message }];
+}
+
+/** A reference that a spreadsheet has changed would not match its earlier payment, and be paid again. */
+function intact(reference: string): string | FileProblem {
+  const isChanged =
+    /^\d([.,]\d+)?E\+\d+$|^#(N\/A|[A-Z/0]+[!?]|#+)$|\ufffd/.test(reference) || MISREAD_UTF8.test(reference);
+  if (!isChanged) return /^="(.*)"$/.exec(reference)?.[1] ?? reference;
+  return {
+    reason: 'damaged_reference',
+    message: `${quoted(reference)} was damaged by a number format, a formula or an encoding`,
+    action: 'Format the column as text, enter the reference again, and save the sheet as "CSV UTF-8".',
+  };
+}

@@ -1,0 +1,132 @@
+/** Finds the table in a file that a spreadsheet saved: its encoding, separator, header and records. */
+import { isUtf8 } from 'node:buffer';
+import { MAX_FILE_BYTES, MAX_FILE_ROWS } from '@quorum-operator/common/contracts/payment-file.ts';
+import { encodingOf } from '@quorum-operator/common/formats/secret-file.ts';
+import { CsvError, type Options, parse } from 'csv-parse/sync';
+import type { RpcError } from '../../base/errors.ts';
+import { unreadable } from './problems.ts';
+
+export type Column = 'recipient' | 'amount' | 'reference' | 'token';
+
+const COLUMNS = new Map<string, Column>([
+  ['recipient', 'recipient'],
+  ['receiver', 'recipient'],
+  ['amount', 'amount'],
+  ['reference', 'reference'],
+  ['token', 'token'],
+  // Ignoring this column would pay its rows in the default token.
+  ['tokenaddress', 'token'],
+]);
+const MAX_TITLE_LINES = 50;
+const MAX_LINE_LENGTH = 32_768;
+/** Leaves room for totals rows. */
+const MAX_RECORDS = MAX_FILE_ROWS + 1_000;
+const SAVE_AS_CSV = 'Save the sheet as "CSV UTF-8".';
+/** A letter of UTF-8 that was read as Windows-1252, such as "Ã¼" for "ü". */
+export const MISREAD_UTF8: RegExp = /[ÂÃÅ][\u00a0-\u00bfŸ„œ‰‡]|â€/;
+
+export const plainName = (header: string): string =>
+  header
+    .normalize('NFKC')
+    .toLowerCase()
+    .replace(/[\s_:*#\p{Cf}-]/gu, '');
+export const columnOf = (header: string): Column | undefined => COLUMNS.get(plainName(header));
+
+export interface TableRecord {
+  readonly line: number;
+  readonly cells: readonly string[];
+}
+
+export interface Table {
+  readonly delimiter: string;
+  readonly titles: readonly TableRecord[];
+  readonly header: TableRecord;
+  /** Without empty records. */
+  readonly records: readonly TableRecord[];
+}
+
+export const tooManyRows = (): RpcError =>
+  unreadable('too_many_rows', `the file has more than ${MAX_FILE_ROWS.toLocaleString('en')} rows`, 'Split the file.');
+
+/** @throws RpcError file_refused */
+export function readTable(bytes: Buffer): Table {
+  const text = decode(bytes).replace(/\r{1,2}\n|\r/g, '\n');
+  const declared = /^"?sep=([^"\n])/i.exec(text)?.[1];
+  const lines = text.split('\n', MAX_TITLE_LINES);
+  let start = 0;
+  for (const [at, { length }] of lines.entries()) {
+    for (const delimiter of [...(declared ?? ''), ',', ';', '\t']) {
+      const cells = firstRecord(text.slice(start, start + MAX_LINE_LENGTH), delimiter);
+      if (new Set(cells.flatMap((cell) => columnOf(cell) ?? [])).size < 2) continue;
+      const titles = lines
+        .slice(0, at)
+        .map((title, above) => ({ line: above + 1, cells: firstRecord(title.slice(0, MAX_LINE_LENGTH), delimiter) }));
+      const [header, ...records] = recordsOf(text.slice(start), delimiter, at);
+      return { delimiter, titles, header: header!, records };
+    }
+    start += length + 1;
+  }
+  throw unreadable(
+    'no_header',
+    text.trim() === '' ? 'the file is empty' : `the file has no header in its first ${MAX_TITLE_LINES} lines`,
+    'Name the columns recipient, amount and reference, separated by commas, semicolons or tabs.',
+  );
+}
+
+function decode(bytes: Buffer): string {
+  if (bytes.length > MAX_FILE_BYTES)
+    throw unreadable(
+      'too_large',
+      `the file is larger than ${MAX_FILE_BYTES / 2 ** 20} MiB`,
+      'Remove other columns, or split the file.',
+    );
+  // ZIP (xlsx, ods), xls, PDF and gzip.
+  if (/^(504b0304|d0cf11e0|25504446|1f8b)/.test(bytes.toString('hex', 0, 4)))
+    throw unreadable('not_text', 'the file is a workbook, an archive or a PDF, not text', SAVE_AS_CSV);
+  const encoding = encodingOf(bytes.subarray(0, 1024));
+  const isLegacy = encoding === 'utf-8' && !isUtf8(bytes) && bytes.toString('hex', 0, 3) !== 'efbbbf';
+  return new TextDecoder(isLegacy ? 'windows-1252' : encoding).decode(bytes);
+}
+
+const optionsOf = (delimiter: string): Options => ({
+  delimiter,
+  record_delimiter: '\n',
+  relax_column_count: true,
+  relax_quotes: true,
+  trim: true,
+});
+
+function firstRecord(text: string, delimiter: string): string[] {
+  try {
+    return parse(text, { ...optionsOf(delimiter), to: 1 })[0] ?? [];
+  } catch {
+    return [];
+  }
+}
+
+function recordsOf(text: string, delimiter: string, linesAbove: number): TableRecord[] {
+  const records: TableRecord[] = [];
+  const collect = (cells: string[], { lines }: { lines: number }): null => {
+    const line = linesAbove + lines + 1 - cells.join('').split('\n').length;
+    if (records.push({ line, cells: cells.map((cell) => cell.trim()) }) > MAX_RECORDS) throw tooManyRows();
+    return null;
+  };
+  // A sheet can end in a million empty rows, and the parser is slow to skip those that have separators.
+  const emptied = text.replace(/^[,;\t ]+$/gm, '').replace(/^""(?:[,;\t]"")*$/gm, '');
+  try {
+    parse(emptied, { ...optionsOf(delimiter), skip_empty_lines: true, on_record: collect });
+    return records.filter(({ cells }) => cells.some(Boolean));
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error;
+    const line =
+      error.code === 'CSV_QUOTE_NOT_CLOSED'
+        ? (records.at(-1)?.line ?? linesAbove) + 1
+        : linesAbove + Number(error.lines);
+    throw unreadable(
+      'malformed',
+      'a quoted cell does not end with its quotation mark',
+      `Remove the quotation marks. ${SAVE_AS_CSV}`,
+      line,
+    );
+  }
+}

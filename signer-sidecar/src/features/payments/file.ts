@@ -1,0 +1,91 @@
+/** The rows of a payment file, their totals, and how both are shown. */
+import { hash } from 'node:crypto';
+import type { FileProblem, FileTotal, RowResult } from '@quorum-operator/common/contracts/payment-file.ts';
+import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import type { FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
+import { mistakenRecipient } from '@quorum-operator/common/policies/recipients.ts';
+import type { ViewContext } from './context.ts';
+import { payeeName } from './payees.ts';
+import { review } from './readable.ts';
+import type { Transfer } from './transfer.ts';
+
+export interface FileRow extends Transfer {
+  readonly line: number;
+  readonly reference: string;
+}
+
+export type Totals = FileSummary['totals'];
+
+export const sumOf = (rows: readonly { amount: bigint }[]): bigint =>
+  rows.reduce((sum, { amount }) => sum + amount, 0n);
+
+export function totalsOf(rows: readonly FileRow[]): Totals {
+  const byToken = [...Map.groupBy(rows, ({ token }) => token)];
+  return byToken.map(([token, own]) => ({ token, count: own.length, amount: String(sumOf(own)) }));
+}
+
+export const termsOf = ({ token, recipient, amount, reference }: FileRow): string =>
+  JSON.stringify([token, recipient, String(amount), reference]);
+
+export const digestOf = (rows: readonly FileRow[]): string => hash('sha256', `[${rows.map(termsOf).join()}]`);
+
+/** Returns rows of one token as a single transfer, which the policies judge by the file's totals. */
+export function asTransfer(rows: readonly FileRow[], totals: Totals): Transfer {
+  const first = rows[0]!;
+  const total = BigInt(totals.find(({ token }) => token === first.token)!.amount);
+  return { ...first, amount: sumOf(rows), share: { total, rows: rows.length } };
+}
+
+/** Groups the rows that have one token, and recipients that every policy treats alike. */
+export function policyGroups({ policies }: ViewContext, rows: readonly FileRow[]): FileRow[][] {
+  const declared = policies?.engine.snapshot()?.policies ?? [];
+  const groups = Map.groupBy(rows, ({ account, token, recipient }) => {
+    const lists = declared.map((policy) => (token ? policy.tokens?.get(token)?.recipients : policy.receivers));
+    const mistake = mistakenRecipient({ account: account.address, token, recipient });
+    return [token, mistake, lists.map((list) => list?.has(recipient))].join();
+  });
+  return [...groups.values()];
+}
+
+export function totalViews({ units }: ViewContext, totals: Totals): Promise<FileTotal[]> {
+  return Promise.all(
+    totals.map(async (total) => ({
+      ...total,
+      amountText: formatAmount(BigInt(total.amount), await units.read(total.token)),
+    })),
+  );
+}
+
+/** Call `totalViews` first, which reads the tokens' units. */
+export function rowView(
+  context: ViewContext,
+  { line, recipient, token, amount, reference }: FileRow,
+): Omit<RowResult, 'state'> {
+  const amountText = formatAmount(amount, context.units.known(token));
+  return {
+    line,
+    recipient,
+    recipientName: payeeName(context, recipient),
+    token,
+    amount: String(amount),
+    amountText,
+    reference,
+  };
+}
+
+/** Call `totalViews` first. */
+export async function rowWarnings(context: ViewContext, rows: readonly FileRow[]): Promise<FileProblem[]> {
+  const found: FileProblem[] = [];
+  for (const { line, account, token, recipient, amount } of rows) {
+    const unit = context.units.known(token) ?? {};
+    const { warnings } = await review(context, {
+      account: account.address,
+      token,
+      recipient,
+      amount: String(amount),
+      unit,
+    });
+    found.push(...warnings.map((warning) => ({ line, ...warning })));
+  }
+  return found;
+}
