@@ -49,6 +49,7 @@ export const commands: readonly { name: string; summary: string; load(): Promise
       async () => (await import('./payments/balance.ts')).balance,
     ],
     ['pay', "Transfer tokens from a signer's account", async () => (await import('./payments/pay.ts')).pay],
+    ['payees', 'List the names of payees', async () => (await import('./payments/payees.ts')).payees],
     ['payments', 'List payments', async () => (await import('./payments/list.ts')).payments],
     [
       'statement',

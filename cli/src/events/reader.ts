@@ -4,6 +4,7 @@ import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
 import { writeOutput } from '../base/output.ts';
 import { printable } from '../base/printable.ts';
 import { amountOf } from '../payments/amounts.ts';
+import { withName } from '../payments/parties.ts';
 import { savePosition } from './cursor-file.ts';
 import { retryPauses } from './retry.ts';
 import type { Uninterrupted } from './signals.ts';
@@ -81,7 +82,8 @@ function eventLine({ timestamp, type, data }: SignerEvent): string {
   const fields = [
     ...[timestamp, type.padEnd(22), account],
     amount && withToken(`${direction === 'debit' ? '-' : ''}${amount}`, token),
-    counterparty && `${direction === 'credit' ? 'from' : 'to'} ${counterparty}`,
+    counterparty &&
+      `${direction === 'credit' ? 'from' : 'to'} ${withName(counterparty, data.counterpartyName ?? data.recipientName)}`,
     ...Object.entries({ by: by?.subject, reason, reference }).map(
       ([name, text]) => text && `${name} ${JSON.stringify(text)}`,
     ),

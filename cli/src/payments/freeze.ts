@@ -6,6 +6,7 @@ import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { readPage } from '../gateway/pages.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
 import type { Balances, User } from '../gateway/responses.ts';
+import { withName } from './parties.ts';
 
 interface Account {
   readonly name: string;
@@ -23,7 +24,9 @@ const MISSING_COLUMNS = ['hash', 'nonce', 'block', 'to', 'recipient', 'amount'] 
 interface Missing {
   readonly count: number;
   readonly pending: number;
-  readonly transactions: readonly Partial<Record<(typeof MISSING_COLUMNS)[number], string | number>>[];
+  readonly transactions: readonly Partial<
+    Record<(typeof MISSING_COLUMNS)[number], string | number> & Record<'recipient' | 'recipientName', string>
+  >[];
   readonly next?: number;
 }
 
@@ -106,7 +109,9 @@ async function allPages(get: (query: string) => Promise<Missing>): Promise<Missi
 
 export function renderMissing({ count, pending, transactions }: Missing): string {
   if (count === 0) return 'No restore has found missing transactions of this account.\n';
-  const rows = transactions.map((each) => MISSING_COLUMNS.map((column) => printable(String(each[column] ?? '-'))));
+  const rows = transactions
+    .map((each) => ({ ...each, recipient: withName(each.recipient, each.recipientName) }))
+    .map((each) => MISSING_COLUMNS.map((column) => printable(String(each[column] ?? '-'))));
   const unlisted = pending === 0 ? '' : ` Not listed, because they are in no block yet: ${pending}.`;
   // A gateway that ran through the restore writes its recent transactions back, as after a failover.
   const recovered = count - pending - transactions.length;

@@ -30,9 +30,11 @@ export function statementText(head: StatementHead): StatementFormat {
       row('TIME', 'ENTRY', 'AMOUNT', 'COUNTERPARTY', 'REFERENCE'),
       balanceRow('opening', head.opening),
     ].join(''),
-    entry({ time, kind, direction, amount, counterparty = '-', reference, unrecorded, hash }) {
+    entry({ time, kind, direction, amount, counterparty = '-', counterpartyName, reference, unrecorded, hash }) {
       const name = unrecorded ? 'UNRECORDED' : kind === 'transfer' ? direction : kind;
-      const entry = row(time, name, SIGNS[direction] + amountOf(amount), counterparty, reference);
+      // Below the address. After it, a payer's reference could pass for a name.
+      const payee = counterpartyName === undefined ? '' : row('', '', '', counterpartyName);
+      const entry = row(time, name, SIGNS[direction] + amountOf(amount), counterparty, reference) + payee;
       return unrecorded ? entry + row('', `${kind} in transaction ${hash}`, '') : entry;
     },
     end(summary) {

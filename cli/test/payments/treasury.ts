@@ -32,7 +32,7 @@ export type Name = keyof typeof ROLES;
 
 export type Treasury = Awaited<ReturnType<typeof startTreasury>>;
 
-export async function startTreasury(stack: AsyncDisposableStack) {
+export async function startTreasury(stack: AsyncDisposableStack, { statements = false } = {}) {
   const [pki, hsm, issuer, chain] = await Promise.all([
     TestPki.create(),
     makeTestToken(),
@@ -63,7 +63,10 @@ export async function startTreasury(stack: AsyncDisposableStack) {
     signer: tokenSigner(hsm, { policiesFile: file('policies.json', policiesDocument(policies)) }),
   });
   const checkpoints = { everyEntries: 1_000, everySeconds: 1, pollMs: 200 };
-  const gateway = await startGateway(config, createLogger('silent', 'door'), { checkpoints, ledger: false });
+  const gateway = await startGateway(config, createLogger('silent', 'door'), {
+    checkpoints,
+    ...(!statements && { ledger: false }),
+  });
   stack.defer(() => gateway.stop());
   const port = gateway.ports.door;
   const users = await TestUsers.bootstrap(port, pki, issuer.token, readFileSync(hsm.pinFile, 'utf8').trim());
@@ -97,8 +100,9 @@ export async function deployToken(chain: TestChain, holder: string): Promise<str
 export async function quorum(...args: string[]): Promise<Output> {
   const output = { code: 1, stdout: '', stderr: '' };
   const spies = (['stdout', 'stderr'] as const).map((stream) =>
-    vi.spyOn(process[stream], 'write').mockImplementation((text) => {
+    vi.spyOn(process[stream], 'write').mockImplementation((text, written: unknown) => {
       output[stream] += text;
+      if (typeof written === 'function') written();
       return true;
     }),
   );

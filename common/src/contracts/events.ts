@@ -1,5 +1,7 @@
 /** The response of GET /v1/events. Amounts are decimal strings in base units, and addresses are in lower case. */
+
 import { z } from 'zod';
+import { payeeNameField } from './payees.ts';
 import { fileTotal } from './payment-file.ts';
 import { statementEntry } from './statement.ts';
 
@@ -22,6 +24,7 @@ const eventData = statementEntry.partial().extend({
   token: z.string().optional().meta({ description: 'Absent for the native coin.' }),
   amountText: z.string().optional().meta({ description: '`amount` for people.' }),
   recipient: z.string().optional(),
+  recipientName: payeeNameField,
   operation: z.literal('mint').optional(),
   approvalId: z.uuid().optional(),
   totals: z

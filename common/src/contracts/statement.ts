@@ -1,5 +1,7 @@
 /** The response of GET /v1/statement. Amounts are decimal strings in base units, and addresses are in lower case. */
+
 import { z } from 'zod';
+import { payeeNameField } from './payees.ts';
 
 const described = (description: string): z.ZodString => z.string().meta({ description });
 
@@ -15,6 +17,7 @@ export const statementEntry = z
       .meta({ description: '"internal" is a transfer among the keys of the account, which leaves its balance alone.' }),
     address: described('The key of the account that paid or was paid.'),
     counterparty: z.string().optional(),
+    counterpartyName: payeeNameField,
     amount: described('Base units, without a sign.'),
     reference: described(
       "Of a credit, the payer's text, which nothing verifies. Of a debit, the payment's.",

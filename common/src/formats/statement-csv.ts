@@ -7,7 +7,7 @@ import { csvCell } from './csv.ts';
 const COLUMNS = [
   ...['row', 'time', 'status', 'account', 'address', 'token', 'kind', 'direction', 'counterparty', 'reference'],
   ...['amount', 'change', 'balance', 'amount_decimal', 'change_decimal', 'balance_decimal', 'symbol', 'decimals'],
-  ...['block', 'hash', 'log_index', 'id', 'note'],
+  ...['block', 'hash', 'log_index', 'id', 'note', 'counterparty_name'],
 ] as const;
 
 /** A bigint is an amount in base units, which also fills the matching `_decimal` column. */
@@ -51,6 +51,7 @@ export function statementCsv(head: StatementHead): StatementFormat {
         change: changeOf(entry),
         log_index: entry.logIndex,
         id: entry.transactionId,
+        counterparty_name: entry.counterpartyName,
       }),
     end: ({ closing, difference, reconciled, unrecorded, hidden }) =>
       balanceLine('closing', closing) +

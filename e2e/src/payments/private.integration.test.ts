@@ -1,5 +1,5 @@
 /** Private transfers through a gateway with the embedded database. Tessera is the stand-in. */
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { type PolicySettings, policiesDocument, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
@@ -20,10 +20,11 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
   let from: string;
   let token: string;
 
-  async function call(user: string, path: string, body?: object) {
+  async function call(user: string, path: string, body?: object, headers = {}) {
     const scopes = 'rpc://eth_* signer:admin audit:read';
     const send = {
       path,
+      headers,
       method: body ? 'POST' : 'GET',
       token: await organization.issuer.token(user, scopes, { roles: [user] }),
     };
@@ -39,6 +40,9 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
   async function declare(rules: object, settings?: PolicySettings) {
     const tokens = [{ address: token, ...rules }];
     const list = [policy.parse({ name: 'p', everyone: true, privateTransactions: true, tokens, timeZone: noonZone() })];
+    const payeesFile = organization.pki.file('payees.json');
+    if (settings?.payees) writeFileSync(payeesFile, JSON.stringify(settings.payees));
+    else rmSync(payeesFile, { force: true });
     writeFileSync(organization.pki.file('policies.json'), policiesDocument(list, settings));
     await until(
       async () => (await call('payer', `/v1/policies/${policiesHash(list, settings)}`)).version !== undefined,
@@ -108,6 +112,16 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     expect((await send('2')).rows).toEqual(rows);
     expect((await send('3')).errors).toMatchObject([{ line: 1, reason: 'reference_conflict' }]);
     expect(await storedText()).not.toContain(receiver.slice(2));
+  });
+
+  test('repeats a payment to a changed payee without having stored its name or address', async () => {
+    const body = { token, receiver: 'Acme', amount: '5', privateFor: [], wait: 60 };
+    const send = () => call('payer', '/v1/transfers', body, { 'idempotency-key': 'named' });
+    await declare({}, { payees: [{ name: 'Acme', address: receiver }] });
+    const { id } = await send();
+    await declare({}, { payees: [{ name: 'Acme', address: `0x${'ef'.repeat(20)}` }] });
+    expect(await send()).toMatchObject({ id, receiver, state: 'mined' });
+    expect(await storedText()).not.toMatch(new RegExp(`Acme|${receiver.slice(2)}`));
   });
 
   test('enforces a daily limit on the private payload, and records only the amount', async () => {

@@ -7,9 +7,10 @@ import {
   policiesHash,
   policySettings,
 } from '@quorum-operator/common/policies/document.ts';
-import { payeesProblem } from '@quorum-operator/common/policies/payees.ts';
+import { payeesProblem, withAddresses } from '@quorum-operator/common/policies/payees.ts';
 import { type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { DnsReport } from '../../domain/workload/networking/dns.ts';
+import { policyFiles } from './build/policies.ts';
 
 export interface GatewayPolicies {
   /** Name of the node, or of the pod with placement Deployment. */
@@ -30,13 +31,18 @@ export function hasOlderGateway(gateways: readonly GatewayPolicies[]): boolean {
   return gateways.some(({ signing }) => signing !== undefined && (signing.controls?.olderGateway ?? !signing.controls));
 }
 
+/** A ConfigMap holds 1 MiB, of which the signer's other files need a little. */
+const MAX_FILE_BYTES = 1024 * 1024 - 1024;
+
 /** Finds policy errors that the schema cannot, such as an unknown time zone. */
 export function policiesProblem({ spec }: Pick<HsmSigner, 'spec'>): string | undefined {
   const problem = payeesProblem(spec.payees);
   if (problem !== undefined) return `spec.payees: ${problem}`;
   try {
     compilePolicies(spec.policies, policySettings(spec));
-    return undefined;
+    const bytes = Buffer.byteLength(Object.values(policyFiles(spec)).join(''));
+    if (bytes <= MAX_FILE_BYTES) return undefined;
+    return `spec.policies and spec.payees need ${bytes} bytes, and their ConfigMap holds ${MAX_FILE_BYTES}; list fewer recipients or payees`;
   } catch (error) {
     if (error instanceof PoliciesInvalidError) return `spec.policies: ${error.message}`;
     throw error;
@@ -48,6 +54,12 @@ export function policyStatus(
   gateways: readonly GatewayPolicies[],
 ): NonNullable<HsmSignerStatus['policies']> {
   const hash = policiesHash(spec.policies, policySettings(spec));
+  const { payees, ...settings } = policySettings(spec);
+  const withoutPayees = payees && policiesHash(withAddresses(spec.policies, payees), settings);
+  const lagOf = (loaded: string | undefined): string =>
+    loaded !== undefined && loaded === withoutPayees
+      ? 'enforces the policies, but has not loaded spec.payees, which release 0.4.0 and earlier ignore'
+      : 'has not loaded them yet';
   // `rotate account` waits for this list, which must not show a key before the gateway knows its predecessor.
   const isCurrent = ({ name, succeeds }: SignerStatus['accounts'][number]): boolean =>
     (spec.keys.find((key) => key.name === name)?.succeeds ?? succeeds) === succeeds;
@@ -57,7 +69,7 @@ export function policyStatus(
     doors: [...gateways]
       .sort((a, b) => (a.node < b.node ? -1 : 1))
       .map(({ node, policies, signing, error }) => {
-        const message = error ?? policies?.error ?? (policies?.hash === hash ? undefined : 'has not loaded them yet');
+        const message = error ?? policies?.error ?? (policies?.hash === hash ? undefined : lagOf(policies?.hash));
         return {
           node,
           ...(policies?.hash === undefined ? {} : { hash: policies.hash }),

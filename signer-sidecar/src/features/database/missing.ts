@@ -1,4 +1,5 @@
 /** Lists the transactions that a restored database lacks. It reads only blocks, so the node needs no old state. */
+import { payeeNameField } from '@quorum-operator/common/contracts/payees.ts';
 import { z } from 'zod';
 import { type ChainClient, getBlockNumber, getBlocks, getNonce, oneNode } from '../../adapters/geth/chain.ts';
 import { tokenCall } from '../../adapters/geth/erc20.ts';
@@ -17,6 +18,7 @@ const missingTransaction = z.strictObject({
   block: z.int(),
   to: z.string().optional().meta({ description: 'Absent for a contract creation.' }),
   token: z.string().optional().meta({ description: 'Set for a public token transfer or mint.' }),
+  recipientName: payeeNameField,
   operation: z.literal('mint').optional(),
   recipient: z.string().optional().meta({ description: 'Set for a public transfer or mint.' }),
   amount: z.string().optional().meta({ description: 'In base units. The transaction may have reverted.' }),

@@ -7,6 +7,7 @@ import { type RestRoute, route } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import { type Accounts, namedAccount } from '../accounts/accounts.ts';
 import { accountParams } from '../accounts/routes.ts';
+import { type PayeeContext, withPayeeNames } from '../payments/payees.ts';
 import { listMissing, missingPage } from './missing.ts';
 
 const missingQuery = z.strictObject({
@@ -17,7 +18,8 @@ export function databaseRoutes({
   store,
   chain,
   accounts,
-}: {
+  policies,
+}: PayeeContext & {
   store: Store;
   chain: ChainClient;
   accounts: Accounts;
@@ -34,7 +36,9 @@ export function databaseRoutes({
       async handle(request) {
         const keys = accounts.lineage(namedAccount(accounts.known(), request.params.account)).map((key) => key.address);
         const { block } = parseQuery(missingQuery, request.query);
-        return { status: 200, body: await listMissing(store, chain, keys, block).catch(throwDatabaseError) };
+        const page = await listMissing(store, chain, keys, block).catch(throwDatabaseError);
+        const transactions = page.transactions.map((each) => withPayeeNames({ policies }, each));
+        return { status: 200, body: { ...page, transactions } };
       },
     }),
   ];

@@ -1,10 +1,12 @@
 /** Reads the event feed from a cursor. */
+
 import { hash } from 'node:crypto';
 import type { EventPage, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { cursorExpired, cursorLost } from '../../base/errors.ts';
+import { type PayeeContext, withPayeeNames } from '../payments/payees.ts';
 import {
   eventsFrom,
   type FeedHead,
@@ -23,7 +25,7 @@ export const CURSOR: RegExp = /^([0-9a-f]{8})-(\d{1,15})-([0-9a-z]{1,11})$/;
 const FILTERED = 1_000;
 const START: Position = { position: 0, published: 0 };
 
-export interface FeedContext {
+export interface FeedContext extends PayeeContext {
   readonly store: Store;
   readonly units: TokenUnits;
 }
@@ -39,7 +41,8 @@ const cursorOf = (feed: string, { position, published }: Position): string =>
   `${feed}-${position}-${published.toString(36)}`;
 
 /** @throws RpcError if events after the cursor may be missing */
-export async function readFeed({ store, units }: FeedContext, query: FeedQuery): Promise<EventPage> {
+export async function readFeed(context: FeedContext, query: FeedQuery): Promise<EventPage> {
+  const { store, units } = context;
   // One connection serves all reads, so that no failover comes between them.
   const { head, stored, terms, last } = await store.transaction((queries) => readPage(queries, query));
   const events: SignerEvent[] = [];
@@ -56,7 +59,7 @@ export async function readFeed({ store, units }: FeedContext, query: FeedQuery):
       cursor: cursorOf(head.feed, event),
       type,
       timestamp,
-      data: fields,
+      data: withPayeeNames(context, fields),
     });
   }
   return { events, next: cursorOf(head.feed, last), more: last.position < head.newest };

@@ -1,3 +1,4 @@
+import { payeeNameField } from '@quorum-operator/common/contracts/payees.ts';
 import { z } from 'zod';
 import { receiptOf } from '../../adapters/geth/receipts.ts';
 import { revertText, whyReverted } from '../../adapters/geth/revert.ts';
@@ -22,6 +23,7 @@ import type { OutcomeContext, ViewContext } from './context.ts';
 import { feeFields, feesOf } from './fees.ts';
 import { listTransactions, type TransactionView, transactionById } from './history-rows.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from './outcomes.ts';
+import { recipientOf, recipientText, withPayeeNames } from './payees.ts';
 import { paymentFields } from './payment-fields.ts';
 import { amountFields, movedFields, withAmountText } from './readable.ts';
 import { settlementSchema } from './settlement-routes.ts';
@@ -48,6 +50,7 @@ const transactionResponse = z
       .string()
       .optional()
       .meta({ description: 'Set for a transfer, unless it is private and not recorded.' }),
+    recipientName: payeeNameField,
     amount: z.string().optional().meta({ description: 'Base units, as a decimal string. Set like recipient.' }),
     reference: z.string().optional(),
     ...paymentFields,
@@ -116,7 +119,7 @@ const listQuery = z.strictObject({
     'transfers of this token, or of the native coin',
   ),
   operation: filter(z.enum(['transfer', 'mint']), 'transfers, or only mints'),
-  recipient: filter(address, 'transfers to this address'),
+  recipient: filter(recipientText, 'transfers to this address, or to the current address of the payee with this name'),
   amount: filter(quantity, 'transfers of this amount'),
   minAmount: filter(quantity, 'transfers of at least this amount'),
   maxAmount: filter(quantity, 'transfers of at most this amount'),
@@ -203,7 +206,11 @@ async function responsesOf(context: HistoryContext, views: readonly TransactionV
   const [outcomes, fees] = await Promise.all([transferOutcomes(context, views), feesOf(context, views)]);
   return Promise.all(
     views.map(({ inDoubt: _, ...view }) =>
-      withAmountText(context.units, { ...view, ...outcomes.get(view.id), ...fees.get(view.id) }),
+      withAmountText(context.units, {
+        ...withPayeeNames(context, view),
+        ...outcomes.get(view.id),
+        ...fees.get(view.id),
+      }),
     ),
   );
 }
@@ -233,7 +240,9 @@ async function transactionListRoute(context: HistoryContext, { query, caller }: 
   const payments = filters.payments === 'true' || (owner === undefined && !isAdministrator(caller));
   const account = filters.account && namedAccount(context.accounts.known(), filters.account).address;
   const amounts = await amountFilters(context, filters);
-  const page = { ...filters, ...amounts, account, payments, limit: limit + 1, before, state };
+  // In lower case, because a search has always accepted any checksum.
+  const recipient = filters.recipient && recipientOf(context, filters.recipient.toLowerCase(), 'recipient');
+  const page = { ...filters, ...amounts, account, recipient, payments, limit: limit + 1, before, state };
   if (before !== undefined && !(await transactionById(context.store, before))) throw unknownCursor();
   const read = () => listTransactions(context.store, owner, page);
   let transactions = await read();

@@ -7,7 +7,7 @@ import { invalidParams, policiesNotLoaded } from '../../base/errors.ts';
 import { address } from '../../base/rest-shared.ts';
 import type { ViewContext } from './context.ts';
 
-export type PayeeContext = Pick<ViewContext, 'policies'>;
+export type PayeeContext = Partial<Pick<ViewContext, 'policies'>>;
 
 /** An address or a payee's name, for `recipientOf`. */
 export const recipientText = z.string().min(1).max(256);
@@ -16,9 +16,25 @@ const NO_PAYEES = payeeBook();
 
 export const payeesOf = ({ policies }: PayeeContext): PayeeBook => policies?.engine.snapshot()?.payees ?? NO_PAYEES;
 
+/** Like `payeesOf`, but throws RpcError while the payees are unknown. */
+export function loadedPayees(context: PayeeContext): PayeeBook {
+  if (context.policies !== undefined && context.policies.engine.snapshot() === undefined) throw policiesNotLoaded();
+  return payeesOf(context);
+}
+
 /** Returns the name that the address has now. */
 export const payeeName = (context: PayeeContext, recipient: string | undefined): string | undefined =>
   recipient === undefined ? undefined : payeesOf(context).names.get(recipient.toLowerCase());
+
+/** Adds `recipientName` or `counterpartyName` to an item whose other party is a payee. */
+export function withPayeeNames<Item extends Partial<Record<'recipient' | 'counterparty', string | undefined>>>(
+  context: PayeeContext,
+  item: Item,
+): Item {
+  const recipientName = payeeName(context, item.recipient);
+  const counterpartyName = payeeName(context, item.counterparty);
+  return (recipientName ?? counterpartyName) === undefined ? item : { ...item, recipientName, counterpartyName };
+}
 
 /**
  * Returns the lower-case address for an address or a payee's name.
@@ -26,10 +42,9 @@ export const payeeName = (context: PayeeContext, recipient: string | undefined):
  */
 export function recipientOf(context: PayeeContext, text: string, field: string): string {
   if (ADDRESS_LIKE.test(text)) return checked(text, field);
-  const { addresses } = payeesOf(context);
+  const { addresses } = loadedPayees(context);
   const found = addresses.get(payeeKey(text));
   if (found !== undefined) return found;
-  if (context.policies !== undefined && context.policies.engine.snapshot() === undefined) throw policiesNotLoaded();
   throw invalidParams(`${field}: must be an address: 0x and 40 hex digits, or the name of a declared payee`, {
     field,
     action:

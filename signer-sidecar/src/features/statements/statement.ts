@@ -1,10 +1,12 @@
 /** Writes a statement: finds the period's blocks, reads both balances, and adds up the entries between them. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StatementBalance, StatementFormat, StatementHead } from '@quorum-operator/common/contracts/statement.ts';
 import { type ChainClient, getHead, getHeader } from '../../adapters/geth/chain.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import { tokenNotFollowed } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
+import { withPayeeNames } from '../payments/payees.ts';
 import { unitView } from '../payments/readable.ts';
 import { followHoldings, type StatementContext } from './holdings.ts';
 import { entryOf, isDecoy } from './postings.ts';
@@ -62,7 +64,7 @@ export async function writeStatement(
       totals[entry.direction] += BigInt(entry.amount);
       if (entry.unrecorded) counts.unrecorded += 1;
       if (isDecoy(posting) && !query.withDecoys) counts.hidden += 1;
-      else text += format.entry(entry);
+      else text += format.entry(withPayeeNames(context, entry));
     }
     await write(text);
     // The embedded database never yields to other requests.

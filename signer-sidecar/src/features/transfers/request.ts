@@ -17,8 +17,6 @@ import { checked, recipientOf, recipientText } from '../payments/payees.ts';
 import { waitSeconds } from '../payments/payment-fields.ts';
 import { chainOf, type Transfer } from '../payments/transfer.ts';
 
-export { checked };
-
 export interface TransferContext extends ApprovalContext {
   readonly state: PrivateState | undefined;
   readonly privates: PayloadStore | undefined;

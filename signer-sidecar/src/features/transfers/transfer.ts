@@ -2,6 +2,7 @@
  * Transfers of tokens or the native coin. Funds are checked under the account's lock before signing, so that concurrent
  * transfers cannot overdraw it.
  */
+
 import type { Caller } from '../../base/caller.ts';
 import { invalidRequest, throwDatabaseError } from '../../base/errors.ts';
 import { requestApproval, sameTransfer } from '../approvals/request.ts';
@@ -10,6 +11,7 @@ import { type ApprovalResponse, approvalResponse } from '../approvals/views.ts';
 import { transferIntent } from '../payments/transfer.ts';
 import { accountOfKey, mayRepeat } from '../transactions/idempotency.ts';
 import { type DryRun, dryRun } from './dry-run.ts';
+import { repeatedReceiver } from './repeated-payee.ts';
 import { type TransferBody, type TransferContext, transferOf } from './request.ts';
 
 /** @throws RpcError with nothing signed, or `reverted` or `not_moved` for a mined transaction that moved nothing */
@@ -22,12 +24,20 @@ export async function transfer(
   if (body.dryRun) return dryRun(context, body, caller);
   const { identity, idempotencyKey, stopWaiting } = caller;
   const options = { wait: body.wait, stopWaiting };
+  const isKeyUsed = await mayRepeat(context.store, caller);
   // A repeated request must find its approval request, even if the policies no longer require one.
-  const earlier = (await mayRepeat(context.store, caller))
+  const earlier = isKeyUsed
     ? await approvalOfKey(context.store, identity, idempotencyKey!).catch(throwDatabaseError)
     : undefined;
   const repeating = earlier && (await context.accounts.find(context.store, earlier.address));
-  const requested = await transferOf(context, body, repeating ?? (await accountOfKey(context, caller)));
+  const receiver = isKeyUsed
+    ? await repeatedReceiver(context, body.receiver, caller, earlier).catch(throwDatabaseError)
+    : body.receiver;
+  const requested = await transferOf(
+    context,
+    { ...body, receiver },
+    repeating ?? (await accountOfKey(context, caller)),
+  );
   if (earlier !== undefined) {
     await context.authorization.authenticate(caller, requested.account, transferIntent(requested));
     return approvalResponse(context, sameTransfer(context, earlier, requested), options);

@@ -10,6 +10,7 @@ import { freezeRoutes } from '../../features/freezes/routes.ts';
 import { ledgerRoutes } from '../../features/ledger/routes.ts';
 import { fileApprover, paymentFileRoutes } from '../../features/payment-files/routes.ts';
 import { transactionRoutes } from '../../features/payments/history-routes.ts';
+import { payeeRoutes } from '../../features/payments/payee-routes.ts';
 import { settlementRoutes } from '../../features/payments/settlement-routes.ts';
 import { policyRoutes } from '../../features/policies/routes.ts';
 import { replacementRoutes } from '../../features/replacements/routes.ts';
@@ -45,6 +46,7 @@ export function signerRoutes({ context, tickets, users, reportKey }: RouteParts)
     freezeRoutes(context),
     ledgerRoutes(store, organization),
     paymentFileRoutes(context),
+    payeeRoutes(context),
     policyRoutes(store, organization),
     replacementRoutes(context),
     reportKey ? reportRoutes(context, organization, reportKey) : [],
