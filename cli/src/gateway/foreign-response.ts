@@ -15,7 +15,7 @@ interface ResponseHead {
  */
 export function isFromGateway({ status, headers }: ResponseHead, body = ''): boolean {
   if (status === 204) return true;
-  if (status < 300) return /^application\/(x-nd)?json\b/i.test(headers['content-type'] ?? '');
+  if (status < 300) return /^(application\/(x-nd)?json|text\/csv)\b/i.test(headers['content-type'] ?? '');
   const parsed = parseJson(body);
   const { type, jsonrpc } = ((Array.isArray(parsed) ? parsed[0] : parsed) ?? {}) as Record<string, unknown>;
   return jsonrpc === '2.0' || (typeof type === 'string' && type.startsWith('urn:quorum-operator:problem:'));

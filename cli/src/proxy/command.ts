@@ -38,7 +38,7 @@ export const proxy: Runnable = command({
   usage: ['--token-file FILE', '--token-command COMMAND', '--oidc-issuer URL --oidc-client-id ID'].map(
     (source) => `-n NS ${source} [options]`,
   ),
-  description: `Run a local proxy that serves plain JSON-RPC, WebSocket and REST to any Ethereum tool. The proxy adds TLS, your JWT and a session to each request, and renews the JWT and the session. It cannot sign without a password or a session.
+  description: `Run a local proxy that serves plain JSON-RPC, WebSocket and REST to any Ethereum tool, and the payments page to a browser. The proxy adds TLS, your JWT and a session to each request, and renews the JWT and the session. It cannot sign without a password or a session.
 
 The proxy prints its URL to standard output and runs until stopped. The URL contains a secret. Anyone who has the URL can sign as you.`,
   examples: {
@@ -110,7 +110,7 @@ async function credentialOf({ 'password-file': file, 'session-file': session }: 
 async function announce(url: string, file: string | undefined, stopped: Promise<unknown>): Promise<void> {
   if (file !== undefined) await writeUrl(file, url);
   report(
-    'Serving JSON-RPC at this URL, and WebSocket at the same URL with ws://. Keep it secret. Press Ctrl-C to stop.',
+    'Serving JSON-RPC at this URL, and WebSocket at the same URL with ws://. Open it in a browser for the payments page. Keep it secret. Press Ctrl-C to stop.',
   );
   process.stdout.write(`${url}\n`);
   await stopped;

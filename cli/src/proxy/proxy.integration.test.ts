@@ -118,6 +118,43 @@ test('the command prints one URL that signs, and ends its session on SIGTERM', a
   for (const hidden of [secret, token, PASSWORD]) expect(proxy.stderr).not.toContain(hidden);
 }, 120_000);
 
+test('serves the page without a sign-in, behind the same checks as every other path', async () => {
+  const { url } = await started();
+  const { origin, pathname, port } = new URL(url);
+  const get = (at: string, headers = {}) => sendRequest(at, '', { method: 'GET', headers });
+  expect((await get(url, { 'sec-fetch-dest': 'document' })).headers.location).toBe(`${pathname}/page/`);
+  const page = await fetch(`${url}/page`);
+  expect([page.url, await page.text()]).toEqual([`${url}/page/`, expect.stringContaining('src="main.js"')]);
+  expect(page.headers.get('content-security-policy')).toMatch(/frame-ancestors 'none'.*connect-src 'self'$/);
+  expect(page.headers.get('set-cookie')).toBeNull();
+  expect((await get(`${url}/page/settings.json`)).json).toEqual({ readOnly: false });
+
+  for (const [at, headers, cause] of [
+    [`${origin}/`, { 'sec-fetch-dest': 'document' }, 'secret'],
+    [`${origin}/page/`, {}, 'secret'],
+    [`${origin}/v1/accounts`, { origin, referer: `${url}/page/` }, 'secret'],
+    [`${url}/page/`, { origin: 'https://other.example' }, 'Origin'],
+    [`${url}/page/`, { host: `other.example:${port}` }, 'Host'],
+  ] as const) {
+    const refused = await get(at, headers);
+    expect([refused.status, refused.text]).toEqual([403, expect.stringContaining(cause)]);
+    expect(JSON.stringify(refused)).not.toContain(pathname);
+  }
+});
+
+test.each([{ readOnly: true }, { password: undefined }])(
+  'the page of a proxy with %o is read-only',
+  async (options) => {
+    const { url } = await started(options);
+    expect(await (await fetch(`${url}/page/settings.json`)).json()).toEqual({ readOnly: true });
+  },
+);
+
+test('passes on a statement as CSV', async () => {
+  const response = await fetch(`${(await started()).url}/v1/statement?format=csv`);
+  expect([response.status, await response.text()]).toEqual([200, expect.stringMatching(/^row,time,/)]);
+});
+
 test('responds in HTTP/1.1 to a client that offers h2c', async () => {
   const { url } = await started();
   const headers = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': '' };

@@ -9,6 +9,8 @@ import {
 import type { AddressInfo } from 'node:net';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { WebSocketOnlyRequest } from '@quorum-operator/common/base/http-upgrade.ts';
+import { PAGE_PATH } from '@quorum-operator/common/contracts/gateway-paths.ts';
+import { isPagePath, servePage } from '@quorum-operator/page/serve.ts';
 import { WebSocketServer } from 'ws';
 import type { Log } from '../login/token.ts';
 import { MAX_REQUEST_BYTES, readBody } from './body.ts';
@@ -39,11 +41,14 @@ export async function listen(upstream: Upstream, requested: Access, log: Log): P
   const clients = new Set<ClientWebSocket>();
 
   server.on('request', async (request, response) => {
-    const { status, text, headers } = await handleRequest(request, response, upstream, access).catch(refusal);
+    const result = await handleRequest(request, response, upstream, access).catch(refusal);
+    if (result === 'answered') return;
+    const { status, text, headers } = result;
     const all = {
       'content-type': 'application/json',
       'cache-control': 'no-store',
       'referrer-policy': 'no-referrer',
+      'x-content-type-options': 'nosniff',
       ...(server.listening ? {} : { connection: 'close' }),
       ...headers,
     };
@@ -85,8 +90,12 @@ async function handleRequest(
   response: ServerResponse,
   upstream: Upstream,
   access: Access,
-): Promise<ProxyResponse> {
+): Promise<ProxyResponse | 'answered'> {
   const path = admit(request, access);
+  if (isPagePath(path)) {
+    await servePage(request, response, path, { readOnly: !upstream.session.canSign });
+    return 'answered';
+  }
   const { method = '', headers } = request;
   if (headers.origin !== undefined) response.setHeader('access-control-allow-origin', headers.origin);
   if (method === 'OPTIONS') {
@@ -104,6 +113,9 @@ async function handleRequest(
       }, problem);
   }
   if (!isRpcPath(path)) throw noSuchPath();
+  // A browser that opens the printed URL gets the page.
+  if (method === 'GET' && headers['sec-fetch-dest'] === 'document')
+    return { status: 302, text: '', headers: { location: `/${access.secret}${PAGE_PATH}` } };
   if (method !== 'POST') {
     response.setHeader('allow', 'POST');
     throw new ProxyError('the proxy is running. Send JSON-RPC with POST.', { code: -32600, status: 405 });
@@ -118,10 +130,13 @@ async function handleRequest(
 const isRpcPath = (path: string): boolean => /^\/?(\?|$)/.test(path);
 
 const noSuchPath = (): ProxyError =>
-  new ProxyError("no such path. JSON-RPC and WebSocket are at the proxy's URL, and REST is under URL/v1/.", {
-    code: -32600,
-    status: 404,
-  });
+  new ProxyError(
+    "no such path. JSON-RPC and WebSocket are at the proxy's URL, REST is under URL/v1/, and the page is at URL/page/.",
+    {
+      code: -32600,
+      status: 404,
+    },
+  );
 
 function refusal(error: unknown): ProxyResponse {
   return { status: error instanceof ProxyError ? error.status : 500, text: failure(undefined, error) };

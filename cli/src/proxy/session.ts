@@ -41,6 +41,10 @@ export class Session {
     this.#spellings = credential.kind === 'password' ? credential.spellings : [];
   }
 
+  get canSign(): boolean {
+    return this.#credential.kind !== 'none';
+  }
+
   /** Returns the session secret, renewed if due. If renewal fails, the gateway decides on the old secret. */
   async secret(): Promise<string | undefined> {
     if (this.#credential.kind === 'session') return this.#credential.read();
