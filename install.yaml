@@ -3101,6 +3101,50 @@ spec:
                         message: "caConfigMapRef applies only to discovery and jwksUri: remove it"
                       - rule: has(self.audience) || !has(self.claims) || !has(self.claims.audience) || self.claims.audience == 'aud'
                         message: "claims.audience names a client ID claim: set audience to the ID of the client whose tokens are accepted"
+                page:
+                  description: Serves the payments page at /page/ of the signing gateways. Off if omitted. A change restarts the gateways, whose image must be newer than release 0.4.0. Anyone who reaches a gateway can read these settings.
+                  type: object
+                  required:
+                    - issuer
+                    - clientId
+                  properties:
+                    issuer:
+                      description: The entry of spec.issuers at which users sign in. The users' browsers must reach it.
+                      type: string
+                      minLength: 1
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https://([A-Za-z0-9-]+\.)*[A-Za-z][A-Za-z0-9-]*(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?(/[^?# ]*)?$')
+                          message: must be an https URL with a host name and no query, such as https://login.example/realms/alpha
+                    clientId:
+                      description: ID of a public OIDC client with PKCE, whose redirect URI is the gateway's URL followed by /page/.
+                      type: string
+                      minLength: 1
+                      maxLength: 256
+                      pattern: ^[ -~]+$
+                    scopes:
+                      description: Scopes to request besides openid, one per entry.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                        pattern: ^[!-~]+$
+                    audience:
+                      description: The audience parameter of the authorization request. Auth0 needs it to issue a JWT.
+                      type: string
+                      minLength: 1
+                      maxLength: 256
+                    tokenOrigin:
+                      description: Origin of the provider's token endpoint, if it is not the issuer's, as with Cognito.
+                      type: string
+                      minLength: 1
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https://([A-Za-z0-9-]+\.)*[A-Za-z][A-Za-z0-9-]*(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?$')
+                          message: must be an https origin with a host name and no path, such as https://auth.example
                 policyDefault:
                   description: Applies to an account that no policy names. With Allow, every user of the organization may use it. With Deny, it signs nothing for users.
                   type: string
@@ -4483,6 +4527,8 @@ spec:
                   message: "gateway applies only to placement Deployment: set spec.gateway of each QuorumNode that uses this signer"
                 - rule: self.placement == 'Deployment' || !has(self.replicas)
                   message: "replicas applies only to placement Deployment: with Sidecar, each QuorumNode that uses this signer runs one gateway"
+                - rule: "!has(self.page) || self.issuers.exists(i, i.issuer == self.page.issuer)"
+                  message: page.issuer must equal an issuer in spec.issuers, or the gateways would refuse the tokens of its users
                 - rule: self.environment == 'Development' || !has(self.database.postgres) || has(self.database.postgres.cidrs) || self.database.postgres.host.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}|[^./:]+[.][^./:]+[.]svc([.][^/:]+)?)$')
                   message: "database.postgres.cidrs must be set outside environment Development for a host outside the cluster: a NetworkPolicy cannot match a host name and would allow every address. List the address ranges of the server"
                   reason: FieldValueRequired

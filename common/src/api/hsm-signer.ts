@@ -31,6 +31,7 @@ import { successionRules } from './key-succession.ts';
 import { customResources } from './kinds.ts';
 import { ledger } from './ledger.ts';
 import { nameRules } from './name-rules.ts';
+import { page } from './page.ts';
 import { payees } from './payees.ts';
 import { pod } from './pod.ts';
 import { policies, policyDefault, policyStatus } from './policies.ts';
@@ -137,6 +138,7 @@ const specShape = z.strictObject({
       'Accounts of the organization, one key each. The key of a new entry is generated in the token, unless the entry sets `imported`.',
     ),
   issuers,
+  page,
   policyDefault,
   policies,
   payees: payees
@@ -280,6 +282,11 @@ export const hsmSignerSpec = rules(
     message:
       'replicas applies only to placement Deployment: with Sidecar, each QuorumNode that uses this signer runs one gateway',
     check: (self) => self.placement === 'Deployment' || self.replicas === undefined,
+  },
+  {
+    rule: '!has(self.page) || self.issuers.exists(i, i.issuer == self.page.issuer)',
+    message: 'page.issuer must equal an issuer in spec.issuers, or the gateways would refuse the tokens of its users',
+    check: (self) => self.page === undefined || self.issuers.some(({ issuer }) => issuer === self.page?.issuer),
   },
   databaseRanges,
   ...moduleRules,

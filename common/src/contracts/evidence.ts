@@ -193,6 +193,8 @@ export interface GatewayEvidence {
     readonly maxBatch: number;
   };
   readonly origins: readonly string[];
+  /** Set if the gateway serves the payments page. */
+  readonly page?: { readonly issuer: string; readonly clientId: string } | undefined;
 }
 
 /** Result of a burst that exceeds one caller's rate limit. */

@@ -48,7 +48,7 @@ import {
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
 import { afterAll, beforeAll, describe, test, vi } from 'vitest';
-import { node, observations, pod, reading, waitForVerdict } from './observation-fixture.ts';
+import { node, observations, pod, reading, verdictOf, waitForVerdict } from './observation-fixture.ts';
 
 const log = pino({ level: 'silent' });
 const ORIGIN = 'https://app.example';
@@ -130,6 +130,16 @@ test('client.tls fails while the gateway has a certificate from another CA', asy
     await gateway.stop();
   }
 }, 120_000);
+
+test('client.cors passes with the payments page, and lists it as evidence', async () => {
+  const gateway = await open({ page: { issuer: 'https://login.example', clientId: 'payments' } });
+  const observeGateway = observe(() => gateway);
+  await waitForVerdict('client.cors', observeGateway, 'Pass');
+  expect(verdictOf('client.cors', await observeGateway()).evidence).toContain(
+    'payments page, with sign-in at https://login.example as client payments',
+  );
+  await gateway.stop();
+});
 
 test('client.cors fails while the gateway allows an undeclared origin', async () => {
   let gateway = await open();

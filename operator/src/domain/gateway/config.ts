@@ -66,6 +66,7 @@ export interface GatewaySigner {
   readonly service?: { readonly label: string; readonly serial: string; readonly keyId: string } | undefined;
   readonly database: SignerDatabase;
   readonly ledger?: Omit<GatewayConfig['ledger'], 'membersFile'> | undefined;
+  readonly page?: GatewayConfig['page'];
   readonly sessions: { readonly defaultSeconds: number; readonly maxSeconds: number };
   readonly anchor?: { readonly account?: string | undefined; readonly everySeconds: number } | undefined;
 }
@@ -125,6 +126,7 @@ export function gatewayConfig(parent: NodeParent, plan: GatewayPlan): GatewayCon
     ...(plan.transactionManager ? { tessera: tesseraConfig(plan.transactionManager) } : {}),
     issuers: plan.issuers,
     cors: { origins: [...plan.cors] },
+    page: plan.signer?.page,
     limits: plan.limits,
     ...(plan.tracing ? { tracing: plan.tracing } : {}),
     ...(plan.permissioning ? { permissioning: plan.permissioning } : {}),

@@ -56,6 +56,7 @@ export function gatewaySigner(signer: HsmSigner): GatewaySigner {
     service: signer.status?.service,
     database: signerDatabase(signer),
     ledger: ledgerSettings(signer.spec),
+    page: signer.spec.page,
     sessions: { defaultSeconds: Math.min(defaultMinutes, maxMinutes) * 60, maxSeconds: maxMinutes * 60 },
     anchor: anchor && { account: anchor.account, everySeconds: anchor.everyMinutes * 60 },
   };

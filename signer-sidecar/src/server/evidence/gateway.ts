@@ -15,7 +15,7 @@ import { CANARY } from './canary.ts';
 import type { OwnTls } from './handshake.ts';
 
 export interface GatewayTarget {
-  readonly config: Pick<GatewayConfig, 'cors' | 'limits' | 'issuers' | 'signer' | 'upstream'>;
+  readonly config: Pick<GatewayConfig, 'cors' | 'page' | 'limits' | 'issuers' | 'signer' | 'upstream'>;
   /** Returns the current issuers, if they can differ from those in the configuration. */
   readonly issuers?: () => GatewayConfig['issuers'];
   readonly port: () => number;
@@ -74,6 +74,7 @@ export async function probeGateway({ config, issuers, port, tls, chain }: Gatewa
     ...(service === undefined ? {} : { serviceToken: tokenOf(service.hsm) }),
     limits: { ...config.limits },
     origins: [...config.cors.origins],
+    page: config.page && { issuer: config.page.issuer, clientId: config.page.clientId },
   };
 }
 

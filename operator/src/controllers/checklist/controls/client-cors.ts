@@ -20,12 +20,15 @@ function verify(subject: NodeObservation | SignerObservation): Verdict | undefin
 function verifyOrigins(pod: GatewayObservation, cors: readonly string[]): Verdict {
   const gateway = readGatewayEvidence(pod);
   if (!gateway.known) return gateway.verdict;
-  const { listedOrigin, unlistedOrigin, origins } = gateway.value;
+  const { listedOrigin, unlistedOrigin, origins, page } = gateway.value;
   const remedy = 'List the exact origins in spec.rpc.cors, and check which configuration the gateway runs with.';
   const formatCall = (call: CallEvidence & { readonly origin: string }) =>
     `${call.origin}: ${formatStatus(call)}, Access-Control-Allow-Origin ${call.allowedOrigin ?? 'not set'}`;
   const calls = listedOrigin ? [listedOrigin, unlistedOrigin] : [unlistedOrigin];
-  const evidence = calls.map(formatCall).join('; ');
+  const own = page
+    ? [`the gateway's own origin serves the payments page, with sign-in at ${page.issuer} as client ${page.clientId}`]
+    : [];
+  const evidence = [...own, ...calls.map(formatCall)].join('; ');
   if (hasResponse(unlistedOrigin) && (unlistedOrigin.allowedOrigin !== undefined || unlistedOrigin.status < 400)) {
     return fail('an unlisted web origin is allowed', remedy, evidence, gateway.at);
   }
