@@ -47,7 +47,7 @@ import {
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { pino } from 'pino';
 import { Registry } from 'prom-client';
-import { afterAll, beforeAll, describe, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { node, observations, pod, reading, verdictOf, waitForVerdict } from './observation-fixture.ts';
 
 const log = pino({ level: 'silent' });
