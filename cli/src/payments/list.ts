@@ -1,3 +1,4 @@
+import { statusOf } from '@quorum-operator/common/contracts/payment-status.ts';
 import { COIN } from '@quorum-operator/common/ethereum/amounts.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { timeRange } from '../base/durations.ts';
@@ -75,15 +76,6 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     return 0;
   },
 });
-
-/** A successful receipt proves only a payment of the native coin, because a token can refuse without reverting. */
-export function statusOf({ state, outcome, receipt, token, operation, private: isPrivate }: Payment): string {
-  if (state !== 'mined' && outcome === undefined) return state;
-  if (outcome === 'moved' && operation === 'mint') return 'minted';
-  if (outcome !== undefined) return outcome === 'moved' ? 'paid' : outcome;
-  if (receipt?.status === 'reverted') return 'reverted';
-  return receipt !== undefined && token === undefined && !isPrivate ? 'paid' : 'unknown';
-}
 
 export const paymentListing: Listing<Payment> = {
   name: 'payments',

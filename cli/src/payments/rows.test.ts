@@ -1,7 +1,8 @@
+import { statusOf } from '@quorum-operator/common/contracts/payment-status.ts';
 import { expect, test } from 'vitest';
 import { GatewayError } from '../gateway/client.ts';
 import type { Payment } from '../gateway/responses.ts';
-import { paymentListing, statusOf } from './list.ts';
+import { paymentListing } from './list.ts';
 import { type Listing, renderList } from './rows.ts';
 
 const listing: Listing<string> = { name: 'texts', columns: { text: (text) => text }, brief: ['text'] };

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
+import { FINAL_REASONS } from '@quorum-operator/common/contracts/payment-status.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
 import { wholeSeconds } from '../base/durations.ts';
 import { printable, printableJson } from '../base/printable.ts';
@@ -40,9 +41,6 @@ const ATTEMPTS = 3;
 
 const STATES: readonly Transfer['state'][] = ['mined', 'sent', 'awaiting_approval'];
 
-/** Reasons that describe the payment itself, and so also settle an earlier attempt. */
-const FINAL = ['reverted', 'not_moved', 'approval_closed', 'cancelled'];
-
 /** The payment is mined, and repeating the request will not show whether it paid. */
 const isUnconfirmed = (error: unknown): boolean =>
   error instanceof GatewayError && error.problem.outcome === 'unconfirmed';
@@ -57,7 +55,7 @@ export async function retried<Result>(send: () => Promise<Result>, pauseMs = 1_0
     try {
       return await send();
     } catch (error) {
-      const isFinal = isUnconfirmed(error) || (error instanceof GatewayError && FINAL.includes(error.reason));
+      const isFinal = isUnconfirmed(error) || (error instanceof GatewayError && FINAL_REASONS.includes(error.reason));
       const status = error instanceof GatewayError || error instanceof ForeignResponseError ? error.status : undefined;
       const inDoubt = error instanceof NoResponseError || error instanceof ForeignResponseError || (status ?? 0) >= 500;
       if (isFinal || (attempt === 1 && !inDoubt)) throw error;

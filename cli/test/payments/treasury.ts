@@ -87,10 +87,14 @@ export async function startTreasury(stack: AsyncDisposableStack, { statements = 
   return { pki, chain, port, account, token, publicKey: hsm.record.keys[0]!.publicKey, file, route, paid };
 }
 
-export async function deployToken(chain: TestChain, holder: string): Promise<string> {
+export async function deployToken(
+  chain: TestChain,
+  holder: string,
+  data = tokenCreation(holder, 10n ** 9n),
+): Promise<string> {
   const wallet = new Wallet(`0x${'51'.repeat(32)}`);
   const fields = { nonce: 0, chainId: CHAIN_ID, gasLimit: 3_000_000, gasPrice: 0, type: 0 };
-  const raw = await wallet.signTransaction({ ...fields, data: tokenCreation(holder, 10n ** 9n) });
+  const raw = await wallet.signTransaction({ ...fields, data });
   const hash = await chain.rpc('eth_sendRawTransaction', [raw]);
   await until(async () => (await chain.rpc('eth_getTransactionReceipt', [hash])) !== null);
   return getCreateAddress({ from: wallet.address, nonce: 0 }).toLowerCase();

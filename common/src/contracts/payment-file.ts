@@ -1,9 +1,9 @@
 /** The responses for a payment file. Amounts are decimal strings in base units, and addresses are in lower case. */
 import { z } from 'zod';
 
+export { MAX_FILE_BYTES } from './payment-file-size.ts';
+
 export const MAX_FILE_ROWS = 10_000;
-/** In base64, a file of this size fits the gateway's default limit for a request. */
-export const MAX_FILE_BYTES: number = 3.5 * 2 ** 20;
 
 const token = z.string().optional().meta({ description: 'Absent for the native coin.' });
 

@@ -8,6 +8,8 @@ export interface CheckResult {
 
 const checks: { name: string; command: string; args: string[] }[] = [
   { name: 'types (tsc)', command: 'tsc', args: ['--noEmit', '-p', 'tsconfig.json'] },
+  { name: "the page's API types (openapi-typescript)", command: 'node', args: ['e2e/src/page/write-types.ts'] },
+  { name: 'types of the page (tsc)', command: 'tsc', args: ['-p', 'page'] },
   { name: 'format and lint (biome)', command: 'biome', args: ['ci', '--error-on-warnings', '.'] },
   { name: 'import rules (dependency-cruiser)', command: 'node', args: ['tools/src/layers/main.ts'] },
   { name: 'unused code (knip)', command: 'knip', args: [] },

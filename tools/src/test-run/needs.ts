@@ -151,6 +151,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
         'signer-sidecar/src/features/unsealing/without-database.integration.test.ts',
       ],
     },
+    { name: 'Chromium', apt: 'chromium', notQuick: true, present: inPath('chromium'), titles: /in Chromium/ },
     { name: 'PgBouncer', apt: 'pgbouncer', present: hasPgBouncer, titles: /PgBouncer/ },
     { name: 'HAProxy', apt: 'haproxy', present: () => existsSync('/usr/sbin/haproxy'), titles: /HAProxy/ },
     { name: 'nginx', apt: 'nginx', present: () => existsSync('/usr/sbin/nginx'), titles: /\bnginx\b/ },

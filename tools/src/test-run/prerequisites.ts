@@ -37,7 +37,7 @@ async function provideTessera(log: Log): Promise<void> {
  * @throws in the release tier if there is no GoQuorum
  */
 export async function findAbsentNeeds(selection: Selection, tier: Tier, log: Log): Promise<Need[]> {
-  const needs = needsOf(selection);
+  const needs = needsOf(selection).filter(({ notQuick }) => !notQuick || tier !== 'quick' || selection.named);
   if (selection.projects.every((project) => project === 'unit')) return absentOf(needs);
   const packages = (await absentOf(needs.filter(({ apt }) => apt))).flatMap(({ apt }) => apt ?? []);
   if (packages.length > 0 && (await canInstall())) await installPackages(packages, log);

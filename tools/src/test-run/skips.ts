@@ -7,6 +7,8 @@ export interface Need {
   readonly present: () => boolean | Promise<boolean>;
   /** The Debian package that provides it. A run as root installs it. */
   readonly apt?: string;
+  /** Set for a large package that no test of the quick tier uses. `npm test` neither installs nor reports it. */
+  readonly notQuick?: true;
   /** Tests whose full name matches may skip themselves. */
   readonly titles?: RegExp;
   /** Tests in these files or folders may skip themselves. */

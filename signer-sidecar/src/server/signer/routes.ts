@@ -19,6 +19,7 @@ import { statementRoutes } from '../../features/statements/routes.ts';
 import { ticketRoutes } from '../../features/tickets/routes.ts';
 import type { Tickets } from '../../features/tickets/tickets.ts';
 import { transferRoutes } from '../../features/transfers/routes.ts';
+import { callerRoute } from '../../features/users/caller-route.ts';
 import { type CredentialServices, credentialRoutes } from '../../features/users/routes.ts';
 import { openApiRoute } from './openapi.ts';
 import type { SignerServices } from './signer.ts';
@@ -56,5 +57,6 @@ export function signerRoutes({ context, tickets, users, reportKey }: RouteParts)
     transactionRoutes(context),
     transferRoutes(context),
   ].flat();
+  routes.push(callerRoute(store, organization, routes));
   return [...routes, openApiRoute(routes)];
 }

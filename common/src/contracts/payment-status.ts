@@ -1,0 +1,22 @@
+/** How the plugin and the page read the outcome of a payment from the REST API. */
+
+interface Payment {
+  readonly state: string;
+  readonly outcome?: string;
+  readonly receipt?: { readonly status: string };
+  readonly token?: string;
+  readonly operation?: string;
+  readonly private?: boolean;
+}
+
+/** A successful receipt proves only a payment of the native coin, because a token can refuse without reverting. */
+export function statusOf({ state, outcome, receipt, token, operation, private: isPrivate }: Payment): string {
+  if (state !== 'mined' && outcome === undefined) return state;
+  if (outcome === 'moved' && operation === 'mint') return 'minted';
+  if (outcome !== undefined) return outcome === 'moved' ? 'paid' : outcome;
+  if (receipt?.status === 'reverted') return 'reverted';
+  return receipt !== undefined && token === undefined && !isPrivate ? 'paid' : 'unknown';
+}
+
+/** Reasons that describe the payment itself, and so also settle an earlier attempt. */
+export const FINAL_REASONS: readonly string[] = ['reverted', 'not_moved', 'approval_closed', 'cancelled'];

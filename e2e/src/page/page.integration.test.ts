@@ -1,0 +1,285 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { ProxyProcess } from '@quorum-operator/cli/test/proxy/clients.ts';
+import { parseEther } from 'ethers';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { addressOf, type Bank, PASSWORD, startBank } from './bank.ts';
+import { CHROMIUM, launchBrowser, PHONE, Tab } from './tab.ts';
+
+const ACME = 'Acme Supplies';
+const MOVED = 'confirmed that the funds moved';
+
+describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
+  const stack = new AsyncDisposableStack();
+  let bank: Bank;
+  let browser: Browser;
+  beforeAll(async () => {
+    bank = await startBank(stack);
+    browser = stack.use(await launchBrowser());
+  });
+  afterAll(() => stack.disposeAsync());
+
+  const visit = async (user: string, view = '') => (await Tab.open(browser, `${bank.url}#/${view}`)).signIn(user);
+  const transfer = (amount: string, reference: string) =>
+    bank.rest('paula', '/v1/transfers', {
+      amount,
+      reference,
+      receiver: ACME,
+      token: bank.token,
+      amountUnits: 'token',
+      password: PASSWORD,
+    });
+
+  /** Swaps the token of the next transfer for an expired one, because the gateway's clock tolerance is too long to wait. */
+  async function expireToken({ page }: Tab): Promise<void> {
+    const authorization = `Bearer ${await bank.provider.token('paula', '-1h')}`;
+    await page.route(
+      '**/v1/transfers',
+      (route) => route.continue({ headers: { ...route.request().headers(), authorization } }),
+      { times: 1 },
+    );
+  }
+
+  test('pays once above the threshold, approved from a link on a phone, although both responses are lost', async () => {
+    const received = await bank.watch(ACME);
+    const markup = '<img src=x onerror=alert(1)><b>4711</b>';
+    const payer = await visit('paula', 'pay');
+    await payer.submit({ Payee: ACME, Amount: '48,250.000000000000000001', Reference: markup });
+    await payer.sees('Needs 1 approval', '48,250.000000000000000001 EURT', addressOf(ACME), markup);
+    await payer.loseResponse('/v1/transfers');
+    await payer.pressAndSign('Request approval');
+    await payer.press('Check and finish');
+    await payer.sees('0 of 1 approved', 'Withdraw');
+    expect(await payer.button('Approve and pay').count()).toBe(0);
+
+    const approver = await Tab.open(browser, payer.page.url(), PHONE);
+    await approver.sees('review this request');
+    await approver.audit('sign-in');
+    await approver.signIn('anna');
+    await approver.sees('Requested by paula', `${ACME} ${addressOf(ACME)}`, bank.token, markup);
+    expect(approver.page.url()).toBe(payer.page.url());
+    expect(await approver.page.locator('main img, main b').count()).toBe(0);
+    expect(await received()).toBe(0n);
+    await approver.loseResponse('/approve');
+    await approver.pressAndSign('Approve and pay');
+    await approver.sees(MOVED, 'Approved by anna');
+    await approver.audit('approval-paid');
+    expect(await received()).toBe(48_250_000000000000000001n);
+  });
+
+  test('resumes a payment after a lost response and a reload, with the confirmed terms and no stored secret', async () => {
+    const received = await bank.watch(ACME);
+    const tab = await visit('paula', 'pay');
+    await tab.sees('Payee');
+    await tab.audit('pay');
+    await tab.submit({ Payee: 'acme supplies', Amount: '1.250,50', Reference: 'acme/4712' });
+    await tab.sees('Ready to pay');
+    await tab.audit('pay-review');
+    await tab.loseResponse('/v1/transfers');
+    await tab.press('Pay 1,250.50 EURT');
+    await tab.submit({ 'Signing password': 'not the password' });
+    await tab.sees('The password is wrong');
+    await tab.audit('password');
+    const [first] = await Promise.all([
+      tab.page.waitForRequest('**/v1/transfers'),
+      tab.submit({ 'Signing password': PASSWORD }),
+    ]);
+    expect(first.postDataJSON()).toMatchObject({ receiver: addressOf(ACME), amount: '1250500000000000000000' });
+    await tab.sees('Outcome unknown');
+    await tab.audit('pay-unknown');
+    const stored = await tab.page.evaluate('JSON.stringify([sessionStorage, localStorage])');
+    const { authorization, 'quorum-session': session } = first.headers();
+    for (const secret of [PASSWORD, session!, authorization!.slice(-40)]) expect(stored).not.toContain(secret);
+    expect(await tab.page.context().cookies(bank.url)).toEqual([]);
+
+    await tab.page.reload();
+    await tab.press('Sign in');
+    await tab.pressAndSign('Check and finish');
+    await tab.sees(MOVED);
+    await tab.audit('payment');
+    await tab.press('Pay');
+    await tab.submit({ Payee: ACME, Amount: '1250.50', Reference: 'acme/4712' });
+    await tab.sees('not allowed', 'reference already belongs');
+    await tab.audit('pay-refused');
+    expect(await received()).toBe(parseEther('1250.50'));
+  });
+
+  test('keeps a form while the token expires, continues only as the same user, and sends a double click once', async () => {
+    const received = await bank.watch('undeclared');
+    const tab = await visit('paula', 'pay');
+    await expireToken(tab);
+    await tab.submit({ Payee: addressOf('undeclared'), Amount: '75', Reference: 'courier/88' });
+    await tab.sees('Your sign-in has expired');
+    await tab.audit('expired');
+    const signInAgain = async (User: string) => {
+      await tab.page.context().clearCookies();
+      const [second] = await Promise.all([tab.page.context().waitForEvent('page'), tab.press('Sign in again')]);
+      await new Tab(second).submit({ User });
+    };
+    await signInAgain('anna');
+    await tab.sees('You signed in as another user');
+    await signInAgain('paula');
+    await tab.sees('courier/88', 'Warning');
+    await tab.audit('pay-warning');
+    let requests = 0;
+    tab.page.on('request', (request) => (requests += Number(request.url().endsWith('/v1/transfers'))));
+    await tab.page.evaluate("for (const click of [1, 2]) document.querySelector('.primary[type=button]').click()");
+    await tab.submit({ 'Signing password': PASSWORD });
+    await tab.sees(MOVED);
+    expect([requests, await received()]).toEqual([1, parseEther('75')]);
+  });
+
+  test('renews an expired token with the refresh token, and withdraws a request', async () => {
+    bank.provider.settings.refreshTokens = true;
+    const tab = await visit('paula', 'pay').finally(() => (bank.provider.settings.refreshTokens = false));
+    await expireToken(tab);
+    await tab.submit({ Payee: ACME, Amount: '20000', Reference: 'acme/4713' });
+    await tab.pressAndSign('Request approval');
+    await tab.press('Withdraw');
+    await tab.press('Withdraw request');
+    await tab.sees('Withdrawn by paula');
+  });
+
+  test("lists a file's errors by line, and pays the corrected file after one approval", async () => {
+    const received = await Promise.all([ACME, 'Example Freight'].map(bank.watch));
+    const payer = await visit('paula', 'file');
+    await payer.upload(`${ACME};8400,00;acme/4720`, 'Nobody\u202e;12,50;x/1', `${ACME};2.144E+22;acme/4721`);
+    await payer.sees('2 errors', '3 recipient', '4 amount');
+    expect(await payer.page.textContent('main')).not.toContain('\u202e');
+    await payer.audit('file-errors');
+    await payer.upload(`${ACME};8400,00;acme/4720`, 'Example Freight;6120,75;freight/0042');
+    await payer.sees('14,520.75 EURT', 'Needs 1 approval');
+    await payer.audit('file-review');
+    await payer.pressAndSign('Request approval');
+    await payer.sees('0 of 1 approved');
+    const approver = await visit('anna', 'approvals');
+    await approver.press('Payment file');
+    await approver.sees(`freight/0042 Example Freight ${addressOf('Example Freight')} 6,120.75 EURT`);
+    await approver.audit('file-approval');
+    await approver.pressAndSign('Approve and pay');
+    await approver.sees('Every row is paid');
+    expect(await Promise.all(received.map((read) => read()))).toEqual(['8400', '6120.75'].map(parseEther));
+  });
+
+  test('pays each row of a file once, through a lost response and several requests', async () => {
+    const received = await bank.watch('Example Energy');
+    const tab = await visit('paula', 'file');
+    await tab.upload('Example Energy;310,40;energy/01', 'Example Energy;289,60;energy/02');
+    await tab.sees('600.00 EURT');
+    await bank.chain.rpc('evm_setIntervalMining', [0]);
+    const resume = async () => void (await bank.chain.rpc('evm_setIntervalMining', [1]));
+    onTestFinished(resume);
+    await tab.page.route('**/v1/payment-files', (route) =>
+      route.fallback({ postData: { ...route.request().postDataJSON(), wait: 1 } }),
+    );
+    await tab.loseResponse('/v1/payment-files');
+    await tab.pressAndSign('Pay 2 rows');
+    await tab.sees('Outcome unknown');
+    await tab.press('Check and finish');
+    await tab.sees('2 of 2 rows signed');
+    await tab.audit('file-progress');
+    await resume();
+    await tab.sees('Every row is paid');
+    await tab.audit('file-paid');
+    expect(await received()).toBe(parseEther('600'));
+  });
+
+  test('rejects a request with a reason, and says when it is offline or has nothing to show', async () => {
+    const { id } = await transfer('48250', 'acme/invoice-4711');
+    const tab = await visit('anna', 'approvals');
+    await tab.sees('acme/invoice-4711');
+    await tab.audit('approvals');
+    await tab.press('acme/invoice-4711');
+    await tab.sees('Approve and pay');
+    await tab.audit('approval');
+    await tab.press('Reject');
+    await tab.submit({ 'Reason (optional)': '<i>Wrong</i> \u202eamount' });
+    await tab.sees('Rejected by anna', '<i>Wrong</i> \\u202eamount');
+    expect(await bank.rest('anna', `/v1/approvals/${id}`)).toMatchObject({ state: 'rejected' });
+    await tab.page.context().setOffline(true);
+    await tab.press('Approvals');
+    await tab.sees('You are offline', 'Could not load');
+    await tab.audit('offline');
+    await tab.page.context().setOffline(false);
+    await tab.sees('There are no waiting requests');
+  });
+
+  test('reports a refused sign-in, and offers payments once the invitation is redeemed', async () => {
+    const tab = await Tab.open(browser, bank.url);
+    await tab.press('Sign in');
+    await tab.submit({ User: 'unknown' });
+    await tab.sees('refused the sign-in: access_denied');
+    await tab.signIn('nina');
+    expect(await tab.sections()).toEqual(['Accounts', 'Payments']);
+    await tab.press('redeem your invitation');
+    await tab.sees('Invitation code');
+    await tab.audit('invitation');
+    await tab.submit({
+      'Invitation code': await bank.invite('nina'),
+      'New signing password': PASSWORD,
+      'Repeat the password': PASSWORD,
+    });
+    await tab.sees('Pay a file', 'Limit per payment 100,000.00 EURT', 'of 500,000.00 EURT');
+    expect(await tab.button('Freeze').count()).toBe(0);
+    await tab.audit('accounts');
+  });
+
+  test('lets an administrator freeze and unfreeze, and revokes the session at sign-out', async () => {
+    const frozen = async () => (await bank.rest('adele', '/v1/accounts')).accounts[0].frozen;
+    const sessions = async () => (await bank.rest('adele', '/v1/sessions')).sessions;
+    const before = await sessions();
+    const tab = await visit('adele');
+    await tab.press('Freeze');
+    await tab.submit({ 'Reason (optional)': 'Lost laptop' });
+    await tab.sees('This account is frozen');
+    await tab.audit('frozen');
+    expect(await frozen()).toMatchObject({ reason: 'Lost laptop' });
+    await tab.press('Unfreeze');
+    await tab.pressAndSign('Unfreeze account');
+    await tab.button('Freeze').waitFor();
+    expect(await frozen()).toBeUndefined();
+    await tab.press('Sign out');
+    await tab.press('Sign in');
+    await tab.page.getByLabel('User').waitFor();
+    expect(await sessions()).toEqual(before);
+  });
+
+  test('shows an accountant the payments and the statement, and downloads it', async () => {
+    await transfer('19.90', 'acme/4730');
+    await expect
+      .poll(() => bank.rest('accountant', `/v1/statement?token=${bank.token}`))
+      .toMatchObject({
+        reconciled: true,
+        entries: expect.arrayContaining([expect.objectContaining({ reference: 'acme/4730' })]),
+      });
+    const tab = await visit('accountant', 'payments');
+    expect(await tab.sections()).toEqual(['Approvals', 'Payments', 'Statement']);
+    await tab.sees('19.90 EURT Paid');
+    await tab.audit('payments');
+    await tab.press('Statement');
+    await tab.press('Show statement');
+    await tab.sees('Reconciled with the chain', `${ACME} ${addressOf(ACME)} acme/4730 −19.90 EURT`);
+    await tab.audit('statement');
+    const [download] = await Promise.all([tab.page.waitForEvent('download'), tab.press('Download CSV')]);
+    expect(readFileSync(await download.path(), 'utf8')).toMatch(/acme\/4730,19900000000000000000,.*\nresult,/s);
+  });
+
+  test('approves through kubectl quorum proxy without a sign-in, and offers no link with its secret', async () => {
+    const { pki } = bank;
+    const received = await bank.watch(ACME);
+    const { id } = await transfer('11000', 'acme/4740');
+    writeFileSync(pki.file('jwt'), await bank.provider.token('anna'));
+    writeFileSync(pki.file('password'), PASSWORD);
+    const proxy = new ProxyProcess([
+      ...['--url', new URL(bank.url).origin, '--ca-file', pki.tls.organizationCaFile, '--port', '0'],
+      ...['--token-file', pki.file('jwt'), '--password-file', pki.file('password')],
+    ]);
+    onTestFinished(async () => void (await proxy.stop('SIGKILL')));
+    const tab = await Tab.open(browser, `${await proxy.url}/page#/approvals/${id}`);
+    await tab.sees('acme/4740');
+    expect(await tab.page.getByRole('button').allInnerTexts()).toEqual(['Approve and pay', 'Reject']);
+    await tab.press('Approve and pay');
+    await tab.sees(MOVED);
+    expect(await received()).toBe(parseEther('11000'));
+  });
+});

@@ -1,0 +1,114 @@
+/** The REST client. It repeats a request only if the gateway refused its token or session, and so did not execute it. */
+import { GatewayError, NoResponseError, problemOf } from './errors.ts';
+import type { InputOf, Method, PathOf, ResultOf } from './types.ts';
+
+const TIMEOUT_MS = 90_000;
+
+/** A token or session secret, which exists only in memory. */
+export class Secret {
+  value: string | undefined;
+  readonly #obtain: () => Promise<string>;
+  #obtaining: Promise<string> | undefined;
+
+  constructor(obtain: () => Promise<string>, value?: string) {
+    this.#obtain = obtain;
+    this.value = value;
+  }
+
+  /** Concurrent callers share one renewal. */
+  async get(): Promise<string> {
+    if (this.value !== undefined) return this.value;
+    this.#obtaining ??= this.#obtain().finally(() => {
+      this.#obtaining = undefined;
+    });
+    this.value = await this.#obtaining;
+    return this.value;
+  }
+
+  discard(refused: string | undefined): void {
+    if (this.value === refused) this.value = undefined;
+  }
+}
+
+interface Options {
+  /** Sends the session, and asks for the password if there is none. */
+  readonly signs?: boolean;
+  readonly idempotencyKey?: string;
+  /** Reports a refused token or session instead of renewing it. */
+  readonly once?: boolean;
+}
+
+type Input = Options & { params?: Record<string, string>; query?: object; body?: unknown };
+
+function noResponse(): never {
+  throw new NoResponseError();
+}
+
+export class Api {
+  readonly #token: Secret | undefined;
+  readonly #session: Secret | undefined;
+
+  /** Behind the proxy, there is neither a token nor a session. */
+  constructor(token?: Secret, session?: Secret) {
+    this.#token = token;
+    this.#session = session;
+  }
+
+  async call<M extends Method, P extends PathOf<M>>(
+    method: M,
+    path: P,
+    input?: InputOf<M, P> & Options,
+  ): Promise<ResultOf<M, P>> {
+    const response = await this.#send(method, path, (input ?? {}) as Input);
+    return response.status === 204 ? (undefined as never) : response.json().catch(noResponse);
+  }
+
+  async csv<P extends PathOf<'get'>>(path: P, input: InputOf<'get', P>): Promise<Blob> {
+    const blob = await (await this.#send('get', path, input as Input)).blob().catch(noResponse);
+    return blob.type.startsWith('text/csv') ? blob : noResponse();
+  }
+
+  /** Opens a session if one is needed. Throws CancelledError. */
+  async unlock(): Promise<void> {
+    await this.#session?.get();
+  }
+
+  async #send(method: Method, path: string, input: Input, renewed: readonly string[] = []): Promise<Response> {
+    const session = input.signs ? await this.#session?.get() : undefined;
+    const token = await this.#token?.get();
+    try {
+      return await exchange(method, path, input, {
+        authorization: token && `Bearer ${token}`,
+        'quorum-session': session,
+      });
+    } catch (error) {
+      const reason = problemOf(error)?.reason ?? '';
+      if (input.once || renewed.includes(reason)) throw error;
+      if (reason === 'invalid_token' && this.#token) this.#token.discard(token);
+      else if (reason === 'session_invalid' && this.#session) this.#session.discard(session);
+      else throw error;
+      return this.#send(method, path, input, [...renewed, reason]);
+    }
+  }
+}
+
+const present = (fields: object = {}): [string, string][] =>
+  Object.entries(fields).filter(([, value]) => value !== undefined);
+
+async function exchange(method: Method, path: string, input: Input, credentials: object): Promise<Response> {
+  const { params = {}, query, body, idempotencyKey } = input;
+  const filled = path.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(params[name]!));
+  const search = new URLSearchParams(present(query)).toString();
+  const response = await fetch(`..${filled}${search && `?${search}`}`, {
+    method,
+    headers: present({ ...credentials, 'content-type': body && 'application/json', 'idempotency-key': idempotencyKey }),
+    body: JSON.stringify(body),
+    credentials: 'omit',
+    redirect: 'error',
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  }).catch(noResponse);
+  if (response.ok) return response;
+  const problem = await response.json().catch(noResponse);
+  if (String(problem?.type).startsWith('urn:quorum-operator:problem:')) throw new GatewayError(problem);
+  return noResponse();
+}

@@ -1,0 +1,28 @@
+import type { Schemas } from './types.ts';
+
+type Problem = Schemas['Problem'] & { errors?: Schemas['FileProblem'][]; retryAfterSeconds?: number };
+
+export class GatewayError extends Error {
+  readonly problem: Problem;
+
+  constructor(problem: Problem) {
+    super(problem.title);
+    this.problem = problem;
+  }
+}
+
+/** Also stands for a cut-off response, or a page from an ingress controller. The request may have been executed. */
+export class NoResponseError extends Error {
+  override message = 'The gateway did not respond. Check your connection.';
+}
+
+/** The user closed the password dialog. */
+export class CancelledError extends Error {}
+
+export const problemOf = (error: unknown): Problem | undefined =>
+  error instanceof GatewayError ? error.problem : undefined;
+
+/** Whether a request that failed with this error may have been executed. */
+export function isInDoubt(error: unknown): boolean {
+  return !(error instanceof CancelledError) && (problemOf(error)?.status ?? 500) >= 500;
+}

@@ -1,0 +1,20 @@
+// `npm run check` generates this file from the OpenAPI document.
+import type { components, paths } from '../../../dist/openapi.ts';
+
+export type Schemas = components['schemas'];
+
+type Json<T> = T extends { content: { 'application/json': infer Body } } ? Body : never;
+
+export type Method = 'get' | 'post' | 'delete';
+export type PathOf<M extends Method> = { [P in keyof paths]: paths[P][M] extends object ? P : never }[keyof paths];
+
+export type ResultOf<M extends Method, P extends keyof paths> = paths[P][M] extends { responses: infer Responses }
+  ? Json<Responses[keyof Responses]>
+  : never;
+
+export type InputOf<M extends Method, P extends keyof paths> = paths[P][M] extends {
+  parameters: { path?: infer Params; query?: infer Query };
+  requestBody?: infer Body;
+}
+  ? { params?: Params; query?: Query; body?: Json<Body> }
+  : never;

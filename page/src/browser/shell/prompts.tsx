@@ -1,0 +1,90 @@
+/** Dialogs that a request waits for. The view behind them keeps its state. */
+import { render, type VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
+import type { Api } from '../api/client.ts';
+import { CancelledError } from '../api/errors.ts';
+import type { IdentityProvider } from '../api/oidc.ts';
+import { Button, type Fields, Form, Input } from '../ui/form.tsx';
+import { useAction, useLoad } from '../ui/hooks.ts';
+import { Dialog, Failure, Loaded } from '../ui/layout.tsx';
+
+/** Starts the `state` of a sign-in in a second tab, and names the channel on which that tab returns the code. */
+export const RENEWAL = 'renewal.';
+
+function prompt(view: (resolve: (secret: string) => void, cancel: () => void) => VNode): Promise<string> {
+  const host = document.body.appendChild(document.createElement('div'));
+  return new Promise<string>((resolve, reject) =>
+    render(
+      view(resolve, () => reject(new CancelledError())),
+      host,
+    ),
+  ).finally(() => {
+    render(null, host);
+    host.remove();
+  });
+}
+
+/** Returns the secret of a new session. The password is not kept. */
+export function askForPassword(api: Api): Promise<string> {
+  return prompt((resolve, cancel) => {
+    const open = async ({ password = '' }: Fields) =>
+      resolve((await api.call('post', '/v1/sessions', { body: { password } })).secret);
+    return (
+      <Dialog title="Confirm with your password" onClose={cancel}>
+        <Form submit="Confirm" onSubmit={open} onCancel={cancel}>
+          <Input
+            label="Signing password"
+            name="password"
+            type="password"
+            autocomplete="current-password"
+            required
+            hint="The password that you set with your invitation."
+          />
+        </Form>
+      </Dialog>
+    );
+  });
+}
+
+/** Returns a new token. The sign-in runs in a second tab, because a redirect would lose this tab's forms and session. */
+export function askForSignIn(provider: IdentityProvider, signOut: () => void): Promise<string> {
+  return prompt((resolve) => <SignInAgain provider={provider} signOut={signOut} onToken={resolve} />);
+}
+
+function SignInAgain({
+  provider,
+  signOut,
+  onToken,
+}: {
+  provider: IdentityProvider;
+  signOut(): void;
+  onToken(token: string): void;
+}): VNode {
+  const { busy, error, run } = useAction();
+  const flow = useLoad(() => provider.begin({ statePrefix: RENEWAL, forceLogin: error !== undefined }));
+  useEffect(() => {
+    const channel = new BroadcastChannel(RENEWAL);
+    channel.onmessage = ({ data }) => {
+      const callback = new URLSearchParams(data);
+      if (callback.get('state') !== flow.value?.state) return;
+      void run(() => provider.finish(flow.value!, callback).then(onToken)).then(flow.reload);
+    };
+    return () => channel.close();
+  }, [flow.value]);
+  return (
+    <Dialog title="Your sign-in has expired">
+      <p>Sign in again in a new tab. This page then continues where you were.</p>
+      <Failure error={error} />
+      <Loaded from={flow} what="the sign-in">
+        {({ url }) => (
+          <div class="actions">
+            <Button kind="primary" busy={busy} onClick={() => open(url, '_blank', 'noopener')}>
+              Sign in again
+            </Button>
+            <Button onClick={signOut}>Sign out</Button>
+          </div>
+        )}
+      </Loaded>
+    </Dialog>
+  );
+}

@@ -1,0 +1,145 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { openAttempt } from '../api/attempt.ts';
+import { problemOf } from '../api/errors.ts';
+import { type App, AppContext, permissionsOf } from '../ui/app.ts';
+import { Button } from '../ui/form.tsx';
+import { useLoad, useWindowEvent } from '../ui/hooks.ts';
+import { Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { Text } from '../ui/text.tsx';
+import { Accounts } from '../views/accounts.tsx';
+import { Approval } from '../views/approval.tsx';
+import { Approvals } from '../views/approvals.tsx';
+import { PayFile } from '../views/file.tsx';
+import { Invitation } from '../views/invitation.tsx';
+import { Pay } from '../views/pay.tsx';
+import { Payment, Payments } from '../views/payments.tsx';
+import { Statement } from '../views/statement.tsx';
+import type { Connection } from './sign-in.tsx';
+
+interface Section {
+  readonly path: string;
+  readonly label: string;
+  readonly isAllowed: boolean;
+  readonly View: () => VNode;
+  readonly Item?: (props: { id: string }) => VNode;
+}
+
+function sectionsOf({ can }: App): Section[] {
+  return [
+    { path: 'accounts', label: 'Accounts', isAllowed: can.balances || can.freeze, View: Accounts },
+    { path: 'pay', label: 'Pay', isAllowed: can.pay, View: Pay },
+    { path: 'file', label: 'Pay a file', isAllowed: can.pay, View: PayFile },
+    { path: 'approvals', label: 'Approvals', isAllowed: can.approvals, View: Approvals, Item: Approval },
+    { path: 'payments', label: 'Payments', isAllowed: can.payments, View: Payments, Item: Payment },
+    { path: 'statement', label: 'Statement', isAllowed: can.readAll, View: Statement },
+  ].filter(({ isAllowed }) => isAllowed);
+}
+
+async function loadApp({ api, readOnly }: Connection): Promise<App> {
+  // If the gateway refuses a token that was just issued, signing in again would only hide why.
+  const me = await api.call('get', '/v1/me', { once: true }).catch((error: unknown) => {
+    if (problemOf(error)?.status !== 404) throw error;
+    throw new Error('This gateway does not sign, or is too old for this page. Use an upgraded gateway of a signer.');
+  });
+  const accounts = me.scopes.includes('rpc://eth_accounts') ? (await api.call('get', '/v1/accounts')).accounts : [];
+  return { api, me, accounts, can: permissionsOf(me, readOnly) };
+}
+
+export function Shell(connection: Connection): VNode {
+  const { api, signOut, readOnly } = connection;
+  const loading = useLoad(() => loadApp(connection));
+  const [, setLastEvent] = useState<Event>();
+  useWindowEvent('hashchange', setLastEvent);
+  useWindowEvent('online', setLastEvent);
+  useWindowEvent('offline', setLastEvent);
+  const app = loading.value;
+  const sections = app ? sectionsOf(app) : [];
+  const [, path = sections[0]?.path, id] = /^#\/([^/]+)(?:\/(.+))?/.exec(location.hash) ?? [];
+  const onEnrolled = (): void => {
+    if (path === 'invitation') location.hash = '';
+    loading.reload();
+  };
+  return (
+    <>
+      <header>
+        <span class="brand">
+          <img src="icon.svg" alt="" width="28" height="28" /> Payments
+        </span>
+        <nav aria-label="Sections">
+          {sections.map((each) => (
+            <a key={each.path} href={`#/${each.path}`} aria-current={each.path === path && 'page'}>
+              {each.label}
+            </a>
+          ))}
+        </nav>
+        <span class="user">
+          <Text of={app?.me.subject} />
+          {readOnly && '(read-only)'}
+          {signOut && (
+            <Button kind="link" onClick={signOut}>
+              Sign out
+            </Button>
+          )}
+        </span>
+      </header>
+      <main class="stack">
+        {!navigator.onLine && (
+          <Notice tone="warn" title="You are offline">
+            What you see may be out of date.
+          </Notice>
+        )}
+        {path === 'invitation' || (path === 'approvals' && app?.can.enrol && !app.me.enrolled && !app.can.approvals) ? (
+          <Invitation api={api} onEnrolled={onEnrolled} />
+        ) : (
+          <Loaded from={loading} what="your profile">
+            {(loaded) => (
+              <Content
+                key={`${path}/${id}`}
+                app={loaded}
+                section={sections.find((each) => each.path === path)}
+                id={id}
+              />
+            )}
+          </Loaded>
+        )}
+      </main>
+      <footer>
+        <span>Time zone: {Intl.DateTimeFormat().resolvedOptions().timeZone}</span>
+        {/* A deleted user has no profile, but can be invited again. */}
+        {(app?.can.enrol ?? problemOf(loading.error)?.reason === 'user_deleted') && (
+          <a href="#/invitation">Redeem an invitation</a>
+        )}
+      </footer>
+    </>
+  );
+}
+
+function Content({ app, section, id }: { app: App; section: Section | undefined; id: string | undefined }): VNode {
+  const { me, can } = app;
+  const { View = Unavailable, Item = Unavailable } = section ?? {};
+  return (
+    <AppContext.Provider value={app}>
+      {!me.enrolled && can.enrol && me.scopes.includes('rpc://eth_sendTransaction') && (
+        <Notice tone="note">
+          To pay or approve, <a href="#/invitation">redeem your invitation</a>.
+        </Notice>
+      )}
+      {View !== Pay && openAttempt(me).read() && (
+        <Notice tone="warn">
+          The outcome of your last payment is unknown. <a href="#/pay">Check it</a>
+        </Notice>
+      )}
+      {id === undefined ? <View /> : /^[0-9a-f-]{36}$/i.test(id) ? <Item id={id} /> : <Unavailable />}
+    </AppContext.Provider>
+  );
+}
+
+function Unavailable(): VNode {
+  return (
+    <>
+      <Heading title="Not available" />
+      <p>The link is incomplete, or you have no permission for this view. Check the link, or ask an administrator.</p>
+    </>
+  );
+}

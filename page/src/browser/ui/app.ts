@@ -1,0 +1,35 @@
+import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
+import type { Api } from '../api/client.ts';
+import type { Schemas } from '../api/types.ts';
+
+/** Decides only what the page shows. The gateway checks every request. */
+export type Permissions = Record<
+  'balances' | 'pay' | 'payments' | 'approvals' | 'readAll' | 'freeze' | 'enrol',
+  boolean
+>;
+
+export function permissionsOf({ scopes, enrolled }: Schemas['Caller'], readOnly = false): Permissions {
+  const has = (scope: string): boolean => scopes.includes(scope);
+  const isReader = has('signer:payments:read');
+  return {
+    balances: has('rpc://eth_call'),
+    pay: !readOnly && enrolled && has('rpc://eth_sendTransaction'),
+    payments: isReader || has('rpc://eth_getTransactionByHash'),
+    approvals: isReader || (enrolled && has('rpc://eth_getTransactionByHash')),
+    readAll: isReader || has('signer:admin'),
+    freeze: !readOnly && has('signer:admin'),
+    enrol: !readOnly && has('rpc://eth_accounts'),
+  };
+}
+
+export interface App {
+  readonly api: Api;
+  readonly me: Schemas['Caller'];
+  readonly can: Permissions;
+  /** Empty if the user may not list them. */
+  readonly accounts: Schemas['Accounts']['accounts'];
+}
+
+export const AppContext = createContext<App>(undefined as never);
+export const useApp = (): App => useContext(AppContext);

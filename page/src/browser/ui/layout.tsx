@@ -1,0 +1,123 @@
+import type { ComponentChildren, VNode } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { problemOf } from '../api/errors.ts';
+import { type Loading, useId } from './hooks.ts';
+import { counted, sentences } from './text.tsx';
+
+export type Tone = 'good' | 'note' | 'warn' | 'bad' | 'plain';
+export interface Parent {
+  readonly children?: ComponentChildren;
+}
+
+/** Takes the focus, so that a screen reader announces the view and a held Enter key confirms nothing. */
+export function Heading({ title, children }: Parent & { title: string }): VNode {
+  const heading = useRef<HTMLHeadingElement>(null);
+  useLayoutEffect(() => {
+    document.title = title;
+    heading.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [title]);
+  return (
+    <div class="heading">
+      <h1 ref={heading} tabIndex={-1}>
+        {title}
+      </h1>
+      {children}
+    </div>
+  );
+}
+
+export function Badge({ tone, children }: Parent & { tone: Tone }): VNode {
+  return <span class={`badge ${tone}`}>{children}</span>;
+}
+
+export function Notice({ tone, title, children }: Parent & { tone: Tone; title?: string }): VNode {
+  return (
+    <div class={`notice ${tone}`} role={tone === 'bad' || tone === 'warn' ? 'alert' : 'status'}>
+      {title && <strong>{title}</strong>}
+      {children}
+    </div>
+  );
+}
+
+export function errorText(error: unknown): string {
+  const { action, retryAfterSeconds: wait } = problemOf(error) ?? {};
+  // Advice about routes and headers is for programmers.
+  const advice = /\/v1\b|Idempotency-Key|`run`|amountUnits/.test(action ?? '') ? undefined : action;
+  const message = (error instanceof Error ? error.message : String(error)).replace(/^invalid params: /, '');
+  return sentences(message, wait ? `Try again in ${counted(wait, 'second')}` : advice);
+}
+
+export function Failure({ error, title }: { error: unknown; title?: string }): VNode | null {
+  return error === undefined ? null : (
+    <Notice tone="bad" title={title}>
+      {errorText(error)}
+    </Notice>
+  );
+}
+
+export function Loaded<T>({
+  from,
+  what,
+  children,
+}: {
+  from: Loading<T>;
+  what: string;
+  children: (value: T) => ComponentChildren;
+}): VNode {
+  const { value, error, reload } = from;
+  return (
+    <>
+      {error !== undefined && (
+        <Notice tone="bad" title={value === undefined ? `Could not load ${what}` : 'This view may be out of date'}>
+          {errorText(error)}{' '}
+          <button type="button" class="link" onClick={reload}>
+            Try again
+          </button>
+        </Notice>
+      )}
+      {value === undefined
+        ? error === undefined && (
+            <p class="empty" role="status">
+              Loading {what}…
+            </p>
+          )
+        : children(value)}
+    </>
+  );
+}
+
+/** A list of labelled values, without the empty ones. */
+export function Facts({ of }: { of: Record<string, ComponentChildren> }): VNode {
+  return (
+    <dl>
+      {Object.entries(of)
+        .filter(([, value]) => value)
+        .map(([label, value]) => (
+          <div key={label}>
+            <dt>{label}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+    </dl>
+  );
+}
+
+/** @param onClose called for the Escape key. Without it, the dialog stays open. */
+export function Dialog({ title, onClose, children }: Parent & { title: string; onClose?: () => void }): VNode {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const id = useId();
+  useLayoutEffect(() => {
+    const opener = document.activeElement as HTMLElement | null;
+    dialog.current?.showModal();
+    return () => queueMicrotask(() => opener?.focus());
+  }, []);
+  return (
+    <dialog ref={dialog} aria-labelledby={id} onClose={onClose ?? (() => dialog.current?.showModal())}>
+      <div class="stack">
+        <h2 id={id}>{title}</h2>
+        {children}
+      </div>
+    </dialog>
+  );
+}

@@ -1,0 +1,135 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Schemas } from '../api/types.ts';
+import { useApp } from '../ui/app.ts';
+import { Button, type Fields, Form, Input } from '../ui/form.tsx';
+import { useLoad } from '../ui/hooks.ts';
+import { Badge, Dialog, Facts, Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { Address, counted, sentences, Text, Time } from '../ui/text.tsx';
+import { limitFacts } from './terms.tsx';
+
+type Account = Schemas['Accounts']['accounts'][number] & Partial<Schemas['Balances']['accounts'][number]>;
+
+interface Props {
+  readonly account: Account;
+  reload(): void;
+}
+
+export function Accounts(): VNode {
+  const { api, can } = useApp();
+  const found = useLoad<{ accounts: Account[] }>(
+    () => api.call('get', can.balances ? '/v1/balances' : '/v1/accounts'),
+    () => 15,
+  );
+  return (
+    <>
+      <Heading title="Accounts" />
+      <Loaded from={found} what="the accounts">
+        {({ accounts }) =>
+          accounts.map((account) => <AccountCard key={account.address} account={account} reload={found.reload} />)
+        }
+      </Loaded>
+    </>
+  );
+}
+
+function AccountCard({ account, reload }: Props): VNode {
+  const { can } = useApp();
+  const { name, address, frozen, retired, balances = [] } = account;
+  const tokensFirst = [...balances.filter(({ token }) => token), ...balances.filter(({ token }) => !token)];
+  return (
+    <section class="card stack">
+      <div class="heading">
+        <div>
+          <h2>
+            <Text of={name} /> {retired && <Badge tone="plain">Retired</Badge>}
+          </h2>
+          <Address of={address} />
+        </div>
+        {/* Unfreezing after a database restore needs the plugin's list of missing transactions. */}
+        {can.freeze && !retired && !frozen?.missingTransactions && (
+          <Freeze key={frozen?.since} account={account} reload={reload} />
+        )}
+      </div>
+      {frozen && (
+        <Notice tone="bad" title="This account is frozen">
+          <Text of={frozen.by.subject} /> stopped new payments on <Time of={frozen.since} />.{' '}
+          <Text of={frozen.reason} />
+          {Boolean(frozen.missingTransactions) && (
+            <p>
+              The database lacks {counted(frozen.missingTransactions!, 'transaction')}. An administrator must review
+              them with kubectl quorum.
+            </p>
+          )}
+        </Notice>
+      )}
+      {tokensFirst.map((balance) => (
+        <Balance key={balance.token} {...balance} />
+      ))}
+    </section>
+  );
+}
+
+function Balance({
+  token,
+  private: isPrivate,
+  balanceText,
+  pending,
+  pendingText,
+  error,
+  limits,
+}: Schemas['Balance']): VNode {
+  return (
+    <div class="balance">
+      <div>
+        <p class={token ? 'figure' : 'figure minor'}>
+          <Text of={balanceText ?? 'Balance unavailable'} />
+        </p>
+        <small>
+          {token ? (
+            <>
+              {isPrivate ? 'Private token' : 'Token'} <code>{token}</code>
+            </>
+          ) : (
+            'Native coin'
+          )}
+        </small>
+      </div>
+      <Facts
+        of={{ Cause: sentences(error?.message), 'Being paid': pending !== '0' && pendingText, ...limitFacts(limits) }}
+      />
+    </div>
+  );
+}
+
+function Freeze({ account: { name, address, frozen }, reload }: Props): VNode {
+  const { api } = useApp();
+  const [isOpen, setOpen] = useState(false);
+  const verb = frozen ? 'Unfreeze' : 'Freeze';
+  const change = ({ reason }: Fields) => {
+    const input = { params: { account: address }, body: { reason }, signs: frozen !== undefined };
+    return api.call('post', `/v1/accounts/{account}/${frozen ? 'unfreeze' : 'freeze'}`, input).finally(reload);
+  };
+  return (
+    <>
+      <Button onClick={() => setOpen(true)}>{verb}</Button>
+      {isOpen && (
+        <Dialog title={`${verb} ${name}?`} onClose={() => setOpen(false)}>
+          <p>
+            {frozen
+              ? 'Users can pay from this account again.'
+              : 'Nobody can pay from this account until an administrator unfreezes it. Payments that are already signed may still complete.'}
+          </p>
+          <Form
+            submit={`${verb} account`}
+            kind={frozen ? 'primary' : 'danger'}
+            onSubmit={change}
+            onCancel={() => setOpen(false)}
+          >
+            <Input label="Reason (optional)" name="reason" />
+          </Form>
+        </Dialog>
+      )}
+    </>
+  );
+}

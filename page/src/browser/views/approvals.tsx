@@ -1,0 +1,80 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Schemas } from '../api/types.ts';
+import { useApp } from '../ui/app.ts';
+import { Select } from '../ui/form.tsx';
+import { Badge, Heading } from '../ui/layout.tsx';
+import { type Columns, PagedTable } from '../ui/table.tsx';
+import { Address, amountOf, counted, Text, Time } from '../ui/text.tsx';
+
+const CLOSED = {
+  signed: ['good', 'Approved'],
+  rejected: ['bad', 'Rejected'],
+  withdrawn: ['plain', 'Withdrawn'],
+  expired: ['plain', 'Expired'],
+} as const;
+
+export function ApprovalBadge({ state, approvers, required, blocked }: Schemas['Approval']): VNode {
+  if (state !== 'pending') return <Badge tone={CLOSED[state][0]}>{CLOSED[state][1]}</Badge>;
+  if (blocked) return <Badge tone="warn">Blocked</Badge>;
+  return (
+    <Badge tone="note">
+      {approvers.length} of {required.count} approved
+    </Badge>
+  );
+}
+
+const COLUMNS: Columns<Schemas['Approval']> = {
+  Reference: ({ id, file, reference }) => (
+    <a href={`#/approvals/${id}`}>
+      <Text of={file ? 'Payment file' : (reference ?? 'No reference')} />
+    </a>
+  ),
+  Requested: ({ user, requestedAt }) => (
+    <>
+      <Text of={user.subject} />
+      <small>
+        <Time of={requestedAt} />
+      </small>
+    </>
+  ),
+  Payee: ({ file, recipient, recipientName }) =>
+    file ? counted(file.count, 'payment') : <Address of={recipient} name={recipientName} />,
+  Amount: (request) =>
+    (request.file?.totals ?? [request]).map((total) => (
+      <p key={total.token}>
+        {request.operation === 'mint' && 'Mint '}
+        {amountOf(total)}
+      </p>
+    )),
+  Status: (request) => <ApprovalBadge {...request} />,
+};
+
+export function Approvals(): VNode {
+  const { api, can } = useApp();
+  const [shown, setShown] = useState('pending');
+  const state = shown === 'pending' ? shown : undefined;
+  const read = async (before: string | undefined) => {
+    const { approvals, next } = await api.call('get', '/v1/approvals', {
+      query: { state, before, all: `${can.readAll}` },
+    });
+    return { rows: approvals, next };
+  };
+  return (
+    <>
+      <Heading title="Approvals" />
+      <div class="inline">
+        <Select
+          label="Show"
+          value={shown}
+          onChange={setShown}
+          options={[
+            ['pending', 'Waiting requests'],
+            ['any', 'All requests'],
+          ]}
+        />
+      </div>
+      <PagedTable key={shown} what={state ? 'waiting requests' : 'requests'} columns={COLUMNS} read={read} />
+    </>
+  );
+}

@@ -1,0 +1,168 @@
+/** The parts of a payment file that both its payer and its approvers see. */
+import type { ComponentChildren, VNode } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import { problemOf } from '../api/errors.ts';
+import type { Schemas } from '../api/types.ts';
+import { Button } from '../ui/form.tsx';
+import { useWindowEvent } from '../ui/hooks.ts';
+import { Badge, Dialog, Facts, Failure, Notice } from '../ui/layout.tsx';
+import { type Columns, Table } from '../ui/table.tsx';
+import { Address, amountOf, counted, sentences, Text } from '../ui/text.tsx';
+import { Token } from './terms.tsx';
+
+export type PaymentFile = Schemas['PaymentFile'];
+type Row = NonNullable<Schemas['RequestedFile']['rows']>[number] & Partial<NonNullable<PaymentFile['rows']>[number]>;
+
+const PROBLEMS: Columns<Schemas['FileProblem']> = {
+  Line: ({ line }) => line ?? 'File',
+  Column: ({ column }) => <Text of={column} />,
+  Problem: ({ message, action }) => sentences(message, action),
+};
+
+export function FileProblems({
+  kind,
+  of = [],
+}: {
+  kind: 'error' | 'warning';
+  of?: Schemas['FileProblem'][];
+}): VNode | null {
+  return of.length === 0 ? null : (
+    <div class="problems">
+      <Notice tone={kind === 'error' ? 'bad' : 'warn'} title={`The file has ${counted(of.length, kind)}`} />
+      <Table what={`${kind}s`} columns={PROBLEMS} rows={of} />
+    </div>
+  );
+}
+
+export function FileFailure({ error }: { error: unknown }): VNode {
+  const errors = problemOf(error)?.errors;
+  return errors?.length ? <FileProblems kind="error" of={errors} /> : <Failure error={error} />;
+}
+
+export function FileTotals({
+  totals,
+  more,
+}: {
+  totals: PaymentFile['totals'];
+  more: Record<string, ComponentChildren>;
+}): VNode {
+  return (
+    <section class="card stack">
+      {totals.map((total) => (
+        <div key={total.token}>
+          <p class="figure">{amountOf(total)}</p>
+          <small>
+            {counted(total.count, 'payment')} in{' '}
+            {total.token ? (
+              <>
+                token <code>{total.token}</code>
+              </>
+            ) : (
+              'the native coin'
+            )}
+          </small>
+        </div>
+      ))}
+      <Facts of={more} />
+    </section>
+  );
+}
+
+const STATES = {
+  unpaid: ['plain', 'Unpaid'],
+  sent: ['note', 'In progress'],
+  paid: ['good', 'Paid'],
+  unknown: ['warn', 'Outcome unknown'],
+} as const;
+
+/** @param withState false if the rows have no state, or it may have changed since */
+export function FileRows({ rows, withState }: { rows: readonly Row[]; withState: boolean }): VNode {
+  const columns: Columns<Row> = {
+    Line: ({ line }) => line,
+    Reference: ({ reference, transactionId }) =>
+      transactionId ? (
+        <a href={`#/payments/${transactionId}`}>
+          <Text of={reference} />
+        </a>
+      ) : (
+        <Text of={reference} />
+      ),
+    Payee: ({ recipient, recipientName }) => <Address of={recipient} name={recipientName} />,
+    ...(rows.some(({ token }) => token !== rows[0]!.token) && { Token: ({ token }) => <Token of={token} /> }),
+    Amount: (row) => (
+      <>
+        {amountOf(row)}
+        {row.received && <small>Received {row.received} base units</small>}
+      </>
+    ),
+    ...(withState && { Status: ({ state = 'unknown' }) => <Badge tone={STATES[state][0]}>{STATES[state][1]}</Badge> }),
+  };
+  return <Table what="rows" columns={columns} rows={rows} />;
+}
+
+export function FileResult({ state, count, signed, errors }: PaymentFile): VNode | null {
+  if (state === 'paid')
+    return (
+      <Notice tone="good" title="Every row is paid">
+        The network has confirmed {counted(count, 'payment')}.
+      </Notice>
+    );
+  if (state === 'awaiting_approval') return null;
+  return (
+    <>
+      <Notice tone="warn" title="The file is not finished">
+        {signed} of {counted(count, 'row')} were signed. Sending the file again pays only the unpaid rows.
+      </Notice>
+      <FileProblems kind="error" of={errors} />
+    </>
+  );
+}
+
+export interface FileRun {
+  /** The last response. Absent after an error, because the rows may have changed since. */
+  readonly result: PaymentFile | undefined;
+  readonly dialog: VNode | undefined;
+  /** Repeats a request while the file is being paid, or until the user stops. */
+  drive(send: (last?: PaymentFile) => Promise<PaymentFile>): Promise<PaymentFile>;
+}
+
+export function useFileRun(): FileRun {
+  const [result, setResult] = useState<PaymentFile>();
+  const [progress, setProgress] = useState<Partial<PaymentFile>>();
+  const stopped = useRef(false);
+  useWindowEvent('beforeunload', (event) => progress && event.preventDefault());
+  const drive: FileRun['drive'] = async (send) => {
+    stopped.current = false;
+    setResult(undefined);
+    setProgress({});
+    try {
+      let last = await send();
+      while (last.state === 'paying' && !stopped.current) {
+        setProgress(last);
+        // A gateway that is shutting down responds at once.
+        await new Promise((resolve) => setTimeout(resolve, 200));
+        last = await send(last);
+      }
+      setResult(last);
+      return last;
+    } finally {
+      setProgress(undefined);
+    }
+  };
+  const stop = (): void => {
+    stopped.current = true;
+    setProgress({ ...progress });
+  };
+  const dialog = progress && (
+    <Dialog title="Sending the file">
+      <progress aria-label="Signed rows" max={progress.count ?? 1} value={progress.signed ?? 0} />
+      <p role="status">
+        {progress.count && `${progress.signed} of ${counted(progress.count, 'row')} signed. `}Keep this page open.
+      </p>
+      <Button busy={stopped.current} onClick={stop}>
+        {stopped.current ? 'Stopping…' : 'Stop after the current rows'}
+      </Button>
+    </Dialog>
+  );
+  return { result, dialog, drive };
+}

@@ -1,0 +1,149 @@
+import { MAX_FILE_BYTES } from '@quorum-operator/common/contracts/payment-file-size.ts';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { problemOf } from '../api/errors.ts';
+import { type TabStore, tabStore } from '../api/tab-store.ts';
+import type { Schemas } from '../api/types.ts';
+import { useApp } from '../ui/app.ts';
+import { Button, type Fields, Form, Input } from '../ui/form.tsx';
+import { useAction, useLoad } from '../ui/hooks.ts';
+import { Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { amountOf, counted, Text } from '../ui/text.tsx';
+import {
+  FileFailure,
+  FileProblems,
+  FileResult,
+  FileRows,
+  FileTotals,
+  type PaymentFile,
+  useFileRun,
+} from './file-parts.tsx';
+import { knownTokens, SendReference, SourceFields, sourceOf } from './source.tsx';
+import { NeedsApproval, sourceFacts } from './terms.tsx';
+
+interface Checked {
+  readonly name: string;
+  /** The bytes are read once, so that a later change on the disk is not paid. */
+  readonly body: ReturnType<typeof sourceOf> & { file: string };
+  readonly dryRun: PaymentFile;
+}
+
+/** Holds the name of a file while it is being paid. */
+const openFile = ({ issuer, subject }: Schemas['Actor']): TabStore<string> => tabStore('file', issuer, subject);
+
+async function base64Of(file: File): Promise<string> {
+  if (file.size === 0) throw new Error('The file is empty.');
+  if (file.size > MAX_FILE_BYTES) throw new Error(`The file is larger than ${MAX_FILE_BYTES / 2 ** 20} MiB. Split it.`);
+  const bytes = await file.arrayBuffer().catch(() => {
+    throw new Error('The file has changed or cannot be read. Choose it again.');
+  });
+  return btoa(Array.from(new Uint8Array(bytes), (byte) => String.fromCharCode(byte)).join(''));
+}
+
+export function PayFile(): VNode {
+  const app = useApp();
+  const tokens = useLoad(() => knownTokens(app));
+  const [checked, setChecked] = useState<Checked>();
+  const [errors, setErrors] = useState<Schemas['FileProblem'][]>();
+  const interrupted = openFile(app.me).read();
+  const check = async (fields: Fields, form: FormData): Promise<void> => {
+    setErrors(undefined);
+    const file = form.get('file') as File;
+    const body = { ...sourceOf(fields), file: await base64Of(file) };
+    try {
+      const dryRun = await app.api.call('post', '/v1/payment-files', { body: { ...body, dryRun: true } });
+      if (file.name === interrupted) openFile(app.me).clear();
+      setChecked({ name: file.name, body, dryRun });
+    } catch (error) {
+      if (!problemOf(error)?.errors?.length) throw error;
+      setErrors(problemOf(error)!.errors);
+    }
+  };
+  return (
+    <>
+      {checked && <Confirmation {...checked} onBack={() => setChecked(undefined)} />}
+      <div class="stack narrow" hidden={checked !== undefined}>
+        {!checked && <Heading title="Pay a file" />}
+        {interrupted && (
+          <Notice tone="warn" title="A file was interrupted">
+            Some rows of <Text of={interrupted} /> may be paid. Check the same file again to see which, and to pay the
+            rest.
+          </Notice>
+        )}
+        <Loaded from={tokens} what="the tokens">
+          {(known) => (
+            <div class="card">
+              <Form submit="Check file" onSubmit={check}>
+                <Input
+                  label="Payment file"
+                  name="file"
+                  type="file"
+                  accept=".csv,.tsv,.txt"
+                  required
+                  hint="A CSV file with the columns recipient, amount and reference. A token column overrides the token below."
+                />
+                <SourceFields tokens={known} paying />
+                <SendReference />
+              </Form>
+            </div>
+          )}
+        </Loaded>
+        <FileProblems kind="error" of={errors} />
+      </div>
+    </>
+  );
+}
+
+function Confirmation({ name, body, dryRun, onBack }: Checked & { onBack(): void }): VNode {
+  const { api, me, can } = useApp();
+  const { busy, error, run } = useAction();
+  const { result, dialog, drive } = useFileRun();
+  const [isSent, setSent] = useState(false);
+  const pay = async (): Promise<void> => {
+    await api.unlock();
+    openFile(me).write(name);
+    setSent(true);
+    // `run` makes the gateway refuse rows that resolve to other addresses or amounts than in the dry run.
+    const { state, approval } = await drive((last = dryRun) =>
+      api.call('post', '/v1/payment-files', { body: { ...body, run: last.run, wait: 5 }, signs: true }),
+    );
+    if (state !== 'paying') openFile(me).clear();
+    if (state === 'awaiting_approval' && can.approvals) location.hash = `/approvals/${approval?.id}`;
+  };
+  const { account, totals, unpaid, count, warnings, approval } = dryRun;
+  const due = unpaid.reduce((sum, total) => sum + total.count, 0);
+  const needsApproval = (result ?? dryRun).state.endsWith('_approval');
+  const label = isSent ? 'Check and finish' : needsApproval ? 'Request approval' : `Pay ${counted(due, 'row')}`;
+  const more = {
+    'Left to pay': !isSent && due < count && (unpaid.map(amountOf).join(', ') || 'Nothing'),
+    File: <Text of={name} />,
+    ...sourceFacts({ ...body, account }),
+  };
+  return (
+    <>
+      <Heading title={isSent ? 'Payment file' : 'Review file'} />
+      {result && <FileResult {...result} />}
+      {isSent && !busy && !result && (
+        <Notice tone="warn" title="Outcome unknown">
+          Some rows may be paid. “Check and finish” pays only the others.
+        </Notice>
+      )}
+      <FileFailure error={error} />
+      {needsApproval && approval && <NeedsApproval {...approval} />}
+      <FileProblems kind="warning" of={warnings} />
+      <FileTotals totals={totals} more={more} />
+      <FileRows rows={result?.rows ?? dryRun.rows ?? []} withState={!isSent || result?.rows !== undefined} />
+      <div class="actions">
+        {due > 0 && (!result || result.state === 'paying') && (
+          <Button kind="primary" busy={busy} onClick={() => run(pay)}>
+            {label}
+          </Button>
+        )}
+        <Button busy={busy} onClick={onBack}>
+          Back
+        </Button>
+      </div>
+      {dialog}
+    </>
+  );
+}

@@ -1,0 +1,144 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { type Accepted, type Attempt, openAttempt, sendAttempt } from '../api/attempt.ts';
+import { problemOf } from '../api/errors.ts';
+import type { Schemas } from '../api/types.ts';
+import { useApp } from '../ui/app.ts';
+import { Button, type Fields, Form, Input } from '../ui/form.tsx';
+import { useAction, useLoad } from '../ui/hooks.ts';
+import { Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { amountOf, sentences } from '../ui/text.tsx';
+import { type KnownToken, knownTokens, SendReference, SourceFields, sourceOf } from './source.tsx';
+import { limitFacts, NeedsApproval, Terms, Warnings } from './terms.tsx';
+
+export function Pay(): VNode {
+  const app = useApp();
+  const [attempt, setAttempt] = useState(openAttempt(app.me).read);
+  const tokens = useLoad(() => knownTokens(app));
+  const review = (terms: Schemas['DryRun']): void => setAttempt({ terms, idempotencyKey: crypto.randomUUID() });
+  return (
+    <div class="stack narrow">
+      {attempt ? (
+        <Confirmation attempt={attempt} onBack={() => setAttempt(undefined)} />
+      ) : (
+        <Heading title="New payment" />
+      )}
+      <div class="card" hidden={attempt !== undefined}>
+        <Loaded from={tokens} what="the tokens">
+          {(known) => <PaymentForm tokens={known} onChecked={review} />}
+        </Loaded>
+      </div>
+    </div>
+  );
+}
+
+function PaymentForm({
+  tokens,
+  onChecked,
+}: {
+  tokens: KnownToken[];
+  onChecked(terms: Schemas['DryRun']): void;
+}): VNode {
+  const { api } = useApp();
+  const payees = useLoad(() => api.call('get', '/v1/payees')).value?.payees ?? [];
+  const check = async (fields: Fields): Promise<void> => {
+    const { token, ...source } = sourceOf(fields);
+    const hasNoDecimals = tokens.some((known) => known.token === token && known.decimals === undefined);
+    const body: Schemas['Transfer'] = {
+      ...source,
+      token: token === 'native' ? undefined : token,
+      receiver: fields.receiver!.trim(),
+      amount: fields.amount!,
+      amountUnits: hasNoDecimals ? 'base' : 'token',
+      reference: fields.reference,
+      dryRun: true,
+    };
+    onChecked((await api.call('post', '/v1/transfers', { body })) as Schemas['DryRun']);
+  };
+  return (
+    <Form submit="Review payment" onSubmit={check}>
+      <SourceFields tokens={tokens} paying />
+      <Input label="Payee" name="receiver" list="payees" required hint="A payee's name, or an address." />
+      <datalist id="payees">
+        {payees.map(({ name, address }) => (
+          <option key={name} value={name}>{`${name} · ${address}`}</option>
+        ))}
+      </datalist>
+      <Input label="Amount" name="amount" inputMode="decimal" required />
+      <Input
+        label="Reference"
+        name="reference"
+        required
+        hint="The supplier and invoice number, such as acme/4711. Each reference is paid only once."
+      />
+      <SendReference />
+    </Form>
+  );
+}
+
+const ACCEPTED = { mined: 'Paid', sent: 'Sent, but not confirmed yet', awaiting_approval: 'Waiting for approval' };
+
+function Confirmation({ attempt, onBack }: { attempt: Attempt; onBack(): void }): VNode {
+  const { api, me, can } = useApp();
+  const { terms } = attempt;
+  const store = openAttempt(me);
+  const [isUnknown, setUnknown] = useState(store.read() !== undefined);
+  const [accepted, setAccepted] = useState<Accepted>();
+  const { busy, error, run } = useAction();
+  const send = async (): Promise<void> => {
+    const result = await sendAttempt(api, store, attempt).finally(() => setUnknown(store.read() !== undefined));
+    if (can.payments)
+      location.hash = `/${result.state === 'awaiting_approval' ? 'approvals' : 'payments'}/${result.id}`;
+    else setAccepted(result);
+  };
+  const leave = (): void => {
+    store.clear();
+    onBack();
+  };
+  const { transactionId } = problemOf(error) ?? {};
+  const isFresh = !isUnknown && !accepted && !error;
+  const label = isUnknown ? 'Check and finish' : terms.approval ? 'Request approval' : `Pay ${amountOf(terms)}`;
+  return (
+    <>
+      <Heading title={accepted ? ACCEPTED[accepted.state] : isUnknown ? 'Outcome unknown' : 'Review payment'} />
+      {isUnknown && (
+        <Notice tone="warn" title="This payment may have been made">
+          Do not enter it again with another reference. “Check and finish” shows the payment if the gateway has it, and
+          sends it otherwise.
+        </Notice>
+      )}
+      {isFresh && <Verdict {...terms} />}
+      <Warnings of={terms.warnings} />
+      <Terms of={{ ...terms, recipient: terms.receiver }} more={limitFacts(isFresh ? terms.limits : [])} />
+      <Failure error={error} />
+      {transactionId && can.payments && (
+        <a href={`#/payments/${transactionId}`}>View the payment with this reference</a>
+      )}
+      <div class="actions">
+        {terms.verdict !== 'refused' && !accepted && (
+          <Button kind="primary" busy={busy} onClick={() => run(send)}>
+            {busy ? 'Sending…' : label}
+          </Button>
+        )}
+        <Button busy={busy} onClick={leave}>
+          {isUnknown ? 'Dismiss' : 'Back'}
+        </Button>
+      </div>
+    </>
+  );
+}
+
+function Verdict({ verdict, message, approval }: Schemas['DryRun']): VNode {
+  if (verdict === 'refused')
+    return (
+      <Notice tone="bad" title="This payment is not allowed">
+        {sentences(message)}
+      </Notice>
+    );
+  if (approval) return <NeedsApproval {...approval} />;
+  return (
+    <Notice tone="note" title="Ready to pay">
+      This payment needs no approval. It cannot be reversed.
+    </Notice>
+  );
+}

@@ -1,0 +1,167 @@
+import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { InputOf, Schemas } from '../api/types.ts';
+import { useApp } from '../ui/app.ts';
+import { Button, type Fields, Form, Input } from '../ui/form.tsx';
+import { useAction, useLoad } from '../ui/hooks.ts';
+import { Badge, Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { type Columns, Table } from '../ui/table.tsx';
+import { Address, counted, sentences, Text, Time } from '../ui/text.tsx';
+import { knownTokens, SourceFields, sourceOf } from './source.tsx';
+
+interface Shown {
+  readonly query: InputOf<'get', '/v1/statement'>['query'];
+  readonly statement: Schemas['Statement'];
+}
+
+const SIGNS = { credit: '+', debit: '−', internal: '' };
+const KINDS = { transfer: undefined, mint: 'Mint', burn: 'Burn', gas: 'Network fee' };
+
+/** Returns the start of a day in the browser's time zone. */
+function midnight(date: string, daysLater: number): string {
+  const time = new Date(`${date}T00:00`);
+  time.setDate(time.getDate() + daysLater);
+  return time.toISOString();
+}
+
+export function Statement(): VNode {
+  const app = useApp();
+  const tokens = useLoad(() => knownTokens(app));
+  const [shown, setShown] = useState<Shown>();
+  const show = async (fields: Fields): Promise<void> => {
+    setShown(undefined);
+    const { account, token } = sourceOf(fields);
+    const { first, last } = fields;
+    if (first && last && last < first) throw new Error('The last day is before the first day.');
+    const query = { account, token, since: first && midnight(first, 0), until: last && midnight(last, 1) };
+    setShown({ query, statement: await app.api.call('get', '/v1/statement', { query }) });
+  };
+  const now = new Date();
+  const firstOfMonth = `${now.getFullYear()}-${String(now.getMonth() + 1).padStart(2, '0')}-01`;
+  return (
+    <>
+      <Heading title="Statement" />
+      <Loaded from={tokens} what="the tokens">
+        {(known) => (
+          <Form layout="inline" submit="Show statement" onSubmit={show}>
+            <SourceFields tokens={known} />
+            <Input label="First day" name="first" type="date" defaultValue={firstOfMonth} />
+            <Input label="Last day (optional)" name="last" type="date" />
+          </Form>
+        )}
+      </Loaded>
+      {shown && <Report {...shown} />}
+    </>
+  );
+}
+
+function Report({ query, statement }: Shown): VNode {
+  const { account, token, opening, closing, credits, debits, difference, reconciled, unrecorded, gaps, hidden } =
+    statement;
+  const text = (amount: string): string => formatAmount(BigInt(amount), token === undefined ? COIN : statement);
+  const figure = (label: string, amount: string, at?: Schemas['StatementBalance']): VNode => (
+    <div>
+      <small>{label}</small>
+      <p class="figure minor">{text(amount)}</p>
+      {at && (
+        <small>
+          Block {at.block}
+          {at.source !== 'chain' && `, ${at.source}`}
+        </small>
+      )}
+    </div>
+  );
+  return (
+    <>
+      {!reconciled && (
+        <Notice tone="warn" title="Not reconciled with the chain">
+          {sentences(...gaps.map(({ message }) => message), `The difference is ${text(difference)}`)}
+        </Notice>
+      )}
+      {unrecorded > 0 && (
+        <Notice tone="bad" title={`The signer has no record of ${counted(unrecorded, 'debit')}`}>
+          Tell an administrator.
+        </Notice>
+      )}
+      <section class="card stack">
+        <div class="heading">
+          <div>
+            <h2>
+              <Text of={account} /> {reconciled && <Badge tone="good">Reconciled with the chain</Badge>}
+            </h2>
+            <small>
+              {token ? (
+                <>
+                  Token <code>{token}</code>
+                </>
+              ) : (
+                'Native coin'
+              )}
+            </small>
+            <small>
+              As of <Time of={closing.time} />
+            </small>
+          </div>
+          <Download query={query} statement={statement} />
+        </div>
+        <div class="figures">
+          {figure('Opening balance', opening.balance, opening)}
+          {figure('Credits', credits)}
+          {figure('Debits', debits)}
+          {figure('Closing balance', closing.balance, closing)}
+        </div>
+      </section>
+      <Table what="entries in this period" columns={entryColumns(text)} rows={statement.entries} />
+      <small>
+        The reference of a credit is the payer's text, which nothing verifies.
+        {hidden > 0 && ` Not shown: ${counted(hidden, 'zero-value transfer')}.`}
+      </small>
+    </>
+  );
+}
+
+function entryColumns(text: (amount: string) => string): Columns<Schemas['StatementEntry']> {
+  return {
+    Date: ({ time }) => <Time of={time} />,
+    Counterparty: ({ kind, counterparty, counterpartyName }) => (
+      <Address of={counterparty} name={KINDS[kind] ?? counterpartyName} />
+    ),
+    Reference: ({ reference, transactionId, unrecorded, hash }) => {
+      if (unrecorded)
+        return (
+          <>
+            <Badge tone="bad">Unrecorded</Badge>
+            <Address of={hash} />
+          </>
+        );
+      return transactionId ? (
+        <a href={`#/payments/${transactionId}`}>
+          <Text of={reference ?? 'No reference'} />
+        </a>
+      ) : (
+        <Text of={reference} />
+      );
+    },
+    Amount: ({ direction, amount }) => <span class={direction}>{SIGNS[direction] + text(amount)}</span>,
+  };
+}
+
+function Download({ query, statement: { account, closing } }: Shown): VNode {
+  const { api } = useApp();
+  const { busy, error, run } = useAction();
+  const save = async (): Promise<void> => {
+    const href = URL.createObjectURL(await api.csv('/v1/statement', { query: { ...query, format: 'csv' } }));
+    const download = `statement-${account}-${closing.time.slice(0, 10)}.csv`;
+    Object.assign(document.createElement('a'), { href, download }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60_000);
+  };
+  return (
+    <>
+      <Button busy={busy} onClick={() => run(save)}>
+        Download CSV
+      </Button>
+      <Failure error={error} />
+    </>
+  );
+}

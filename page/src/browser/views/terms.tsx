@@ -1,0 +1,83 @@
+/** The terms of a payment, which look the same to its payer and its approvers. */
+import type { ComponentChildren, VNode } from 'preact';
+import type { Schemas } from '../api/types.ts';
+import { Facts, Notice } from '../ui/layout.tsx';
+import { Account, Address, amountOf, counted, sentences, Text } from '../ui/text.tsx';
+
+type Payment = Partial<Omit<Schemas['Approval'], 'state' | 'approvers' | 'file'>> & { account: string };
+type More = Record<string, ComponentChildren>;
+
+export function Terms({ of: payment, more }: { of: Payment; more?: More }): VNode {
+  const { amount, decimals, token, symbol, recipient, recipientName, reference, operation } = payment;
+  return (
+    <section class="card stack">
+      <div>
+        <p class="figure">
+          {operation === 'mint' && 'Mint '}
+          {amountOf(payment)}
+        </p>
+        {/* The decimals are only the token's claim. The base units are what is signed. */}
+        {Boolean(amount && decimals) && <small>{amount} base units</small>}
+      </div>
+      <Facts
+        of={{
+          Payee: recipient ? <Address of={recipient} name={recipientName} /> : 'Not recorded',
+          Reference: reference && <Text of={reference} />,
+          Token: <Token of={token} symbol={symbol} />,
+          ...sourceFacts(payment),
+          ...more,
+        }}
+      />
+    </section>
+  );
+}
+
+export function Token({ of, symbol }: { of: string | undefined; symbol?: string }): VNode {
+  return of === undefined ? <span>Native coin</span> : <Address of={of} name={symbol} />;
+}
+
+/** The terms that all rows of a file share. */
+export function sourceFacts(payment: Payment): More {
+  const { account, sendReference, privateFor, privateFrom, privacyFlag, mandatoryFor } = payment;
+  const keys = (list: string[] = []) => list.length > 0 && list.map((key) => <Address key={key} of={key} />);
+  return {
+    'From account': <Account of={account} />,
+    'Reference sent to': sendReference && (privateFor ? 'The parties' : 'All members of the network'),
+    'Private for': privateFor && (keys(privateFor) || 'No other party'),
+    'Private from': privateFrom && keys([privateFrom]),
+    'Privacy flag': privacyFlag,
+    'Mandatory for': keys(mandatoryFor),
+  };
+}
+
+export function Warnings({ of = [] }: { of?: readonly { message: string }[] }): VNode {
+  return (
+    <>
+      {of.map(({ message }) => (
+        <Notice key={message} tone="warn" title="Warning">
+          {sentences(message)}
+        </Notice>
+      ))}
+    </>
+  );
+}
+
+export function NeedsApproval({ count, roles }: { count: number; roles: string[] }): VNode {
+  return (
+    <Notice tone="note" title={`Needs ${counted(count, 'approval')}`}>
+      Another user with the role <Text of={roles.join(' or ')} /> must approve before this is paid.
+    </Notice>
+  );
+}
+
+export function limitFacts(limits: readonly Schemas['Limit'][]): More {
+  const hasSeveralPolicies = limits.some(({ policy }) => policy !== limits[0]!.policy);
+  const facts = limits.map(({ policy, rule, limitText, remainingText }) => {
+    const isDaily = rule.endsWith('Day');
+    const name = rule.endsWith('UserAndDay') ? 'Left for you today' : isDaily ? 'Left today' : 'Limit per payment';
+    const notes = [rule.startsWith('mint.') && 'mints', rule.includes('Value') && 'coin', hasSeveralPolicies && policy];
+    const note = notes.filter(Boolean).join(', ');
+    return [note ? `${name} (${note})` : name, isDaily ? `${remainingText} of ${limitText}` : limitText];
+  });
+  return Object.fromEntries(facts);
+}
