@@ -54,8 +54,19 @@ function quickStart(provider: 'local' | 'kind'): void {
     expect(printed.match(/Ready: .*/g)).toEqual([expect.stringMatching(/ 11\/11$/)]);
   });
 
+  test('the demo ends with the URL of a page whose user can approve the one waiting request', async () => {
+    const page = new URL(printed.trim().split(/\s+/).at(-1)!);
+    const id = page.hash.split('/').at(-1);
+    const rest = async (path: string, init?: RequestInit) => (await fetch(new URL(`../v1/${path}`, page), init)).json();
+    expect(await (await fetch(page)).text()).toContain('src="main.js"');
+    expect(await rest('approvals?state=pending')).toMatchObject({ approvals: [{ id, recipientName: 'Bravo Ltd' }] });
+    expect(await rest(`approvals/${id}/approve`, { method: 'POST', body: '{"wait":60}' })).toMatchObject({
+      state: 'mined',
+    });
+  });
+
   test('the commands that the demo prints send a transaction', async () => {
-    const [proxy, , curl] = printed.trim().split(/\n+/).slice(-3) as [string, string, string];
+    const [proxy, , curl] = printed.trim().split(/\n+/).slice(-5) as [string, string, string];
     await withProxy(proxy, async (url) => {
       await expectMined(curl, url);
       for (const file of [files.login, files.password, files.url]) expect((await stat(file)).mode & 0o777).toBe(0o600);

@@ -1,8 +1,10 @@
 /**
  * The end-to-end demo (`npm run demo`; `npm run demo -- --down` removes it). It starts a cluster, the operator and a
  * consortium from one manifest. It then shows three users signing with one HSM account, a token transfer, a private
- * transaction, limited payments and refused access, and prints the commands for sending your own transaction.
+ * transaction, limited payments and refused access, and prints the commands for sending your own transaction
+ * and the URL of the payments page.
  */
+
 import { rm } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
@@ -13,6 +15,7 @@ import { curlCommand, inspectionCommands, proxyCommand, type Workstation } from 
 import { buildNetworkImages, type Images, installedImages, installOperator, loadNetworkImages } from './install.ts';
 import { applyExample, waitReady } from './network.ts';
 import { consoleOutput, type Output } from './output.ts';
+import { startPage, stopPage } from './page.ts';
 import { findParts, keepInstalled, partsNotice, refuseStandIns } from './parts.ts';
 import { PAYER, showPayments } from './payments.ts';
 import { tryUnauthorizedAccess } from './refusals.ts';
@@ -23,7 +26,7 @@ import type { Issuer } from './users.ts';
 import { demoDirectory, prepareWorkstation } from './workstation.ts';
 
 const usage = `npm run demo [-- options]
-  --down               remove the demo's cluster and credentials
+  --down               remove the demo's cluster, proxy and credentials
   --context NAME       use this kubeconfig context instead of creating a cluster
   --kubeconfig FILE    use this kubeconfig
   --registry PREFIX    push the images to this registry; required for an existing cluster other than kind
@@ -67,14 +70,14 @@ async function transact(cluster: Cluster, images: Images, issuer: Issuer, output
 
 const usesExistingCluster = options.context !== undefined || options.kubeconfig !== undefined;
 
-function printNextSteps(workstation: Workstation, account: string, output: Output): void {
+function printNextSteps(workstation: Workstation, account: string, approvalUrl: string, output: Output): void {
   const down = `npm run demo -- --down${options.name === 'demo' ? '' : ` --name ${options.name}`}`;
   output.step('The network is running');
   output.block(
     [
       'Look around:',
       ...inspectionCommands(workstation).map((command) => `  ${command}`),
-      `Remove the ${usesExistingCluster ? 'credentials' : 'cluster and the credentials'}:`,
+      `Stop the page, and remove the ${usesExistingCluster ? 'credentials' : 'cluster and the credentials'}:`,
       `  ${down}`,
       '',
       'To send your own transaction, start the proxy. It prints a URL for any Ethereum tool:',
@@ -84,6 +87,10 @@ function printNextSteps(workstation: Workstation, account: string, output: Outpu
       'Then, in a second terminal:',
       '',
       `  ${curlCommand(workstation, account)}`,
+      '',
+      'A payment waits for your approval. Open the payments page as alice, and keep its URL secret:',
+      '',
+      `  ${approvalUrl}`,
     ].join('\n'),
   );
 }
@@ -91,6 +98,7 @@ function printNextSteps(workstation: Workstation, account: string, output: Outpu
 async function down(): Promise<void> {
   const output = consoleOutput();
   const directory = demoDirectory(options.name);
+  await stopPage(directory);
   await rm(directory, { recursive: true, force: true });
   output.line(`no credentials remain in ${directory}`);
   if (usesExistingCluster) {
@@ -159,7 +167,8 @@ async function up(): Promise<void> {
 
   output.step('8. Payments under a limit and a second approval, with kubectl quorum pay');
   const invoice = await prepareInvoice(cluster, token);
-  await showPayments(cluster, images, workstation, alpha, invoice, output.line);
+  const waiting = await showPayments(cluster, images, workstation, alpha, invoice, output.line);
+  const page = inBackground(startPage(workstation));
   output.line('bravo runs kubectl quorum statement:');
   const statement = await payeeStatement(workstation, issuers.get('bravo') as Issuer, invoice);
   for (const line of statement.split('\n').filter(Boolean)) output.line(`  ${line}`);
@@ -173,7 +182,7 @@ async function up(): Promise<void> {
   output.step('10. The security checklist');
   output.line(await checklistSummary(workstation));
 
-  printNextSteps(workstation, account, output);
+  printNextSteps(workstation, account, `${await page}#/approvals/${waiting}`, output);
   if (refusals.every(({ refused }) => refused)) return;
   const cause = refusals.some(({ bypassedPolicy }) => bypassedPolicy)
     ? ` ${await whyPoliciesAreNotEnforced(cluster)}`

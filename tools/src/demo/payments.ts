@@ -14,18 +14,21 @@ import { environmentOf } from './workstation.ts';
 
 export const PAYER = 'paula';
 const APPROVER = 'alice';
+const PAYEE = 'Bravo Ltd';
 const ROLES = { [PAYER]: ['payer'], [APPROVER]: ['approver'] };
 const NAMESPACE = organizationNamespace('alpha');
 
-/** The JSON output of `pay` and `approvals approve`. */
+/** The JSON output of `pay` and `approvals`. */
 interface Outcome {
   readonly id: string;
   readonly state: string;
   readonly amountText?: string;
   readonly hash?: string;
   readonly rule?: string;
+  readonly approvals?: readonly { readonly id: string }[];
 }
 
+/** Returns the ID of the request that it leaves for alice to approve. */
 export async function showPayments(
   cluster: Cluster,
   images: Images,
@@ -33,10 +36,10 @@ export async function showPayments(
   alpha: Issuer,
   { token, payee, reference }: Invoice,
   log: (line: string) => void,
-): Promise<void> {
+): Promise<string> {
   await addPolicy(cluster, token, payee);
   log(
-    'policy payments: the role payer can pay bravo up to 100.00 EURT at a time, and needs an approver above 50.00 EURT',
+    `policy payments: the role payer can pay the payee ${PAYEE} up to 100.00 EURT at a time, and needs an approver above 50.00 EURT`,
   );
 
   const passwords = await enrolUsers(cluster, images, alpha, 'alpha-member', [PAYER, APPROVER]);
@@ -58,25 +61,31 @@ export async function showPayments(
     if (outcome.state === expected.state && outcome.rule === expected.rule) return outcome;
     throw new Error(`${user}, ${args.join(' ')}: expected ${JSON.stringify(expected)}, got ${stdout}${stderr}`);
   };
-  const pay = (amount: string) => [
+  const pay = (amount: string, invoice = reference) => [
     'pay',
     amount,
-    payee,
+    PAYEE,
     '--token',
     token,
     '--units',
     'token',
     '--reference',
-    reference,
+    invoice,
     '--send-reference',
   ];
   try {
+    // The request of an earlier run is for a token that the policy no longer lists.
+    for (const { id } of (await as(PAYER, ['approvals'], {})).approvals ?? [])
+      await as(PAYER, ['approvals', 'withdraw', id], { state: 'withdrawn' });
     const refused = await as(PAYER, pay('150'), { state: 'refused', rule: 'maxPerTransaction' });
     log(`${PAYER} pays 150.00 EURT: refused by the rule ${refused.rule}`);
     const { id, amountText } = await as(PAYER, pay('75'), { state: 'awaiting_approval' });
     log(`${PAYER} pays ${amountText}: nothing is signed, and the payment waits for approval as ${id}`);
     const { hash } = await as(APPROVER, ['approvals', 'approve', id, '--yes'], { state: 'mined' });
     log(`${APPROVER} approves: mined as ${hash}`);
+    const waiting = await as(PAYER, pay('82.50', `${reference}-2`), { state: 'awaiting_approval' });
+    log(`${PAYER} pays ${waiting.amountText}: this request is left for you to approve`);
+    return waiting.id;
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
@@ -86,7 +95,7 @@ export async function showPayments(
 async function addPolicy(cluster: Cluster, token: string, payee: string): Promise<void> {
   const rules = {
     address: token,
-    recipients: [payee],
+    recipients: [PAYEE],
     refuseRecipients: ['TokenContract', 'ZeroAddress', 'OwnAccount'],
     maxPerTransaction: '100000000',
     approval: { above: '50000000', count: 1, roles: ROLES[APPROVER] },
@@ -95,7 +104,10 @@ async function addPolicy(cluster: Cluster, token: string, payee: string): Promis
     apiVersion: 'quorum-operator.io/v1alpha1',
     kind: 'HsmSigner',
     metadata: { name: 'alpha-signer', namespace: NAMESPACE },
-    spec: { policies: [{ name: 'payments', roles: ROLES[PAYER], tokens: [rules] }] },
+    spec: {
+      payees: [{ name: PAYEE, address: payee }],
+      policies: [{ name: 'payments', roles: ROLES[PAYER], tokens: [rules] }],
+    },
   });
   // With a separate field manager, the policy is added to those of the example.
   await cluster.kubectl(['apply', '--server-side', '--field-manager=demo-payments', '-f', '-'], { input });
