@@ -44,8 +44,8 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     const received = await bank.watch(ACME);
     const markup = '<img src=x onerror=alert(1)><b>4711</b>';
     const payer = await visit('paula', 'pay');
-    await payer.submit({ Payee: ACME, Amount: '48,250.000000000000000001', Reference: markup });
-    await payer.sees('Needs 1 approval', '48,250.000000000000000001 EURT', addressOf(ACME), markup);
+    await payer.submit({ Payee: ACME, Amount: '48,250.00', Reference: markup });
+    await payer.sees('Needs 1 approval', '48,250.00 EURT', addressOf(ACME), markup);
     await payer.loseResponse('/v1/transfers');
     await payer.pressAndSign('Request approval');
     await payer.press('Check and finish');
@@ -64,7 +64,7 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await approver.pressAndSign('Approve and pay');
     await approver.sees(MOVED, 'Approved by anna');
     await approver.audit('approval-paid');
-    expect(await received()).toBe(48_250_000000000000000001n);
+    expect(await received()).toBe(parseEther('48250'));
   });
 
   test('resumes a payment after a lost response and a reload, with the confirmed terms and no stored secret', async () => {
@@ -129,15 +129,16 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     expect([requests, await received()]).toEqual([1, parseEther('75')]);
   });
 
-  test('renews an expired token with the refresh token, and withdraws a request', async () => {
+  test('renews an expired token with the refresh token, keeps 23 digits, and withdraws a request', async () => {
     bank.provider.settings.refreshTokens = true;
     const tab = await visit('paula', 'pay').finally(() => (bank.provider.settings.refreshTokens = false));
     await expireToken(tab);
-    await tab.submit({ Payee: ACME, Amount: '20000', Reference: 'acme/4713' });
+    await tab.submit({ Payee: ACME, Amount: '20000.000000000000000001', Reference: 'acme/4713' });
     await tab.pressAndSign('Request approval');
     await tab.press('Withdraw');
     await tab.press('Withdraw request');
-    await tab.sees('Withdrawn by paula');
+    await tab.sees('Withdrawn by paula', '20,000.000000000000000001 EURT 20000000000000000000001 base units');
+    await tab.audit('approval-withdrawn');
   });
 
   test("lists a file's errors by line, and pays the corrected file after one approval", async () => {
@@ -210,7 +211,7 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.submit({ User: 'unknown' });
     await tab.sees('refused the sign-in: access_denied');
     await tab.signIn('nina');
-    expect(await tab.sections()).toEqual(['Accounts', 'Payments']);
+    expect(await tab.sections()).toEqual(['Accounts', 'History']);
     await tab.press('redeem your invitation');
     await tab.sees('Invitation code');
     await tab.audit('invitation');
@@ -253,7 +254,7 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
         entries: expect.arrayContaining([expect.objectContaining({ reference: 'acme/4730' })]),
       });
     const tab = await visit('accountant', 'payments');
-    expect(await tab.sections()).toEqual(['Approvals', 'Payments', 'Statement']);
+    expect(await tab.sections()).toEqual(['Approvals', 'History', 'Statement']);
     await tab.sees('19.90 EURT Paid');
     await tab.audit('payments');
     await tab.press('Statement');

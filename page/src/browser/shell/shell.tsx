@@ -31,7 +31,7 @@ function sectionsOf({ can }: App): Section[] {
     { path: 'pay', label: 'Pay', isAllowed: can.pay, View: Pay },
     { path: 'file', label: 'Pay a file', isAllowed: can.pay, View: PayFile },
     { path: 'approvals', label: 'Approvals', isAllowed: can.approvals, View: Approvals, Item: Approval },
-    { path: 'payments', label: 'Payments', isAllowed: can.payments, View: Payments, Item: Payment },
+    { path: 'payments', label: 'History', isAllowed: can.payments, View: Payments, Item: Payment },
     { path: 'statement', label: 'Statement', isAllowed: can.readAll, View: Statement },
   ].filter(({ isAllowed }) => isAllowed);
 }

@@ -2,7 +2,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { problemOf } from '../api/errors.ts';
 import { type Loading, useId } from './hooks.ts';
-import { counted, sentences } from './text.tsx';
+import { adviceOf, counted, sentences } from './text.tsx';
 
 export type Tone = 'good' | 'note' | 'warn' | 'bad' | 'plain';
 export interface Parent {
@@ -42,10 +42,8 @@ export function Notice({ tone, title, children }: Parent & { tone: Tone; title?:
 
 export function errorText(error: unknown): string {
   const { action, retryAfterSeconds: wait } = problemOf(error) ?? {};
-  // Advice about routes and headers is for programmers.
-  const advice = /\/v1\b|Idempotency-Key|`run`|amountUnits/.test(action ?? '') ? undefined : action;
   const message = (error instanceof Error ? error.message : String(error)).replace(/^invalid params: /, '');
-  return sentences(message, wait ? `Try again in ${counted(wait, 'second')}` : advice);
+  return sentences(message, wait ? `Try again in ${counted(wait, 'second')}` : adviceOf(action));
 }
 
 export function Failure({ error, title }: { error: unknown; title?: string }): VNode | null {

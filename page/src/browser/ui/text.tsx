@@ -52,3 +52,23 @@ export function sentences(...messages: (string | undefined)[]): string {
   const whole = messages.flatMap((text) => (text ? text[0]!.toUpperCase() + text.slice(1).replace(/\.?$/, '.') : []));
   return printable(whole.join(' '));
 }
+
+/** Drops the sentences of the gateway's advice that are for programmers. */
+export function adviceOf(action = ''): string {
+  return action
+    .split(/(?<=\.) /)
+    .filter((sentence) => !/\/v1\b|Idempotency-Key|`run`|amountUnits/.test(sentence))
+    .join(' ');
+}
+
+/** A prominent amount. A long fraction is smaller, so that its wrapped digits do not read as an amount. */
+export function Figure({ of, minor }: { of: string; minor?: boolean }): VNode {
+  const [start, fraction, unit] = printable(of).split(/(?<=\d\.\d\d)(\d{3,})(?= )/);
+  return (
+    <p class={minor ? 'figure minor' : 'figure'}>
+      {start}
+      <span class="fraction">{fraction}</span>
+      {unit}
+    </p>
+  );
+}

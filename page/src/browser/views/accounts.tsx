@@ -5,7 +5,7 @@ import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { Badge, Dialog, Facts, Heading, Loaded, Notice } from '../ui/layout.tsx';
-import { Address, counted, sentences, Text, Time } from '../ui/text.tsx';
+import { Address, counted, Figure, sentences, Text, Time } from '../ui/text.tsx';
 import { limitFacts } from './terms.tsx';
 
 type Account = Schemas['Accounts']['accounts'][number] & Partial<Schemas['Balances']['accounts'][number]>;
@@ -82,9 +82,7 @@ function Balance({
   return (
     <div class="balance">
       <div>
-        <p class={token ? 'figure' : 'figure minor'}>
-          <Text of={balanceText ?? 'Balance unavailable'} />
-        </p>
+        <Figure of={balanceText ?? 'Balance unavailable'} minor={!token} />
         <small>
           {token ? (
             <>

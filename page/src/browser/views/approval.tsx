@@ -39,7 +39,10 @@ export function Approval({ id }: { id: string }): VNode {
   const request = found.value && !('restricted' in found.value) ? found.value : undefined;
   return (
     <div class={request?.file ? 'stack' : 'stack narrow'}>
-      <Heading title="Approval request">{request && <ApprovalBadge {...request} />}</Heading>
+      {/* A new state scrolls to the top, where its outcome is. */}
+      <Heading key={request?.state} title="Approval request">
+        {request && <ApprovalBadge {...request} />}
+      </Heading>
       <Loaded from={found} what="the request">
         {({ state }) =>
           request ? (
@@ -105,7 +108,7 @@ function historyFacts(request: Schemas['Approval'], me: Actor): Record<string, C
     ),
     Signed: file?.signed && (
       <>
-        {file.signed} of {counted(file.count, 'row')}. <a href="#/payments">Payments</a> shows their outcomes.
+        {file.signed} of {counted(file.count, 'row')}. <a href="#/payments">History</a> shows their outcomes.
       </>
     ),
     Expiry: (state === 'pending' || state === 'expired') && <Time of={expiresAt} />,

@@ -7,7 +7,7 @@ import { Button } from '../ui/form.tsx';
 import { useWindowEvent } from '../ui/hooks.ts';
 import { Badge, Dialog, Facts, Failure, Notice } from '../ui/layout.tsx';
 import { type Columns, Table } from '../ui/table.tsx';
-import { Address, amountOf, counted, sentences, Text } from '../ui/text.tsx';
+import { Address, adviceOf, amountOf, counted, Figure, sentences, Text } from '../ui/text.tsx';
 import { Token } from './terms.tsx';
 
 export type PaymentFile = Schemas['PaymentFile'];
@@ -16,7 +16,7 @@ type Row = NonNullable<Schemas['RequestedFile']['rows']>[number] & Partial<NonNu
 const PROBLEMS: Columns<Schemas['FileProblem']> = {
   Line: ({ line }) => line ?? 'File',
   Column: ({ column }) => <Text of={column} />,
-  Problem: ({ message, action }) => sentences(message, action),
+  Problem: ({ message, action }) => sentences(message, adviceOf(action)),
 };
 
 export function FileProblems({
@@ -50,7 +50,7 @@ export function FileTotals({
     <section class="card stack">
       {totals.map((total) => (
         <div key={total.token}>
-          <p class="figure">{amountOf(total)}</p>
+          <Figure of={amountOf(total)} />
           <small>
             {counted(total.count, 'payment')} in{' '}
             {total.token ? (

@@ -66,7 +66,7 @@ export function Payments(): VNode {
   };
   return (
     <>
-      <Heading title="Payments" />
+      <Heading title="History" />
       <Form layout="inline" submit="Search" onSubmit={async (fields) => setReference(fields.reference)}>
         {!can.readAll && (
           <Select

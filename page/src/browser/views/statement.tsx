@@ -7,7 +7,7 @@ import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Badge, Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { type Columns, Table } from '../ui/table.tsx';
-import { Address, counted, sentences, Text, Time } from '../ui/text.tsx';
+import { Address, counted, Figure, sentences, Text, Time } from '../ui/text.tsx';
 import { knownTokens, SourceFields, sourceOf } from './source.tsx';
 
 interface Shown {
@@ -63,7 +63,7 @@ function Report({ query, statement }: Shown): VNode {
   const figure = (label: string, amount: string, at?: Schemas['StatementBalance']): VNode => (
     <div>
       <small>{label}</small>
-      <p class="figure minor">{text(amount)}</p>
+      <Figure of={text(amount)} minor />
       {at && (
         <small>
           Block {at.block}

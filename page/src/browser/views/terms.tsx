@@ -2,7 +2,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Schemas } from '../api/types.ts';
 import { Facts, Notice } from '../ui/layout.tsx';
-import { Account, Address, amountOf, counted, sentences, Text } from '../ui/text.tsx';
+import { Account, Address, amountOf, counted, Figure, sentences, Text } from '../ui/text.tsx';
 
 type Payment = Partial<Omit<Schemas['Approval'], 'state' | 'approvers' | 'file'>> & { account: string };
 type More = Record<string, ComponentChildren>;
@@ -12,10 +12,7 @@ export function Terms({ of: payment, more }: { of: Payment; more?: More }): VNod
   return (
     <section class="card stack">
       <div>
-        <p class="figure">
-          {operation === 'mint' && 'Mint '}
-          {amountOf(payment)}
-        </p>
+        <Figure of={`${operation === 'mint' ? 'Mint ' : ''}${amountOf(payment)}`} />
         {/* The decimals are only the token's claim. The base units are what is signed. */}
         {Boolean(amount && decimals) && <small>{amount} base units</small>}
       </div>
