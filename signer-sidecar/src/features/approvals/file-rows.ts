@@ -1,6 +1,7 @@
 /** SQL for the rows of a payment file that waits for approval. */
 import { IS_UNUSUAL } from '../../adapters/store/migrations/0024-payment-record.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { throwDatabaseError } from '../../base/errors.ts';
 import { inLineage } from '../accounts/lineages.ts';
 import type { FileRow } from '../payments/file.ts';
 import type { Transfer } from '../payments/transfer.ts';
@@ -49,6 +50,20 @@ export async function rowsOfRequest(queries: Queries, id: string, shared: Transf
     privacy,
     signed,
   }));
+}
+
+let lastRead: Promise<unknown> = Promise.resolve();
+
+/** Like `rowsOfRequest`, for views. They take turns, so that concurrent readers of a large file cannot exhaust the heap. */
+export function withRows<T>(
+  queries: Queries,
+  id: string,
+  shared: Transfer,
+  use: (rows: StoredRow[]) => T | Promise<T>,
+): Promise<T> {
+  const result = lastRead.then(() => rowsOfRequest(queries, id, shared).then(use, throwDatabaseError));
+  lastRead = Promise.allSettled([result]).then(() => undefined);
+  return result;
 }
 
 export async function countUnsigned(queries: Queries, id: string): Promise<number> {

@@ -9,7 +9,7 @@ import { policiesOf } from '../policies/check.ts';
 import { DaySpending } from '../policies/spending.ts';
 import { ruledTransfer } from '../policies/token-rules.ts';
 import type { ApprovalContext } from './context.ts';
-import { rowsOfRequest } from './file-rows.ts';
+import { withRows } from './file-rows.ts';
 import { currentRequirement, fileRequirement } from './requirement.ts';
 import {
   type Approval,
@@ -123,15 +123,15 @@ export async function underCurrentPolicies(
 }
 
 /** Returns what a file's request has yet to pay, as one transfer per group of rows. */
-export async function unsignedGroups(
+export function unsignedGroups(
   context: ApprovalContext,
   { id, file }: Approval,
   transfer: Transfer,
 ): Promise<Transfer[]> {
-  const rows = (await rowsOfRequest(context.store, id, transfer).catch(throwDatabaseError)).filter(
-    ({ signed }) => !signed,
-  );
-  return policyGroups(context, rows).map((group) => asTransfer(group, file!.totals));
+  return withRows(context.store, id, transfer, (rows) => {
+    const unsigned = rows.filter(({ signed }) => !signed);
+    return policyGroups(context, unsigned).map((group) => asTransfer(group, file!.totals));
+  });
 }
 
 /**

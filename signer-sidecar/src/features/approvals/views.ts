@@ -15,7 +15,7 @@ import {
 } from '../payments/response.ts';
 import type { ReviewedTransfer } from '../payments/warnings.ts';
 import type { ApprovalContext } from './context.ts';
-import { countUnsigned, rowsOfRequest } from './file-rows.ts';
+import { countUnsigned, withRows } from './file-rows.ts';
 import { obstacleOf, progressOf, progressSchema } from './progress.ts';
 import { APPROVAL_STATES, type Approval } from './rows.ts';
 import {
@@ -81,10 +81,10 @@ export type ApprovalResponse = TransferResponse | z.output<typeof awaitingApprov
 export async function approvalView(context: ApprovalContext, approval: CurrentApproval): Promise<ApprovalView> {
   const view = await reviewed(context, approval, viewOf(approval, await obstacleOf(context, approval, true)));
   if (view.file === undefined) return view;
-  const rows = await rowsOfRequest(context.store, approval.id, requestedTransfer(context, approval)).catch(
-    throwDatabaseError,
-  );
-  const details = { rows: rows.map((row) => rowView(context, row)), warnings: await rowWarnings(context, rows) };
+  const details = await withRows(context.store, approval.id, requestedTransfer(context, approval), async (rows) => ({
+    rows: rows.map((row) => rowView(context, row)),
+    warnings: await rowWarnings(context, rows),
+  }));
   return { ...view, file: { ...view.file, ...details } };
 }
 

@@ -1,6 +1,6 @@
 /** Looks up all references of a file at once. `OFFSET 0` keeps each lookup on its index, whatever the statistics say. */
 import { IS_UNUSUAL } from '../../adapters/store/migrations/0024-payment-record.ts';
-import type { Queries } from '../../adapters/store/store.ts';
+import type { Queries, Store } from '../../adapters/store/store.ts';
 import { inLineage } from '../accounts/lineages.ts';
 import { pendingRows, WANTED } from '../approvals/file-rows.ts';
 import { IS_PENDING } from '../approvals/rows.ts';
@@ -9,6 +9,17 @@ import { holdsReference } from '../payments/references.ts';
 
 const matching = (table: string): string => `LATERAL (SELECT * FROM ${table} WHERE reference = wanted.key
   UNION ALL SELECT * FROM ${table} WHERE ${IS_UNUSUAL} AND reference_key(reference) = wanted.key OFFSET 0)`;
+
+/** The planner expects thousands of rows from `matching`, and would spend a second on compiling the query. */
+async function withoutJit<Row extends object>(
+  queries: Queries | Store,
+  sql: string,
+  parameters: unknown[],
+): Promise<Row[]> {
+  if ('transaction' in queries) return queries.transaction((own) => withoutJit(own, sql, parameters));
+  await queries.query('SET LOCAL jit = off');
+  return queries.query<Row>(sql, parameters);
+}
 
 const referencesOf = (rows: readonly FileRow[]): string[] => rows.map(({ reference }) => reference);
 
@@ -33,7 +44,8 @@ export async function attemptsOf(
   address: string,
   rows: readonly FileRow[],
 ): Promise<Map<string, Attempt>> {
-  const found = await queries.query<Attempt & { given: string }>(
+  const found = await withoutJit<Attempt & { given: string }>(
+    queries,
     `SELECT given, t.* FROM ${WANTED}, ${matching('payments')} AS p, LATERAL (
        SELECT t.id, ${holdsReference('$2', 'NULL')} AS holds, round(date_part('epoch', t.created_at) * 1e6) AS at
        FROM (SELECT * FROM transactions WHERE id = p.transaction_id OFFSET 0) AS t WHERE ${inLineage('t.address', '$2')}) AS t
@@ -49,7 +61,8 @@ export async function requestsOf(
   address: string,
   rows: readonly FileRow[],
 ): Promise<Map<string, string>> {
-  const single = await queries.query<{ given: string; id: string }>(
+  const single = await withoutJit<{ given: string; id: string }>(
+    queries,
     `SELECT given, a.id FROM ${WANTED}, ${matching('approvals')} AS a WHERE ${inLineage('a.address', '$2')} AND ${IS_PENDING}`,
     [JSON.stringify(referencesOf(rows)), address],
   );

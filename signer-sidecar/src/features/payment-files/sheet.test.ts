@@ -102,6 +102,7 @@ test.each([
   ['a unit in the header', `recipient,amount (wei),reference\n${A},1,a`, '1 amount invalid_header'],
   ['two recipient columns', `receiver,${HEADER}`, '1 recipient invalid_header'],
   ['no header', `${A},1,a`, 'no_header'],
+  ['a million cells', `${HEADER}${','.repeat(1e6)}x`, 'too_large'],
   ['a workbook', 'PK\x03\x04', 'not_text'],
   ['10,001 rows', withAmounts(Array(10_001).fill(1)), 'too_many_rows'],
 ])('refuses %s', (_, file, error) => {

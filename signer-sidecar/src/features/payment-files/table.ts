@@ -21,6 +21,7 @@ const MAX_TITLE_LINES = 50;
 const MAX_LINE_LENGTH = 32_768;
 /** Leaves room for totals rows. */
 const MAX_RECORDS = MAX_FILE_ROWS + 1_000;
+const MAX_CELLS = 1_000_000;
 const SAVE_AS_CSV = 'Save the sheet as "CSV UTF-8".';
 /** A letter of UTF-8 that was read as Windows-1252, such as "Ã¼" for "ü". */
 export const MISREAD_UTF8: RegExp = /[ÂÃÅ][\u00a0-\u00bfŸ„œ‰‡]|â€/;
@@ -112,7 +113,9 @@ function recordsOf(text: string, delimiter: string, linesAbove: number): TableRe
     return null;
   };
   // A sheet can end in a million empty rows, and the parser is slow to skip those that have separators.
-  const emptied = text.replace(/^[,;\t ]+$/gm, '').replace(/^""(?:[,;\t]"")*$/gm, '');
+  const emptied = text.replace(/^[,;\t ]+$/gm, '').replace(/^""(?:[,;\t]""){0,1000}$/gm, '');
+  if (emptied.split(delimiter, MAX_CELLS + 1).length > MAX_CELLS)
+    throw unreadable('too_large', 'the file has more than a million cells', 'Remove other columns, or split the file.');
   try {
     parse(emptied, { ...optionsOf(delimiter), skip_empty_lines: true, on_record: collect });
     return records.filter(({ cells }) => cells.some(Boolean));

@@ -1,4 +1,8 @@
 /** Approval requests for payment files (ADR 0069). A file that needs no approval is not stored. */
+
+/** The table can grow from nothing to 10,000 rows at once. The cost of a disabled plan would start the JIT compiler for each row. */
+const USE_INDEXES = 'SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off';
+
 export const sql: string = `
 -- Waits for running signatures first, as in migration 0029.
 LOCK TABLE nonces IN EXCLUSIVE MODE;
@@ -23,7 +27,7 @@ CREATE TRIGGER refuse_if_closed BEFORE INSERT OR UPDATE OR DELETE ON approval_ro
 
 -- Runs before the triggers of events. The second condition can use no index: without statistics for a new request,
 -- the planner would read all of its rows for each payment.
-CREATE FUNCTION mark_row_signed() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off AS $$
+CREATE FUNCTION mark_row_signed() RETURNS trigger LANGUAGE plpgsql ${USE_INDEXES} AS $$
 BEGIN
   UPDATE approval_rows SET signed = true
   WHERE key = reference_key(NEW.reference) AND approval_id IS NOT DISTINCT FROM NEW.approval_id;
@@ -32,8 +36,7 @@ END $$;
 CREATE TRIGGER mark_row_signed BEFORE INSERT ON payments
   FOR EACH ROW WHEN (NEW.approval_id IS NOT NULL) EXECUTE FUNCTION mark_row_signed();
 
-CREATE FUNCTION has_unsigned_rows(request uuid) RETURNS boolean STABLE LANGUAGE plpgsql
-SET enable_seqscan = off SET enable_bitmapscan = off AS $$
+CREATE FUNCTION has_unsigned_rows(request uuid) RETURNS boolean STABLE LANGUAGE plpgsql ${USE_INDEXES} AS $$
 BEGIN RETURN EXISTS (SELECT FROM approval_rows WHERE approval_id = request AND NOT signed); END $$;
 
 -- A file's request is signed with its last row, and is never reopened.
