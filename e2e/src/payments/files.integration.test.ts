@@ -274,6 +274,7 @@ describe.skipIf(!postgresBinaries())(`payment files on ${CHAIN} (Postgres)`, { t
     await setMode(tokenModes.normal);
     expect((await send(rows, { run })).state).toBe('incomplete');
     expect((await send(rows)).state).toBe('paid');
+    expect(brief(await send([...rows, ...rowsOf([-1])], { run }))).toEqual(['2 amount invalid_amount']);
     await expectPaid(rows);
   });
 

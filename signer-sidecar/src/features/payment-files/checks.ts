@@ -100,9 +100,10 @@ async function checkPolicies(
       if (granted) unlocked.spending.charge(String(group[0]!.line), granted);
       if (granted?.approval) rules.push({ ...granted.approval, token: group[0]!.token! });
     };
-    const refused = await (audit ? authorization.auditingRefusals(payer, account, intent, check) : check()).catch(
-      refusal,
-    );
+    const refused = await (audit
+      ? authorization.auditingRefusals(payer, account, intentOf(group[0]!), check)
+      : check()
+    ).catch(refusal);
     const column = refused && columnOf(refused);
     if (refused && column !== 'recipient') errors.push(column ? ofTotal(refused) : problemOf(refused));
     if (refused && !column) continue;

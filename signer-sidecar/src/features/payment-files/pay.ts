@@ -85,8 +85,8 @@ interface Resumed extends Omit<Coverage, 'request'> {
 async function resume(context: FileContext, file: ParsedFile, { caller, runId, approved }: Options): Promise<Resumed> {
   const now = await databaseTime(context.store);
   const id = { since: now, ...runId, digest: digestOf(file.rows).slice(0, 32) };
+  if (runId !== undefined && file.errors.length > 0) throw fileRefused(inOrder(file.errors));
   if (runId !== undefined && runId.digest !== id.digest) {
-    if (file.errors.length > 0) throw fileRefused(inOrder(file.errors));
     throw unreadable(
       'file_changed',
       "a row, a payee's address or a token's decimals changed since the file was checked",
