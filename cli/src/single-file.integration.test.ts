@@ -1,10 +1,12 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { VERSION } from '@quorum-operator/common/test/programs/version.ts';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { makeIssuer, TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { report } from '../test/checklist/testing.ts';
+import { startStandInGateway } from '../test/proxy/stand-in-gateway.ts';
 import { renderHtml } from './checklist/html.ts';
 import { unsignedFooter } from './checklist/signature.ts';
 import { buildView } from './checklist/view.ts';
@@ -45,6 +47,23 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test('the bundle runs standalone and has its version built in', () => {
   expect(run('--version')).toMatchObject({ status: 0, stdout: `kubectl-quorum ${VERSION}\n` });
+});
+
+test("the bundle serves the payments page, and has its libraries' licences", async () => {
+  const pki = await TestPki.create();
+  const gateway = await startStandInGateway(pki);
+  writeFileSync(pki.file('jwt'), await (await makeIssuer()).token('alice', 'rpc://eth_*'));
+  const route = ['--url', gateway.url, '--ca-file', pki.tls.organizationCaFile, '--token-file', pki.file('jwt')];
+  const args = ['proxy', ...route, '--read-only', '--port', '0', '--url-file', pki.file('url')];
+  const proxy = spawn(file, args, { cwd: folder, env: { PATH, HOME: folder }, stdio: 'ignore' });
+  onTestFinished(() => {
+    proxy.kill('SIGKILL');
+    gateway.close();
+    pki.remove();
+  });
+  const script = async () => (await fetch(`${readFileSync(pki.file('url'), 'utf8').trim()}/page/main.js`)).text();
+  await expect.poll(script).toContain('Approve and pay');
+  expect(readFileSync(join(packageDirectory, 'THIRD-PARTY-LICENSES'), 'utf8')).toMatch(/^preact .*: MIT$/m);
 });
 
 test('the npm package installs offline and has no dependencies', () => {

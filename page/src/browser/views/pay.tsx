@@ -43,7 +43,7 @@ function PaymentForm({
   const payees = useLoad(() => api.call('get', '/v1/payees')).value?.payees ?? [];
   const check = async (fields: Fields): Promise<void> => {
     const { token, ...source } = sourceOf(fields);
-    const hasNoDecimals = tokens.some((known) => known.token === token && known.decimals === undefined);
+    const hasNoDecimals = tokens.some((known) => known.token === token && known.decimals === undefined && !known.error);
     const body: Schemas['Transfer'] = {
       ...source,
       token: token === 'native' ? undefined : token,

@@ -6,7 +6,7 @@ import type { Schemas } from '../api/types.ts';
 import { type App, useApp } from '../ui/app.ts';
 import { type Fields, Input, Select } from '../ui/form.tsx';
 
-export type KnownToken = Pick<Schemas['Balance'], 'token' | 'symbol' | 'decimals'> & { private?: boolean };
+export type KnownToken = Pick<Schemas['Balance'], 'token' | 'symbol' | 'decimals' | 'error'> & { private?: boolean };
 
 /** Returns the tokens of the policies or, for a user who cannot read balances, those of recent payments. */
 export async function knownTokens({ api, can }: App): Promise<KnownToken[]> {
@@ -25,7 +25,7 @@ export function SourceFields({ tokens, paying }: { tokens: readonly KnownToken[]
   const isPrivate = tokens.some((each) => each.token === token && each.private);
   return (
     <>
-      {accounts.length === 0 && <Input label="Account (if there are several)" name="account" />}
+      {accounts.length === 0 && <Input label="Account (optional)" name="account" />}
       {accounts.length > 1 && (
         <Select
           label="Account"
@@ -43,11 +43,11 @@ export function SourceFields({ tokens, paying }: { tokens: readonly KnownToken[]
         options={[...options, ['native', 'Native coin'], ['', 'Another token…']]}
       />
       {token === '' && <Input label="Token address" name="token" required />}
-      {paying && isPrivate && <input type="hidden" name="private" value="true" />}
       {paying && (isPrivate || token === '') && (
         <Input
           label="Private for"
           name="privateFor"
+          required={isPrivate}
           hint="For a private token: the other parties' Tessera keys, separated by commas."
         />
       )}
@@ -77,6 +77,6 @@ export function sourceOf(fields: Fields): {
     account: fields.account?.trim(),
     token: fields.token!.trim(),
     sendReference: fields.sendReference ? true : undefined,
-    privateFor: fields.privateFor?.match(/[^\s,]+/g) ?? (fields.private ? [] : undefined),
+    privateFor: fields.privateFor?.match(/[^\s,]+/g) ?? undefined,
   };
 }
