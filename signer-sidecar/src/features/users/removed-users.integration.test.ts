@@ -28,6 +28,7 @@ const ADDRESS = `0x${'33'.repeat(20)}`;
 /** Valid bodies, so that a request reaches the check of its user. */
 const BODIES: Record<string, object> = {
   'POST /v1/transfers': { receiver: ADDRESS, amount: '1', dryRun: true },
+  'POST /v1/payment-files': { rows: [{ recipient: ADDRESS, amount: '1', reference: 'r' }], dryRun: true },
   'POST /v1/transactions/{id}/settle': { paid: true, reason: 'statement' },
   'POST /v1/reports/sign': { sha256: '0'.repeat(64) },
   'POST /v1/ledger/rescans': { from: 0, to: 0 },
@@ -184,6 +185,8 @@ test('opens only the routes that read payments to the scope signer:payments:read
     'GET /v1/transactions/{id}': 'not_found',
     'GET /v1/events': 200,
     'GET /v1/statement': 200,
+    'GET /v1/me': 200,
+    'GET /v1/payees': 200,
     'GET /v1/approvals': 200,
     'GET /v1/approvals/{id}': 'not_found',
   });
