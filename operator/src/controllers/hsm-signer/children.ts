@@ -35,7 +35,7 @@ import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
 import { withPodSettings, withRunningOptOuts } from '../../domain/workload/pod-template/pod-settings.ts';
 import { growVolume } from '../../domain/workload/sizing/grow-volume.ts';
 import { nameConflict } from '../../runtime/ownership.ts';
-import { policiesConfigMap, policyFiles } from './build/policies.ts';
+import { policiesConfigMap } from './build/policies.ts';
 import { type PostgresPlan, postgresNetworkPolicy, postgresService, postgresStatefulSet } from './build/postgres.ts';
 import { databaseCommonName, postgresConfigMap } from './build/postgres-config.ts';
 import { pinSecret, tokenSecret } from './build/secrets.ts';
@@ -48,7 +48,7 @@ import { fingerprintKeySecret } from './database-password.ts';
 import { desiredKeys, type SignerObservation, tokenKnown } from './observation.ts';
 import { parentOf, type SignerParent, signerLabels } from './parent.ts';
 import { pinVersion, pinVersionKeyName, pinVersionKeySecret } from './pin-version.ts';
-import { policiesProblem } from './policies.ts';
+import { policiesProblem, policyFiles } from './policies.ts';
 import { expectedSerials, replacementConfig } from './replacement.ts';
 
 type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;

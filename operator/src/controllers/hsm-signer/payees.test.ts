@@ -2,8 +2,7 @@ import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import { parsePayees, parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
-import { policyFiles } from './build/policies.ts';
-import { policiesProblem, policyStatus } from './policies.ts';
+import { policiesProblem, policyFiles, policyStatus } from './policies.ts';
 
 const address = (number: number) => `0x${number.toString(16).padStart(40, '0')}`;
 const named = (...names: string[]) => names.map((name, index) => ({ name, address: address(index + 1) }));

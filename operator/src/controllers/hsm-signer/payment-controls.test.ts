@@ -3,9 +3,8 @@ import { findBypasses } from '@quorum-operator/common/policies/bypasses.ts';
 import { parsePolicies } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
-import { policyFiles } from './build/policies.ts';
 import { paymentWarnings, withFreeze } from './payment-controls.ts';
-import { type GatewayPolicies, policiesCondition, policyStatus } from './policies.ts';
+import { type GatewayPolicies, policiesCondition, policyFiles, policyStatus } from './policies.ts';
 
 const TOKEN = `0x${'c0'.repeat(20)}`;
 const OTHER = `0x${'0e'.repeat(20)}`;

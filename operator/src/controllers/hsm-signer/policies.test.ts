@@ -6,9 +6,9 @@ import {
 } from '@quorum-operator/common/policies/document.ts';
 import { describe, expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
-import { policiesConfigMap, policyFiles } from './build/policies.ts';
+import { policiesConfigMap } from './build/policies.ts';
 import { parentOf } from './parent.ts';
-import { policiesCondition, policiesProblem, policyStatus } from './policies.ts';
+import { policiesCondition, policiesProblem, policyFiles, policyStatus } from './policies.ts';
 
 const policies = [{ name: 'payments', roles: ['payer'], maxValuePerDay: '1000', timeZone: 'Europe/Berlin' }];
 const declared = signer({ policies });

@@ -2,15 +2,20 @@ import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import {
+  ACCOUNTS_FILE,
+  accountsDocument,
   needsPaymentControls,
+  PAYEES_FILE,
+  POLICIES_FILE,
   PoliciesInvalidError,
+  policiesDocument,
   policiesHash,
   policySettings,
+  STATEMENT_TOKENS_FILE,
 } from '@quorum-operator/common/policies/document.ts';
 import { payeesProblem, withAddresses } from '@quorum-operator/common/policies/payees.ts';
 import { type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { DnsReport } from '../../domain/workload/networking/dns.ts';
-import { policyFiles } from './build/policies.ts';
 
 export interface GatewayPolicies {
   /** Name of the node, or of the pod with placement Deployment. */
@@ -29,6 +34,17 @@ export interface GatewayPolicies {
 /** Also true for an older gateway that the operator cannot reach, if another one finds it in the database. */
 export function hasOlderGateway(gateways: readonly GatewayPolicies[]): boolean {
   return gateways.some(({ signing }) => signing !== undefined && (signing.controls?.olderGateway ?? !signing.controls));
+}
+
+export function policyFiles(spec: HsmSigner['spec']): Record<string, string> {
+  const settings = policySettings(spec);
+  const tokens = spec.statements?.tokens ?? [];
+  return {
+    [POLICIES_FILE]: policiesDocument(spec.policies, settings),
+    ...(settings.payees && { [PAYEES_FILE]: JSON.stringify(settings.payees) }),
+    [ACCOUNTS_FILE]: accountsDocument(spec.keys),
+    ...(tokens.length > 0 && { [STATEMENT_TOKENS_FILE]: JSON.stringify(tokens) }),
+  };
 }
 
 /** A ConfigMap holds 1 MiB, of which the signer's other files need a little. */

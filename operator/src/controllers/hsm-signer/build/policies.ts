@@ -1,30 +1,9 @@
-import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { DATABASE_FILE, type ExpectedDatabase } from '@quorum-operator/common/contracts/signer-database.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
-import {
-  ACCOUNTS_FILE,
-  accountsDocument,
-  MIN_GAS_PRICE_FILE,
-  PAYEES_FILE,
-  POLICIES_FILE,
-  policiesDocument,
-  policySettings,
-  STATEMENT_TOKENS_FILE,
-} from '@quorum-operator/common/policies/document.ts';
+import { MIN_GAS_PRICE_FILE } from '@quorum-operator/common/policies/document.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { type SignerParent, signerChild } from '../parent.ts';
-
-export function policyFiles(spec: HsmSigner['spec']): Record<string, string> {
-  const settings = policySettings(spec);
-  const tokens = spec.statements?.tokens ?? [];
-  return {
-    [POLICIES_FILE]: policiesDocument(spec.policies, settings),
-    ...(settings.payees && { [PAYEES_FILE]: JSON.stringify(settings.payees) }),
-    [ACCOUNTS_FILE]: accountsDocument(spec.keys),
-    ...(tokens.length > 0 && { [STATEMENT_TOKENS_FILE]: JSON.stringify(tokens) }),
-  };
-}
 
 /** Mounted as a directory, so that gateways see changes without a restart. */
 export function policiesConfigMap(
