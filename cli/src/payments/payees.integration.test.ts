@@ -99,3 +99,18 @@ test.each([
   if (amount === LARGE) expect((await approve(id)).stderr).toContain('not a declared payee');
   expect((await treasury.paid()) - before).toBe(amount);
 });
+
+test('a payment file takes names, and its request keeps their addresses', async () => {
+  const file = treasury.file('invoices.csv', `recipient;amount;reference\n${NAME};0,90;file-1\n${OTHER};0,10;file-2`);
+  const before = await treasury.paid();
+  const requested = await json('paula', 'pay', '--file', file, '--yes', '--token', treasury.token, ...session('paula'));
+  expect(requested).toMatchObject({
+    rows: [{ recipient: PAYEE, recipientName: NAME }, { recipient: OTHER }],
+    warnings: [{ line: 3, reason: 'unknown_payee' }],
+  });
+
+  await declare({ [NAME]: OTHER });
+
+  expect((await approve(requested.approval.id)).code).toBe(0);
+  expect(await treasury.paid()).toBe(before + LARGE);
+});

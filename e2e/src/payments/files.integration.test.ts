@@ -339,6 +339,9 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)(
 
       await treasury.fund(treasury.account);
       const { approval } = await send([...rows, { ...rowsOf([2])[0]!, token: 'native' }]);
+      expect((await send(rowsOf([1]), { token: 'native', dryRun: true })).totals).toEqual([
+        { count: 1, amount: String(10n ** 18n), amountText: '1.00 coins' },
+      ]);
       expect((await approve('carol', approval.id)).state).toBe('paid');
 
       expect((await treasury.call('alice', `/v1/approvals/${approval.id}`)).body.state).toBe('signed');

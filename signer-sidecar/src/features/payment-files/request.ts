@@ -65,7 +65,7 @@ export const fileBody = transferBody
       .preprocess(refuseTooMany, z.array(jsonRow).max(MAX_FILE_ROWS))
       .optional()
       .meta({ description: 'The payments, instead of `file`.' }),
-    token: address.optional().meta({
+    token: address.or(z.literal(NATIVE)).optional().meta({
       description: "The token of the rows that name none. If no row names one, it defaults to the chain's native coin.",
     }),
     dryRun: z
