@@ -2,9 +2,9 @@ import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient, type Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { RELEASES, useStored } from './release-fixture.ts';
+import { RELEASES_OF_TIER, useStored } from './release-fixture.ts';
 
-describe.each(RELEASES)('release $name', (release) => {
+describe.each(RELEASES_OF_TIER)('release $name', (release) => {
   const stored = useStored(release);
 
   test("the API server admits the release's example resources, and prunes none of their fields", async () => {

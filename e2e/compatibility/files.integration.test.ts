@@ -1,10 +1,10 @@
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
 import { describe, expect, test } from 'vitest';
-import { cli, type Facts, RELEASES, useStored } from './release-fixture.ts';
+import { cli, type Facts, RELEASES_OF_TIER, useStored } from './release-fixture.ts';
 
 const verified = async (...args: string[]): Promise<unknown> => JSON.parse(await cli(...args, '-o', 'json'));
 
-describe.each(RELEASES)('release $name', (release) => {
+describe.each(RELEASES_OF_TIER)('release $name', (release) => {
   const { path, json } = useStored(release);
   const serviceKey = (): string => json<TokenFile>('token.json').service.keys[0]!.publicKey;
 

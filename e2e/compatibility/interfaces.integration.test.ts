@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { EVENT_TYPES } from '@quorum-operator/common/contracts/events.ts';
 import { KubeMetrics } from '@quorum-operator/common/kube/metrics.ts';
 import { backupMetrics } from '@quorum-operator/operator/controllers/backup/metrics.ts';
 import { checklistMetrics } from '@quorum-operator/operator/controllers/checklist/metrics.ts';
@@ -61,6 +62,12 @@ describe.each(RELEASES)('release $name', (release) => {
       missing(release, 'rpc', { methods: [...PASSED_METHODS, ...LOCAL_METHODS, ...PRIVATE_METHODS, TRACE_METHOD] }),
     ).toEqual([]);
   });
+
+  if (release.migration >= 32) {
+    test('the feed has the released event types', () => {
+      expect(missing(release, 'event', { types: EVENT_TYPES })).toEqual([]);
+    });
+  }
 
   test('each kind has its released reasons', () => {
     expect(missing(release, 'reasons', reasonsByKind)).toEqual([]);

@@ -18,7 +18,7 @@ import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { RELEASES, useStored } from './release-fixture.ts';
+import { RELEASES_OF_TIER, useStored } from './release-fixture.ts';
 
 describe.skipIf(postgresBinaries() === undefined)('a gateway on an empty Postgres database', () => {
   let pki: TestPki;
@@ -32,7 +32,7 @@ describe.skipIf(postgresBinaries() === undefined)('a gateway on an empty Postgre
     pki?.remove();
   });
 
-  describe.each(RELEASES)('with the tokens of release $name', (release) => {
+  describe.each(RELEASES_OF_TIER)('with the tokens of release $name', (release) => {
     const { path, json } = useStored(release);
     const database = `migration_${release.migration}`;
 

@@ -1,10 +1,13 @@
-/** Access to the recorded files of each release. See the README.md in the release's directory. */
+/** Access to the recorded files of each release. See README.md. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { EventPage } from '@quorum-operator/common/contracts/events.ts';
+import type { Statement } from '@quorum-operator/common/contracts/statement.ts';
 import { type RunResult, run } from '@quorum-operator/common/test/programs/process.ts';
+import { releasesOf } from '@quorum-operator/tools/test-run/tiers.ts';
 import { afterAll, beforeAll } from 'vitest';
 
 const CLI = fileURLToPath(new URL('../../cli/src/main.ts', import.meta.url));
@@ -67,7 +70,21 @@ export const RELEASES: readonly Release[] = [
     ledgerDay: '2026-12-31',
     nextNonce: 10,
   },
+  {
+    name: '0.5.0',
+    migration: 34,
+    backup: 'nightly-20270101140000',
+    backupRows: { transactions: 19, invitations: 1, approval_rows: 12, events: 132, statement_entries: 35 },
+    auditEntries: 107,
+    logLines: 175,
+    filteredBlock: 115,
+    ledgerDay: '2027-01-01',
+    nextNonce: 19,
+  },
 ];
+
+/** The releases that the slow tests cover in this run. */
+export const RELEASES_OF_TIER: readonly Release[] = releasesOf(RELEASES, process.env.QUORUM_TEST_TIER);
 
 export function recorded({ name }: Release, file: string): string {
   return fileURLToPath(new URL(`./${name}/${file}`, import.meta.url));
@@ -148,18 +165,48 @@ export interface PaymentFacts extends LaterFacts {
   readonly sentTransaction?: string;
 }
 
+/** Contents of test-only-facts.json for a release at migration 0034 or later. */
+export interface FeedFacts extends PaymentFacts {
+  /** The code of erin's open invitation. */
+  readonly invitation: string;
+  /** By the prefix of a file's references: its approval request, and the body with which bob continues its run. */
+  readonly files: Readonly<Record<string, { readonly id: string; readonly request: object }>>;
+  /** A cursor from before the database was restored. */
+  readonly lostCursor: string;
+  /** Calldata of the payment `sent-reference`. */
+  readonly referenceCalldata: string;
+}
+
+export interface ApprovalAnswer {
+  readonly id: string;
+  readonly reference?: string;
+  readonly expiresAt: string;
+  readonly nextStep?: string;
+  readonly warnings?: { reason: string }[];
+  readonly file?: { rows?: object[] };
+}
+
 /** Contents of answers.json: what the release's gateway answered about the recorded rows. */
 export interface Answers {
   readonly payments: Record<string, unknown>[];
-  readonly approvals: {
-    id: string;
-    reference: string;
-    expiresAt: string;
-    nextStep?: string;
-    warnings?: { reason: string }[];
-  }[];
+  readonly approvals: ApprovalAnswer[];
   /** Report rows for the day of the recording. */
   readonly ledger: Readonly<Record<string, object[]>>;
+}
+
+/** Contents of answers.json for a release at migration 0034 or later. */
+export interface FeedAnswers extends Answers {
+  /** The approval requests of payment files, with their rows. */
+  readonly fileRequests: ApprovalAnswer[];
+  readonly payees: object[];
+  /** The stored version of the policies and payees. */
+  readonly policies: { readonly version: string };
+  readonly users: object[];
+  readonly accounts: object;
+  /** The transactions of `reserve` that the restored database lacks. */
+  readonly missing: { readonly count: number };
+  readonly statements: { readonly query: string; readonly json: Statement; readonly csv: string }[];
+  readonly feed: EventPage;
 }
 
 /** Runs `kubectl quorum` and returns its stdout. Throws CommandError unless it exits with 0. */

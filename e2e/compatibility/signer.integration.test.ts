@@ -1,5 +1,11 @@
+import { createHmac } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer, type IncomingHttpHeaders } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text as readText } from 'node:stream/consumers';
 import type { TokenFile, TokenRecord } from '@quorum-operator/common/contracts/token-file.ts';
+import { referenceIn } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import { postgresClient } from '@quorum-operator/signer-sidecar/features/backup/postgres.ts';
 import { queryReport } from '@quorum-operator/signer-sidecar/features/ledger/queries.ts';
@@ -27,11 +33,13 @@ import {
   type Answers,
   cli,
   type Facts,
+  type FeedAnswers,
+  type FeedFacts,
   type LaterFacts,
   metricsOf,
   missing,
   type PaymentFacts,
-  RELEASES,
+  RELEASES_OF_TIER,
   released,
   sidecar,
   useStored,
@@ -40,7 +48,7 @@ import {
 const log = pino({ level: 'silent' });
 /** PUSH1 0, PUSH1 0, LOG0. */
 const EMIT_LOG = '0x60006000a0';
-const describeReleases = describe.skipIf(postgresBinaries() === undefined).each(RELEASES);
+const describeReleases = describe.skipIf(postgresBinaries() === undefined).each(RELEASES_OF_TIER);
 
 describeReleases('a gateway on the Postgres database and tokens of release $name', (release) => {
   const { path, json } = useStored(release);
@@ -48,6 +56,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   const hasLaterData = release.migration >= 21;
   const hasPayments = release.migration >= 23;
   const hasSettlements = release.migration >= 28;
+  const hasFeed = release.migration >= 34;
   let issuer: Awaited<ReturnType<typeof makeIssuer>>;
   let pki: TestPki;
   let postgres: TestPostgres;
@@ -66,11 +75,15 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     issuer = await makeIssuer();
     [pki, postgres, chain] = await Promise.all([TestPki.create(), TestPostgres.start(), TestChain.start('istanbul')]);
     await execute(readFileSync(path('signer.sql'), 'utf8'));
-    const mined = await execute<{ address: string; count: string }>(
-      "SELECT address, count(*) FROM transactions WHERE status = 'mined' GROUP BY address",
+    const used = await execute<{ address: string; count: string }>(
+      "SELECT address, count(*) FROM transactions WHERE status IN ('mined', 'replaced') GROUP BY address",
     );
-    for (const { address, count } of mined) await chain.rpc('anvil_setNonce', [address, toQuantity(Number(count))]);
+    for (const { address, count } of used) {
+      await chain.rpc('anvil_setNonce', [address, toQuantity(Number(count))]);
+      await chain.rpc('anvil_setBalance', [address, toQuantity(10n ** 18n)]);
+    }
     await execute('CREATE DATABASE untouched TEMPLATE postgres', 'template1');
+    if (hasFeed) await execute('CREATE DATABASE unscanned TEMPLATE postgres', 'template1');
     if (hasLaterData) {
       // Filters and failure counts expire after an hour. Refresh them as if the upgrade happened immediately.
       await execute(`UPDATE filters SET polled_ms = ${Date.now()}; UPDATE credential_failures SET last_at = now()`);
@@ -87,14 +100,18 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     pki?.remove();
   });
 
-  /** `folder` contains token.json and token.tar.gz. */
-  function startOnReleasedData(name: string, folder: string): Promise<RunningGateway> {
+  /**
+   * @param folder contains token.json and token.tar.gz
+   * @param unscanned uses a copy of the database and does not read the chain. The scanner would take anvil for a chain
+   * that has lost the recorded blocks, and reverse their entries.
+   */
+  function startOnReleasedData(name: string, folder: string, unscanned = false): Promise<RunningGateway> {
     const { keys, service, replacement, ...accountToken } = json<TokenFile>(`${folder}/token.json`);
     const hsm = ({ label, serial }: Omit<TokenRecord, 'keys'>) => ({
       modulePath: SOFTHSM_MODULE,
       tokenLabel: label,
       tokenSerial: serial,
-      softhsm: { archiveFile: path(`${folder}/token.tar.gz`), directory: path(`${folder}/${label}`) },
+      softhsm: { archiveFile: path(`${folder}/token.tar.gz`), directory: path(`${name}-${label}`) },
     });
     const signer = {
       name: 'alpha-signer',
@@ -102,12 +119,19 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       hsm: { ...hsm(accountToken), earlierSerials: replacement?.earlierSerials },
       replacements: replacement?.declared,
       service: { hsm: { ...hsm(service), pinFile: path('test-only-service-pin') }, keyId: service.keys[0]!.id },
-      database: { ...postgres.config, ...(hasLaterData && { fingerprintKeyFile: path('test-only-fingerprint-key') }) },
+      database: {
+        ...postgres.config,
+        ...(unscanned && { database: 'unscanned' }),
+        ...(hasLaterData && { fingerprintKeyFile: path('test-only-fingerprint-key') }),
+      },
       policiesFile: path('policies.json'),
     };
     const upstream = { http: chain.url, ws: chain.url.replace('http', 'ws'), metrics: chain.url };
     const config = testConfig(pki, { issuers: issuer.config, upstream, signer });
-    return startGateway({ ...config, node: { ...config.node, name } }, log, { preStopMs: 0 });
+    return startGateway({ ...config, node: { ...config.node, name } }, log, {
+      preStopMs: 0,
+      ...(unscanned && { ledger: false }),
+    });
   }
 
   async function execute<Row>(sql: string, database = postgres.config.database): Promise<Row[]> {
@@ -124,7 +148,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     let reply: Reply;
     const isRetryable = async (): Promise<boolean> => {
       reply = await post(ports.door, pki, body, { ...user, ...send });
-      return (reply.body.error?.data ?? reply.body).retryable === true;
+      return (reply.body?.error?.data ?? reply.body)?.retryable === true;
     };
     await expect.poll(isRetryable, { timeout: 60_000 }).toBe(false);
     return reply!;
@@ -149,8 +173,9 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
 
     const store = new PostgresStore({ ...postgres.config, database: 'untouched' }, log);
     await store.whenReady().finally(() => store.close());
-    const after = await rowsOf(tables);
-    for (const { table, row } of before) expect(after).toContainEqual({ table, row: expect.objectContaining(row) });
+    const after = Object.groupBy(await rowsOf(tables), ({ table }) => table);
+    for (const { table, row } of before)
+      expect(after[table]).toContainEqual({ table, row: expect.objectContaining(row) });
   });
 
   test('the released session sends a transaction from the same address, with the next nonce', async () => {
@@ -275,7 +300,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       beforeAll(async () => {
         const { tokenDeployer: from } = paid();
         await chain.rpc('anvil_impersonateAccount', [from]);
-        const odd = hasSettlements ? (['standard', 'queued'] as const) : [];
+        const odd = hasSettlements ? (['standard', 'queued', 'standard'] as const) : [];
         const creations = [
           tokenCreation(address, 1_000n),
           ...odd.map((kind) => oddTokenCreation(kind, address, 1_000n)),
@@ -285,8 +310,11 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       });
 
       test('payments and approval requests are listed as the release listed them', async () => {
-        // The outcome comes from the receipts of the recorded chain, which is not running.
-        const payments = answers().payments.map(({ outcome: _, received: __, receivedText: ___, ...stored }) => stored);
+        // The outcome and a cancellation's fee come from the receipts of the recorded chain, which is not running.
+        const payments = answers().payments.map(({ outcome: _, received: __, receivedText: ___, ...stored }) => {
+          const { gasFee: _fee, gasFeeText: _text, ...withoutFee } = stored;
+          return 'cancellation' in stored ? withoutFee : stored;
+        });
         expect((await as('bob', '/v1/transactions?payments=true')).transactions).toMatchObject(payments);
         const approvals = answers().approvals.map(({ expiresAt: _, nextStep: __, warnings, ...stored }) => ({
           ...stored,
@@ -310,6 +338,18 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
               // Signed by the account's next key. Only the stored lineage joins the two keys here.
               ['minted', 'reference_conflict'],
               ['mint-pending', 'reference_conflict'],
+            ]
+          : []),
+        ...(hasFeed
+          ? [
+              ['repriced', 'reference_conflict'],
+              ['cancelled', 'allowed'],
+              ['file-paid-3', 'reference_conflict'],
+              ['file-waiting-1', 'reference_conflict'],
+              ['file-stopped-2', 'reference_conflict'],
+              // The file was rejected after its first row was paid.
+              ['file-rejected-1', 'reference_conflict'],
+              ['file-rejected-2', 'allowed'],
             ]
           : []),
       ])('paying the reference of the %s payment again is answered with %s', async (reference, expected) => {
@@ -349,6 +389,141 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
         });
       }
 
+      if (hasFeed) {
+        const fed = () => facts as FeedFacts;
+        const recordedAnswers = () => json<FeedAnswers>('answers.json');
+        const administrator = () => issuer.token('adele', 'rpc://eth_* signer:admin audit:read');
+        const read = async (route: string, at = gateway): Promise<Reply> =>
+          requestWithRetry({}, { method: 'GET', path: route, token: await administrator() }, at);
+
+        test('payees, policies, users, accounts and missing transactions read as in the release', async () => {
+          const { payees, policies, users, accounts, missing } = recordedAnswers();
+          expect((await read('/v1/payees')).body).toMatchObject({ payees });
+          expect((await read(`/v1/policies/${policies.version}`)).body).toMatchObject(policies);
+          expect((await read('/v1/users')).body).toMatchObject({ users });
+          expect((await read('/v1/accounts')).body).toMatchObject(accounts);
+          expect((await read('/v1/accounts/reserve/missing-transactions')).body.count).toBe(missing.count);
+        });
+
+        test('the open invitation enrols its user, whose password then signs', async () => {
+          const token = await issuer.token('erin', 'rpc://eth_* rpc://personal_sign', { roles: ['developer'] });
+          const password = 'test-only password after the upgrade';
+          const enrolled = await requestWithRetry(
+            { code: fed().invitation, password },
+            { path: '/v1/enrolments', token },
+          );
+          expect(enrolled.status, enrolled.text).toBe(201);
+          const { body: session } = await requestWithRetry({ password }, { path: '/v1/sessions', token });
+          const request = rpc('personal_sign', [hexlify(toUtf8Bytes('invited')), address]);
+          const { body } = await requestWithRetry(request, { token, headers: { 'quorum-session': session.secret } });
+          expect(verifyMessage('invited', body.result).toLowerCase()).toBe(address);
+        });
+
+        test('the disabled user stays shut out', async () => {
+          const token = await issuer.token('frank', 'rpc://eth_*');
+          const { body } = await requestWithRetry({}, { method: 'GET', path: '/v1/approvals', token });
+          expect(body.reason).toBe('user_disabled');
+        });
+
+        test("payment files' requests show their released rows", async () => {
+          const { fileRequests } = recordedAnswers();
+          expect(fileRequests.map(({ file }) => file?.rows?.length)).toEqual([3, 3, 3, 3]);
+          for (const { id, file } of fileRequests)
+            expect((await as('bob', `/v1/approvals/${id}`)).file.rows).toMatchObject(file!.rows!);
+        });
+
+        test("the waiting file's run continues, and a second approver pays it", async () => {
+          const { id, request } = fed().files['file-waiting']!;
+          const waiting = { state: 'awaiting_approval', approval: { id, approvals: 1 } };
+          expect(await as('bob', '/v1/payment-files', request)).toMatchObject(waiting);
+          const rows = ['20', '21', '22'].map((amount) => ({ amount, state: 'paid' }));
+          expect(await as('adele', `/v1/approvals/${id}/approve`, { wait: 60 })).toMatchObject({ state: 'paid', rows });
+        });
+
+        test('the file that stopped after one row pays only its other rows', async () => {
+          const { id } = fed().files['file-stopped']!;
+          const { rows } = await as('adele', `/v1/approvals/${id}/approve`, { wait: 60 });
+          const { hash } = answers().payments.find(({ reference }) => reference === 'file-stopped-1')!;
+          expect(rows).toMatchObject([{ reference: 'file-stopped-1' }, { state: 'paid' }, { state: 'paid' }]);
+          expect((await as('bob', '/v1/transactions?reference=file-stopped-1')).transactions).toMatchObject([{ hash }]);
+        });
+
+        test('a reference in released calldata is read, and the waiting request sends its own', async () => {
+          expect(referenceIn(fed().referenceCalldata)).toBe('sent-reference');
+          await as('carol', approveRoute('sent-pending'), {});
+          const { hash } = await as('adele', approveRoute('sent-pending'), { wait: 60 });
+          const { input } = (await chain.rpc('eth_getTransactionByHash', [hash])) as { input: string };
+          expect(referenceIn(input)).toBe('sent-pending');
+        });
+
+        describe('statements and events', () => {
+          let reader: RunningGateway;
+
+          beforeAll(async () => {
+            await chain.rpc('anvil_mine', [toQuantity(release.filteredBlock!)]);
+            reader = await startOnReleasedData('alpha-reader', '.', true);
+          });
+          afterAll(() => reader?.stop());
+
+          test('statements have their released entries and CSV columns', async () => {
+            const { statements } = recordedAnswers();
+            const [csv, ...replies] = await Promise.all(
+              [`${statements[0]!.query}&format=csv`, ...statements.map(({ query }) => query)].map((query) =>
+                read(`/v1/statement?${query}`, reader),
+              ),
+            );
+            expect(csv!.text.trimStart()).toMatch(new RegExp(`^${statements[0]!.csv.split('\n')[0]}\\b`));
+            // The balances come from the recorded chain, which is not running.
+            expect(replies.map(({ body }) => body)).toMatchObject(
+              statements.map(({ json: { entries, unrecorded, hidden } }) => ({ entries, unrecorded, hidden })),
+            );
+          });
+
+          test("the feed has the released events, and continues after the release's last cursor", async () => {
+            const { events, next } = recordedAnswers().feed;
+            expect((await read(`/v1/events?limit=${events.length}`, reader)).body).toMatchObject({ events, next });
+            const freeze = { path: '/v1/accounts/default/freeze', token: await administrator() };
+            expect((await requestWithRetry({}, freeze, reader)).status).toBe(200);
+            const later = (await read(`/v1/events?after=${next}&types=account`, reader)).body.events;
+            expect(later).toMatchObject([{ type: 'account.frozen' }, { type: 'account.frozen' }]);
+            expect((await read(`/v1/events?after=${fed().lostCursor}`, reader)).body.reason).toBe('cursor_lost');
+          });
+
+          test('the released cursor file stays disabled, and resumes webhooks with the refused event', async () => {
+            const deliveries: { headers: IncomingHttpHeaders; body: string }[] = [];
+            const receiver = createServer(async (request, response) => {
+              deliveries.push({ headers: request.headers, body: await readText(request) });
+              response.end();
+            }).listen(0, '127.0.0.1');
+            onTestFinished(() => void receiver.close());
+            await once(receiver, 'listening');
+            writeFileSync(path('token.jwt'), await administrator());
+            const command = [
+              ...['events', '--url', `https://localhost:${reader.ports.door}`, '--token-file', path('token.jwt')],
+              ...['--ca-file', pki.tls.organizationCaFile, '--cursor-file', path('webhook/cursor.json')],
+              ...['--webhook', `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`],
+              ...['--webhook-secret-file', path('test-only-webhook-secret')],
+            ];
+            const resume = `--resume=${json<{ disabled: string }>('webhook/cursor.json').disabled}`;
+            await expect(cli(...command)).rejects.toThrow(resume);
+            await cli(...command, resume);
+
+            const refused = json<(typeof deliveries)[number]>('webhook/refused.json');
+            expect(JSON.parse(deliveries[0]!.body)).toMatchObject(JSON.parse(refused.body));
+            const key = Buffer.from(
+              readFileSync(path('test-only-webhook-secret'), 'utf8').slice('whsec_'.length),
+              'base64',
+            );
+            for (const { headers, body } of [refused, deliveries[0]!]) {
+              const signed = [refused.headers['webhook-id'], headers['webhook-timestamp'], body].join('.');
+              expect(headers['webhook-signature']).toBe(
+                `v1,${createHmac('sha256', key).update(signed).digest('base64')}`,
+              );
+            }
+          });
+        });
+      }
+
       test('the frozen account stays frozen', async () => {
         const { body } = await call('personal_sign', ['0x01', tokens.keys[1]!.address]);
         expect(body.error?.data.reason).toBe('account_frozen');
@@ -378,7 +553,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       const store = new PostgresStore({ ...postgres.config, database: 'untouched' }, log);
       onTestFinished(() => store.close());
       await store.whenReady();
-      expect(await listTransactions(store, undefined, { state: 'sent', limit: 10 })).toMatchObject([{ hash }]);
+      expect(await listTransactions(store, undefined, { state: 'sent', limit: 1 })).toMatchObject([{ hash }]);
       await expect.poll(() => chain.rpc('eth_getTransactionReceipt', [hash])).toMatchObject({ status: '0x1' });
     });
   }

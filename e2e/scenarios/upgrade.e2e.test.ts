@@ -44,7 +44,7 @@ import { PAID, type StoredPayments, storePayments, WAITING } from '../src/scenar
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;
 const loadJob = (organization: string) => ({ name: `load-${organization}`, namespace: CLIENT_NAMESPACE });
-const VERSIONS = (['0.4.0', '0.3.0', '0.1.0'] as const).filter(
+const VERSIONS = (['0.5.0', '0.4.0', '0.3.0', '0.1.0'] as const).filter(
   (one) => one === (process.env.QUORUM_UPGRADE_FROM ?? one),
 );
 const POLL_OPTIONS = { timeout: 180_000, interval: 2_000 };

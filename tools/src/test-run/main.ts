@@ -66,6 +66,7 @@ async function checks(): Promise<Tally> {
 /** Returns whether the run passed. */
 async function main(options: Options): Promise<boolean> {
   const { tier } = options;
+  process.env.QUORUM_TEST_TIER = tier;
   if (tier === 'release') process.env.QUORUM_NIGHTLY = '1';
   const files = selectFiles(options);
   const named = options.files.length > 0;

@@ -4,17 +4,29 @@ import { repository } from '@quorum-operator/common/test/programs/repository.ts'
 import { expect, test } from 'vitest';
 import { parseOptions } from './options.ts';
 import { PROJECTS, type Project } from './projects.ts';
-import { filesOf, QUICK, type Tier } from './tiers.ts';
+import { filesOf, QUICK, releasesOf, type Tier } from './tiers.ts';
 
 const projects = Object.keys(PROJECTS) as Project[];
 const allOf = (tier: Tier): string[] => projects.flatMap((project) => filesOf(project, tier));
 const quick = allOf('quick');
 
-test('the quick tier and the rest run every test file once', () => {
+test('the quick tier and the rest run every test file once, but both run those that they split by release', () => {
   const all = globSync('*/**/*.test.ts', { cwd: repository, exclude: ['**/node_modules/**'] }).sort();
   expect(all.length).toBeGreaterThan(500);
-  expect([...quick, ...allOf('rest')].sort()).toEqual(all);
+  const split = globSync('e2e/compatibility/*.test.ts', { cwd: repository }).filter((file) =>
+    readFileSync(join(repository, file), 'utf8').includes('RELEASES_OF_TIER'),
+  );
+  expect([...quick, ...allOf('rest')].sort()).toEqual([...all, ...split].sort());
   expect(allOf('full').sort()).toEqual(all);
+});
+
+test.each([
+  ['quick', [1, 4]],
+  ['rest', [2, 3]],
+  ['full', [1, 2, 3, 4]],
+  [undefined, [1, 2, 3, 4]],
+])('tier %s has the releases %j of four', (tier, releases) => {
+  expect(releasesOf([1, 2, 3, 4], tier)).toEqual(releases);
 });
 
 test.each(QUICK)('the quick tier finds %s', (pattern) => {

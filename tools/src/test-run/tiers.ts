@@ -26,11 +26,20 @@ export const QUICK: readonly string[] = [
   'e2e/compatibility/*.test.ts',
 ];
 
+/** Quick files that are slow for each recorded release. They also run in the rest, with the other releases. */
+const SPLIT_BY_RELEASE = 'e2e/compatibility/{examples,files,load,signer}.*.test.ts';
+
+/** The quick tier has the oldest and the newest release, and the rest has those between. Any other run has all. */
+export function releasesOf<Release>(all: readonly Release[], tier: string | undefined): readonly Release[] {
+  if (tier === 'quick') return [all[0]!, all.at(-1)!];
+  return tier === 'rest' ? all.slice(1, -1) : all;
+}
+
 /** Sorted, and relative to the repository. */
 export function filesOf(project: Project, tier: Tier): string[] {
   const { include, exclude } = PROJECTS[project];
   const files = globSync(include, { cwd: repository, exclude }).sort();
   if (tier === 'full' || tier === 'release') return files;
   const isQuick = (file: string): boolean => project === 'unit' || QUICK.some((pattern) => matchesGlob(file, pattern));
-  return files.filter((file) => isQuick(file) === (tier === 'quick'));
+  return files.filter((file) => isQuick(file) === (tier === 'quick') || matchesGlob(file, SPLIT_BY_RELEASE));
 }
