@@ -7,9 +7,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   podSelector:
     matchLabels:
@@ -67,9 +67,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   podSelector:
     matchExpressions:
@@ -89,9 +89,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -108,9 +108,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 ---
 # Source: quorum-operator/templates/break-glass-role.yaml
 # Permissions of the break-glass group. Bind the role in each organization's namespace, never cluster-wide: admission
@@ -121,9 +121,9 @@ metadata:
   name: quorum-operator-break-glass
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 rules:
   # Declares and ends an emergency. A RoleBinding grants this only for its own namespace.
   - apiGroups: [""]
@@ -175,9 +175,9 @@ metadata:
   name: quorum-operator
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 rules:
   # Watches its custom resources. It cannot create or delete them.
   - apiGroups: [quorum-operator.io]
@@ -263,9 +263,9 @@ metadata:
   name: quorum-operator-organization
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 rules:
   # Manages node keys, certificates, tokens and configurations. Deletes unused configurations, and keys only
   # with deletionPolicy Delete. Scans Secrets for unencrypted Tessera private keys.
@@ -362,9 +362,9 @@ metadata:
   name: quorum-operator-editor
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 rules:
   # Manages the organization's resources, and runs restart, rollout, backup and rotate.
   - apiGroups: [quorum-operator.io]
@@ -411,9 +411,9 @@ metadata:
   name: quorum-operator-auditor
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 rules:
   # Reads the organization's resources.
   - apiGroups: [quorum-operator.io]
@@ -460,9 +460,9 @@ metadata:
   name: quorum-operator-consortium-viewer
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 rules:
   # Runs status, validators, rollout status and checklist.
   - apiGroups: [quorum-operator.io]
@@ -477,9 +477,9 @@ metadata:
   name: quorum-operator-relay
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 rules:
   # Runs the relay.
   - apiGroups: [batch]
@@ -501,9 +501,9 @@ metadata:
   name: quorum-operator
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -522,9 +522,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 rules:
   # Creates the Secrets of the next rule. RBAC cannot restrict create by name.
   - apiGroups: [""]
@@ -562,9 +562,9 @@ metadata:
   namespace: default
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 rules:
   # The addresses of the API server, for the NetworkPolicy of the token Job.
   - apiGroups: [discovery.k8s.io]
@@ -585,9 +585,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 rules:
   # For users (the Helm value statusReaders.groups), not for the operator: the kubectl plugin reads the leader Lease to report stale status.
   # The Lease holds the name of the leader's pod and the time of its last renewal.
@@ -604,9 +604,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -624,9 +624,9 @@ metadata:
   namespace: default
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -644,9 +644,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -664,9 +664,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   selector:
     app.kubernetes.io/name: quorum-operator
@@ -684,9 +684,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   replicas: 2
   selector:
@@ -713,8 +713,8 @@ spec:
         app.kubernetes.io/component: operator
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: quorum-operator
-        app.kubernetes.io/version: 0.5.0
-        helm.sh/chart: quorum-operator-0.5.0
+        app.kubernetes.io/version: 0.6.0
+        helm.sh/chart: quorum-operator-0.6.0
         istio.io/dataplane-mode: none
         kuma.io/sidecar-injection: disabled
         sidecar.istio.io/inject: "false"
@@ -847,9 +847,9 @@ metadata:
   name: quorum-operator-consortium-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
   failurePolicy: Ignore
@@ -916,9 +916,9 @@ metadata:
   name: quorum-operator-node-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
   failurePolicy: Ignore
@@ -974,9 +974,9 @@ metadata:
   name: quorum-operator-signer-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
   failurePolicy: Ignore
@@ -1032,9 +1032,9 @@ metadata:
   name: quorum-operator-tessera-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
   failurePolicy: Ignore
@@ -1102,9 +1102,9 @@ metadata:
   name: quorum-operator-role-bindings
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1140,9 +1140,9 @@ metadata:
   name: quorum-operator-namespaces
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1184,9 +1184,9 @@ metadata:
   name: quorum-operator-own-resources
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1234,9 +1234,9 @@ metadata:
   name: quorum-operator-workloads
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1473,9 +1473,9 @@ metadata:
   name: quorum-operator-guarded-objects
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1605,9 +1605,9 @@ metadata:
   name: quorum-operator-plugin-policies
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1699,9 +1699,9 @@ metadata:
   name: quorum-operator-image-digests
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1741,9 +1741,9 @@ metadata:
   name: quorum-operator-validator-deletion
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1769,9 +1769,9 @@ metadata:
   name: quorum-operator-backup-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   # With Fail, a CRD that is missing or not loaded yet would block every pod, including those of running workloads.
   failurePolicy: Ignore
@@ -1898,9 +1898,9 @@ metadata:
   name: quorum-operator-node-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   # With Fail, a CRD that is missing or not loaded yet would block every pod, including those of running workloads.
   failurePolicy: Ignore
@@ -2027,9 +2027,9 @@ metadata:
   name: quorum-operator-signer-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   # With Fail, a CRD that is missing or not loaded yet would block every pod, including those of running workloads.
   failurePolicy: Ignore
@@ -2167,9 +2167,9 @@ metadata:
   name: quorum-operator-tessera-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   # With Fail, a CRD that is missing or not loaded yet would block every pod, including those of running workloads.
   failurePolicy: Ignore
@@ -2315,9 +2315,9 @@ metadata:
   name: quorum-operator-remote-management
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2377,9 +2377,9 @@ metadata:
   name: quorum-operator-organization-label
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2476,9 +2476,9 @@ metadata:
   name: quorum-operator-nodes-proxy
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2516,9 +2516,9 @@ metadata:
   name: quorum-operator-typos
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -2629,9 +2629,9 @@ metadata:
   name: quorum-operator-consortium-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-consortium-keys
   paramRef:
@@ -2646,9 +2646,9 @@ metadata:
   name: quorum-operator-node-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-node-keys
   paramRef:
@@ -2663,9 +2663,9 @@ metadata:
   name: quorum-operator-signer-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-signer-keys
   paramRef:
@@ -2680,9 +2680,9 @@ metadata:
   name: quorum-operator-tessera-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-tessera-keys
   paramRef:
@@ -2697,9 +2697,9 @@ metadata:
   name: quorum-operator-role-bindings
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-role-bindings
   validationActions: [Deny]
@@ -2711,9 +2711,9 @@ metadata:
   name: quorum-operator-namespaces
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-namespaces
   validationActions: [Deny]
@@ -2725,9 +2725,9 @@ metadata:
   name: quorum-operator-own-resources
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-own-resources
   validationActions: [Deny]
@@ -2739,9 +2739,9 @@ metadata:
   name: quorum-operator-workloads
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-workloads
   validationActions: [Deny]
@@ -2753,9 +2753,9 @@ metadata:
   name: quorum-operator-guarded-objects
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-guarded-objects
   validationActions: [Deny]
@@ -2767,9 +2767,9 @@ metadata:
   name: quorum-operator-plugin-policies
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-plugin-policies
   validationActions: [Deny]
@@ -2781,9 +2781,9 @@ metadata:
   name: quorum-operator-image-digests
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-image-digests
   validationActions: [Deny]
@@ -2795,9 +2795,9 @@ metadata:
   name: quorum-operator-validator-deletion
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-validator-deletion
   validationActions: [Deny]
@@ -2809,9 +2809,9 @@ metadata:
   name: quorum-operator-backup-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-backup-references
   paramRef:
@@ -2826,9 +2826,9 @@ metadata:
   name: quorum-operator-node-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-node-references
   paramRef:
@@ -2843,9 +2843,9 @@ metadata:
   name: quorum-operator-signer-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-signer-references
   paramRef:
@@ -2860,9 +2860,9 @@ metadata:
   name: quorum-operator-tessera-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-tessera-references
   paramRef:
@@ -2877,9 +2877,9 @@ metadata:
   name: quorum-operator-remote-management
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-remote-management
   validationActions: [Deny]
@@ -2891,9 +2891,9 @@ metadata:
   name: quorum-operator-organization-label
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-organization-label
   validationActions: [Deny]
@@ -2905,9 +2905,9 @@ metadata:
   name: quorum-operator-nodes-proxy
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-nodes-proxy
   validationActions: [Deny]
@@ -2919,9 +2919,9 @@ metadata:
   name: quorum-operator-typos
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.5.0"
+    helm.sh/chart: "quorum-operator-0.6.0"
 spec:
   policyName: quorum-operator-typos
   validationActions: [Warn]
