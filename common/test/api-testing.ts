@@ -2,9 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { onTestFinished } from 'vitest';
 import { connect, type KubeClient } from '../src/kube/client.ts';
 import { NAMESPACES } from '../src/kube/resources.ts';
+import { withDelays } from './delays.ts';
 
 export function testClient(kubeconfig: string): KubeClient {
-  const client = connect({ kubeconfig });
+  const client = withDelays(connect({ kubeconfig }));
   onTestFinished(() => client.close());
   return client;
 }

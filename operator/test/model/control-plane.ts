@@ -81,7 +81,8 @@ export class ControlPlane {
     this.operatorReady = this.operatorReady.then(async () => {
       await this.#kill('operator');
       const [health, metrics] = await Promise.all([freePort(), freePort()]);
-      await this.#spawn('operator', [process.execPath, join(this.#checkout, 'operator/src/main.ts')], {
+      const delays = process.env.QUORUM_DELAY_SEED ? ['--import', import.meta.resolve('./delayed-operator.ts')] : [];
+      await this.#spawn('operator', [process.execPath, ...delays, join(this.#checkout, 'operator/src/main.ts')], {
         ...TEST_IMAGES,
         DEFAULT_POSTGRES_IMAGE: 'test.local/postgres:1',
         KUBECONFIG: this.#file('operator.kubeconfig'),
