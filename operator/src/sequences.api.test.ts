@@ -19,7 +19,7 @@ function sequences(...seeds: number[]): void {
   afterAll(() => plane.stop());
 
   it.concurrent.for(seeds)(
-    'seed %i changes no key or foreign object, stops writing, and leaves each resource complete or explained',
+    'seed %i changes no key or foreign object, loses no record, stops writing, and leaves each resource complete or explained',
     { timeout: 900_000 },
     async (seed) => {
       const sequence = new Sequence(plane, seed);

@@ -25,6 +25,12 @@ const POD_LABELS = [{ pod: { labels: { team: 'a' } } }, { pod: null }];
 export const EDITS: Readonly<Record<string, readonly object[]>> = {
   Consortium: [
     { organizations: [{ name: 'alpha' }, { name: 'bravo', hosted: false, remote: { cidrs: ['192.0.2.0/24'] } }] },
+    {
+      transitions: [
+        { block: 1_000_000, blockPeriodSeconds: 3, requestTimeoutSeconds: 10, maxRequestTimeoutSeconds: 60 },
+      ],
+    },
+    { transitions: null },
   ],
   QuorumNode: [
     ...POLICIES,

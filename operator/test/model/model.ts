@@ -1,5 +1,6 @@
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
-import { idOf, type Snapshot } from './network.ts';
+import { idOf, isResource, type Snapshot } from './network.ts';
+import { Records } from './records.ts';
 
 const KEY = /^Secret\/(.+-(nodekey|pin|token|key|database)|organization-ca)$|^ConfigMap\/.+-genesis$/;
 
@@ -21,7 +22,7 @@ function contentOf(object: Manifest | undefined): string | undefined {
   return object?.kind === 'PersistentVolumeClaim' ? object.metadata.uid : JSON.stringify(object?.data);
 }
 
-/** Tracks the things that must not change: keys, claims, the identities in status, and other users' objects. */
+/** Tracks the things that must not change: keys, claims, the identities and records in status, and other users' objects. */
 export class Model {
   readonly violations = new Set<string>();
   /** Whether the user has asked for the deletion of any key or claim. */
@@ -30,6 +31,11 @@ export class Model {
   readonly #deleted = new Set<string>();
   readonly #identities = new Map<string, string>();
   readonly #foreign = new Map<string, string>();
+  readonly #records = new Records();
+
+  observeStatus(resource: Manifest): void {
+    for (const violation of this.#records.observe(resource)) this.violations.add(violation);
+  }
 
   addForeign(object: Manifest): void {
     this.#foreign.set(idOf(object), object.metadata.resourceVersion);
@@ -59,6 +65,7 @@ export class Model {
       this.#kept.delete(id);
     }
     for (const [id, object] of snapshot) {
+      if (isResource(object)) this.observeStatus(object);
       const content = isKept(id) && contentOf(object);
       if (content) this.#kept.set(id, content);
       const { address, publicKeys, token } = object.status ?? {};

@@ -2,11 +2,12 @@ import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Manifest, Reply } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
+import { timestamp } from '../../src/base/timestamp.ts';
 import { unexplained } from './completeness.ts';
 import { type ControlPlane, OPERATOR_USER } from './control-plane.ts';
 import { COLLIDING, copyOf, EDITS, FOREIGN_LABEL, foreignObject, INITIAL, type Pick, resource } from './manifests.ts';
 import { isKept, Model } from './model.ts';
-import { idOf, isResource, Network, type Snapshot } from './network.ts';
+import { API_VERSION, idOf, isResource, Network, type Snapshot } from './network.ts';
 
 const STEPS = 10;
 const CASCADES = ['Background', 'Foreground', 'Orphan'];
@@ -44,6 +45,7 @@ export class Sequence {
       this.#draws = 0;
       const pauseMs = this.#pick([0, 300, 1_000]);
       if (violations.size === 0) await this.#act(await this.#observe());
+      await this.#recordChain();
       // Varies how much of its work the operator has done before the next action.
       await sleep(pauseMs);
     }
@@ -83,6 +85,21 @@ export class Sequence {
       [1, () => this.#restartOperator()],
     ];
     return pick(weighted.flatMap(([weight, action]) => Array(weight).fill(action)))();
+  }
+
+  /** Stand-in for running nodes: records a higher block and an unclean exit while the operator reacts to an action. */
+  async #recordChain(): Promise<void> {
+    const { name, namespace } = this.#network;
+    const number = 100 * this.#step;
+    const lastStop = { time: timestamp(new Date()), message: 'killed', block: number, headVerified: false };
+    for (const [kind, metadata, status] of [
+      ['Consortium', { name }, { highestBlock: { number } }],
+      ['QuorumNode', { name: 'v', namespace }, { lastStop }],
+    ] as const) {
+      const reply = await this.#network.patch({ apiVersion: API_VERSION, kind, metadata }, { status }, '/status');
+      if (reply.status === 200) this.#model.observeStatus(JSON.parse(reply.text));
+      else if (reply.status !== 404) throw new Error(reply.text);
+    }
   }
 
   /** Removes the causes that hide others, so that the end also shows whether the network comes back. */
