@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import process from 'node:process';
 import { HSMSIGNERS, QUORUMBACKUPS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import { FIELD_MANAGER, LEASE_NAME, STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
+import { FIELD_MANAGER, LEASE_NAME } from '@quorum-operator/common/base/names.ts';
 import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Logger } from 'pino';
 import { type OperatorConfig, readConfig } from './base/config.ts';
@@ -26,14 +26,15 @@ import { operatorCredentials } from './domain/gateway-client/credentials.ts';
 import { Informers } from './domain/informers.ts';
 import { resourceMetrics } from './domain/monitoring/resource-metrics.ts';
 import { volumeMetrics } from './domain/monitoring/volume-metrics.ts';
+import { Preconditions } from './domain/preconditions.ts';
 import { ConsortiumLock } from './domain/rollout/consortium-lock.ts';
 import { PairedStops } from './domain/rollout/paired-stops.ts';
+import { statusWriter } from './domain/status-writer.ts';
 import { RemovalLock } from './domain/voting/removal-lock.ts';
 import { Applier } from './runtime/apply.ts';
 import { EventRecorder } from './runtime/events.ts';
 import { serveHealth } from './runtime/health.ts';
 import { LeaderElector } from './runtime/lease.ts';
-import { StatusWriter } from './runtime/status.ts';
 
 /** Time for running reconciles to finish after SIGTERM. The pod's grace period is 30 s. */
 const STOP_MS = 20_000;
@@ -45,18 +46,17 @@ function controllerDeps(client: KubeClient, config: OperatorConfig, log: Logger)
     else log.warn({ aheadSeconds }, "The clock differs from the API server's; using the API server's time");
   };
   const credentials = operatorCredentials(client, config.namespace, now);
+  const informers = new Informers(client, { log });
   return {
     client,
     config,
     log,
     now,
     applier: new Applier(client, { fieldManager: FIELD_MANAGER, removeAdditions: true }),
-    status: new StatusWriter(client, {
-      fieldManager: STATUS_FIELD_MANAGER,
-      constant: { operatorNamespace: config.leaderElection ? config.namespace : undefined },
-    }),
+    status: statusWriter(client, informers, config.leaderElection ? config.namespace : undefined),
+    preconditions: new Preconditions(client, informers),
     events: new EventRecorder(client, { controller: 'quorum-operator.io/operator', instance: config.podName, log }),
-    informers: new Informers(client, { log }),
+    informers,
     gateways: new GatewayClient({ credentials }),
   };
 }

@@ -27,6 +27,7 @@ import {
 import { listForMetrics } from '../domain/directory/accepted.ts';
 import { allNodes, storedDirectory } from '../domain/directory/directory.ts';
 import { nodesOf } from '../domain/rollout/other-nodes.ts';
+import { CHECKLIST_STATUS } from '../domain/status-writer.ts';
 import { getCondition } from '../runtime/conditions.ts';
 import { gather as gatherBackup } from './backup/gather.ts';
 import { Checklist } from './checklist/controller.ts';
@@ -126,7 +127,7 @@ it('removes the checklist results that an earlier release wrote to a rejected re
   const results = { passing: 1, failing: 0, attested: 0, notApplicable: 0, failingIds: [] };
   await expect
     .poll(async () => {
-      await operator.deps.status.write(HSMSIGNERS, signer(), { ...signer().status!, checklist: results });
+      await operator.deps.status.write(HSMSIGNERS, signer(), { checklist: results }, CHECKLIST_STATUS);
       return signer().status?.checklist;
     }, WAIT)
     .toEqual(results);

@@ -7,12 +7,14 @@ import type { Rejections } from '../runtime/rejections.ts';
 import type { StatusWriter } from '../runtime/status.ts';
 import type { GatewayClient } from './gateway-client/client.ts';
 import type { Informers } from './informers.ts';
+import type { Preconditions } from './preconditions.ts';
 
 /** Dependencies of every controller. Controllers use no global state. */
 export interface ControllerDeps {
   readonly client: KubeClient;
   readonly applier: Applier;
   readonly status: StatusWriter;
+  readonly preconditions: Pick<Preconditions, 'requireUnchanged'>;
   readonly events: EventRecorder;
   readonly log: Logger;
   readonly informers: Informers;

@@ -128,6 +128,11 @@ export class Informers {
     return view as unknown as InformerView<T>;
   }
 
+  /** Updates the cache of a cluster-wide type ahead of its watch. */
+  advance(type: ResourceType, object: KubeObject): void {
+    this.#clusterWide.get(typeName(type))?.advance(object);
+  }
+
   get consortiums(): InformerView<Consortium> {
     return this.of(CONSORTIUMS);
   }

@@ -11,6 +11,7 @@ import {
   typeName,
 } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
+import { isNewer } from './own-writes.ts';
 import { Reflector, type ReflectorOptions, type ReflectorSink } from './reflector.ts';
 import { shareStrings } from './shared-strings.ts';
 import { type Indexer, Store, type StoreReader } from './store.ts';
@@ -71,7 +72,11 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
     this.#log = log;
     const sink: ReflectorSink<T> = {
       replace: (objects) => this.#replace(objects),
-      change: (change, object) => this.#take(object, change === 'DELETED'),
+      change: (change, object) => {
+        // After `advance`, the watch still delivers the versions in between.
+        if (change === 'DELETED' || !succeeds(this.store.get(keyOf(object)), object))
+          this.#take(object, change === 'DELETED');
+      },
       failed: (error, retryMs) => this.#failed(error, retryMs),
     };
     this.#reflector = new Reflector(client, type, sink, reflector);
@@ -94,6 +99,11 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
 
   kick(): void {
     this.#reflector.kick();
+  }
+
+  /** Stores a newer version of a cached object, from the response to a request. Only the watch adds and removes objects. */
+  advance(object: T): void {
+    if (succeeds(object, this.store.get(keyOf(object)))) this.#take(object, false);
   }
 
   get(key: Key): T | undefined {
@@ -222,6 +232,12 @@ export class Informer<T extends KubeObject = KubeObject> implements InformerView
   #count(difference: number): void {
     this.metrics.cacheObjects.inc({ resource: typeName(this.type) }, difference);
   }
+}
+
+/** Whether `later` is a newer version of the same object. */
+function succeeds(later: KubeObject | undefined, earlier: KubeObject | undefined): boolean {
+  if (!later || !earlier || later.metadata.uid !== earlier.metadata.uid) return false;
+  return isNewer(later.metadata.resourceVersion ?? '', earlier.metadata.resourceVersion ?? '');
 }
 
 /** Drops `managedFields`, which is about half the size of many objects. */

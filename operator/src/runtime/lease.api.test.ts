@@ -2,6 +2,7 @@ import { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { LEASES } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { delayByDefault } from '@quorum-operator/common/test/delays.ts';
 import { FaultProxy } from '@quorum-operator/common/test/fault-proxy.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { expect, it, onTestFinished } from 'vitest';
@@ -12,6 +13,8 @@ const QUICK = { leaseMs: 3_000, renewDeadlineMs: 2_000, retryMs: 300 };
 const LONG_TIMES = { leaseMs: 8_000, renewDeadlineMs: 7_000, retryMs: 300 };
 /** Cannot expire during a test. */
 const ENDLESS = { leaseMs: 3_600_000, renewDeadlineMs: 1_800_000, retryMs: 300 };
+
+delayByDefault();
 
 async function setup() {
   const direct = testClient(apiServer().kubeconfig);

@@ -41,6 +41,6 @@ export class OwnWrites<V> {
 }
 
 /** Resource versions of one resource type are increasing decimal numbers (KEP-5504), so a longer one is newer. */
-function isNewer(version: string, than: string): boolean {
+export function isNewer(version: string, than: string): boolean {
   return version.length === than.length ? version > than : version.length > than.length;
 }

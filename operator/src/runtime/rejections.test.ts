@@ -13,7 +13,6 @@ const newResource = (): ResourceWithStatus => ({
 
 function rejectionsOf(resource: ResourceWithStatus, now = new Date(0)): Rejections {
   const status = {
-    withLatest: () => resource,
     write: async (_type: unknown, _object: unknown, written: object) => Object.assign(resource, { status: written }),
   };
   const deps = { status, events: { event() {} }, log: { warn() {} }, now: () => now };

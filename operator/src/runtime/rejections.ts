@@ -128,7 +128,7 @@ export class Rejections {
   /** Gives a resource without a status a reason. The error is only logged, because it could quote a Secret. */
   async #reportFailure(error: unknown): Promise<void> {
     if (error instanceof KubeApiError || error instanceof KubeConnectionError) return;
-    const { status } = this.#deps.status.withLatest(this.#type, this.#object);
+    const { status } = this.#object;
     if (getCondition(status?.conditions, 'Ready')) return;
     this.add({ reason: rejectionReasons.ReconcileFailed, message: "The reconcile failed. See the operator's log." });
     await this.report(status ?? {}, undefined).catch(() => {});

@@ -3,10 +3,11 @@ import { CUSTOMRESOURCEDEFINITIONS } from '@quorum-operator/common/kube/resource
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { countRequests, testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
+import { delayByDefault } from '@quorum-operator/common/test/delays.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { expect, it } from 'vitest';
-import { ignoring, StatusWriter } from './status.ts';
+import { StatusWriter } from './status.ts';
 
 const WIDGETS: ResourceType<UntypedObject> = {
   group: 'status-writer.example.io',
@@ -85,6 +86,8 @@ const create = (client: KubeClient, namespace: string) =>
 
 const condition = (type: string) => ({ type, status: 'True', reason: 'R', lastTransitionTime: '2026-01-01T00:00:00Z' });
 
+delayByDefault();
+
 it('skips the write when the status is unchanged', async () => {
   const { client, widget, writer } = await setup();
   expect(widget.status).toEqual({ observedGeneration: -1 });
@@ -101,28 +104,19 @@ it('skips the write when the status is unchanged', async () => {
   expect(await countRequests(client)).toBe(before);
 });
 
-it('does not repeat a write while the cache is stale', async () => {
-  const { client, widget, writer } = await setup();
-  await writer.write(WIDGETS, widget, { observedGeneration: 1 });
-  const before = await countRequests(client);
-  expect((await writer.write(WIDGETS, widget, { observedGeneration: 1 })).changed).toBe(false);
-  expect(await countRequests(client)).toBe(before);
-  // Reverting to the cached value still needs a write.
-  expect((await writer.write(WIDGETS, widget, { observedGeneration: -1 })).changed).toBe(true);
-});
-
-it('withLatest overlays the last written status on a stale object, but not on a newer one', async () => {
-  const { client, namespace, widget, writer } = await setup();
-  expect(writer.withLatest(WIDGETS, widget)).toBe(widget);
-  await writer.write(WIDGETS, widget, { observedGeneration: 1, block: 7 });
-  expect(writer.withLatest(WIDGETS, widget)).toEqual({ ...widget, status: { observedGeneration: 1, block: 7 } });
-  const later = await client.patch(
+it('writes only once if the stored status keeps a field of another field manager', async () => {
+  const { client, namespace, writer } = await setup();
+  const restored = await client.patch(
     WIDGETS,
     { namespace, name: 'a' },
     { status: { block: 8 } },
     { subresource: 'status' },
   );
-  expect(writer.withLatest(WIDGETS, later)).toBe(later);
+  const { object } = await writer.write(WIDGETS, restored, { observedGeneration: 1 });
+  expect(object.status).toEqual({ observedGeneration: 1, block: 8 });
+  const before = await countRequests(client);
+  await writer.write(WIDGETS, object, { observedGeneration: 1 });
+  expect(await countRequests(client)).toBe(before);
 });
 
 it('ignores the order of conditions', async () => {
@@ -143,25 +137,14 @@ it('removes conditions and fields that the new status omits', async () => {
   expect(second.object.status).toEqual({ observedGeneration: 1, conditions: [condition('Ready')] });
 });
 
-it('does not write for differences that the comparator ignores', async () => {
-  const { client, widget, writer } = await setup();
-  const { object } = await writer.write(WIDGETS, widget, { observedGeneration: 1, block: 7 });
-  const before = await countRequests(client);
-  const { changed } = await writer.write(WIDGETS, object, { observedGeneration: 1, block: 8 }, ignoring('block'));
-  expect(changed).toBe(false);
-  expect(await countRequests(client)).toBe(before);
-  expect((await writer.write(WIDGETS, object, { observedGeneration: 2, block: 8 }, ignoring('block'))).changed).toBe(
-    true,
-  );
-});
-
 it('writes from a stale object if only its metadata changed, but not if its spec changed', async () => {
   const { client, namespace, widget, writer } = await setup();
   const key = { namespace, name: 'a' };
   await client.patch(WIDGETS, key, { metadata: { labels: { touched: 'yes' } } });
-  expect((await writer.write(WIDGETS, widget, { observedGeneration: 1 })).changed).toBe(true);
+  const { object, changed } = await writer.write(WIDGETS, widget, { observedGeneration: 1 });
+  expect(changed).toBe(true);
   await client.patch(WIDGETS, key, { spec: { size: 2 } });
-  expect((await writer.write(WIDGETS, widget, { observedGeneration: 1, block: 1 })).changed).toBe(false);
+  expect((await writer.write(WIDGETS, object, { observedGeneration: 1, block: 1 })).changed).toBe(false);
   expect((await client.get(WIDGETS, key))?.status).toEqual({ observedGeneration: 1 });
 });
 

@@ -1,118 +1,100 @@
-import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
-import { type KubeObject, keyOf, type ResourceType, typeName } from '@quorum-operator/common/kube/types.ts';
+import { type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { OwnWrites } from './own-writes.ts';
+import { StaleObservationError } from './stale.ts';
+import {
+  allExcept,
+  ownershipOf,
+  type Status,
+  type StatusPart,
+  sameStatus,
+  withOwned,
+  withoutOutdated,
+} from './status-merge.ts';
 
 export interface StatusWriterOptions {
   /** Never rename the field manager: fields owned by the old name would never be removed. */
   fieldManager: string;
-  /** Fields added to every status. */
+  /** Fields that the resource's own controller adds to every status. */
   constant?: object;
+  /** The parts of all other writers. The resource's own controller owns the rest. */
+  parts?: readonly StatusPart[];
+  /** Receives each object that the API server returns, so that the next reconcile starts from the last write. */
+  caches?: { advance(type: ResourceType, object: KubeObject): void };
 }
 
-/** Writes the status subresource with server-side apply, and only if it differs from the live status. */
+type Resource = KubeObject & { readonly status?: Status };
+
+/** After this many conflicts in a row, the reconcile starts again with a backoff. */
+const MAX_CONFLICTS = 5;
+
+/** Writes one writer's part of the latest status, and only if that changes the status. See docs/adr/0072. */
 export class StatusWriter {
   readonly #client: KubeClient;
-  readonly #fieldManager: string;
-  readonly #constant: object | undefined;
-  readonly #writes = new OwnWrites<object>();
+  readonly #options: StatusWriterOptions;
+  /** Statuses as sent. The stored status can differ for good, for example by a field that a restore tool owns. */
+  readonly #sent = new OwnWrites<Status>();
 
   constructor(client: KubeClient, options: StatusWriterOptions) {
     this.#client = client;
-    this.#fieldManager = options.fieldManager;
-    this.#constant = options.constant;
+    this.#options = options;
   }
 
   /**
-   * Writes the status. Does nothing if the resource was deleted or replaced by another of the same name.
-   * @param object the resource as read, whose status is compared. It may be slightly stale.
-   * @param own the whole status that this field manager owns
-   * @param equal compares two statuses, for example ignoring timestamps. Defaults to deep equality that ignores the
-   * order of conditions.
+   * Does nothing if the resource was deleted, replaced or given another spec, because that change triggers a reconcile.
+   * @param object the resource from which `status` was computed
+   * @param status the new status, of which only the writer's own fields and conditions are used
+   * @param part what the writer owns. Omitted by the resource's own controller.
+   * @throws StaleObservationError if the writer's own part has changed since `object` was read
    */
   async write<T extends KubeObject>(
     type: ResourceType<T>,
-    object: KubeObject & { status?: object },
-    own: object,
-    equal: (live: unknown, next: unknown) => boolean = sameStatus,
-  ): Promise<{ object: T; changed: boolean }> {
-    const status = { ...own, ...this.#constant };
-    const key = `${typeName(type)}/${object.metadata.uid}`;
-    const last = this.#writes.since(key, object.metadata.resourceVersion)?.value ?? object.status;
-    if (last !== undefined && equal(last, status)) {
-      return { object: object as T, changed: false };
-    }
-    try {
-      return await this.#apply<T>(type, object, status);
-    } catch (error) {
-      if (error instanceof KubeApiError && error.isNotFound) {
-        return { object: object as T, changed: false };
-      }
-      if (!(error instanceof KubeApiError && error.isConflict)) {
-        throw error;
-      }
-    }
-    const live = await this.#client.get<T>(type, keyOf(object));
-    // The status describes a replaced object or an older spec. Drop it; that change triggers a new reconcile.
-    if (live?.metadata.uid !== object.metadata.uid || live?.metadata.generation !== object.metadata.generation) {
-      return { object: object as T, changed: false };
-    }
-    return this.#apply<T>(type, live as T, status);
-  }
-
-  /** Returns the object with the status that this writer last wrote, if the cached object is older than that write. */
-  withLatest<T extends KubeObject>(type: ResourceType, object: T): T {
-    const write = this.#writes.since(`${typeName(type)}/${object.metadata.uid}`, object.metadata.resourceVersion);
-    return write === undefined ? object : { ...object, status: write.value };
-  }
-
-  async #apply<T extends KubeObject>(
-    type: ResourceType<T>,
-    object: KubeObject,
+    object: Resource,
     status: object,
+    part?: StatusPart,
   ): Promise<{ object: T; changed: boolean }> {
+    const { constant, parts = [], caches } = this.#options;
+    const { uid, generation } = object.metadata;
+    const owns = part ? ownershipOf(part) : allExcept(parts);
+    const next = { ...status, ...constant };
+    let latest: Resource | undefined = object;
+    for (let conflicts = 0; latest && latest.metadata.uid === uid; conflicts += 1) {
+      if (latest.metadata.generation !== generation) break;
+      const stored = latest.status ?? {};
+      if (conflicts === MAX_CONFLICTS || !sameStatus(stored, withOwned(stored, object.status ?? {}, owns)))
+        throw new StaleObservationError(`${type.kind} ${keyString(keyOf(object))}`);
+      const merged = withOwned(stored, next, owns);
+      const written = await this.#apply(type, latest, part ? merged : withoutOutdated(merged, next, generation));
+      if (written) return { object: written, changed: written.metadata.resourceVersion !== versionOf(latest) };
+      latest = await this.#client.get(type, keyOf(object));
+      if (latest) caches?.advance(type, latest);
+    }
+    return { object: object as T, changed: false };
+  }
+
+  /** Returns undefined if `object` is no longer the latest version. */
+  async #apply<T extends KubeObject>(type: ResourceType<T>, object: Resource, status: Status): Promise<T | undefined> {
+    const { fieldManager, caches } = this.#options;
+    const { uid = '', resourceVersion } = object.metadata;
+    const sent = this.#sent.since(uid, resourceVersion);
+    const last = sent && sent.version === resourceVersion ? sent.value : object.status;
+    if (last !== undefined && sameStatus(last, status)) return object as T;
+    // The API server ignores the UID in a status write, so the resource version also guards against a recreated object.
     const { apiVersion, kind } = object;
-    // The API server ignores the UID in a status write, so the resource version guards against a recreated object.
-    const { resourceVersion } = object.metadata;
-    const metadata = { ...keyOf(object), ...(resourceVersion === undefined ? {} : { resourceVersion }) };
-    const manifest = { apiVersion, kind, metadata, status };
-    const written = await this.#client.applyStatus(type, manifest, { fieldManager: this.#fieldManager });
-    const version = written.metadata.resourceVersion;
-    this.#writes.remember(`${typeName(type)}/${written.metadata.uid}`, version, status);
-    return { object: written, changed: version !== resourceVersion };
+    const manifest = { apiVersion, kind, metadata: { ...keyOf(object), resourceVersion }, status };
+    try {
+      const written = await this.#client.applyStatus(type, manifest as KubeObject, { fieldManager });
+      this.#sent.remember(uid, versionOf(written), status);
+      caches?.advance(type, written);
+      return written;
+    } catch (error) {
+      if (error instanceof KubeApiError && (error.isConflict || error.isNotFound)) return undefined;
+      throw error;
+    }
   }
 }
 
-function sameStatus(live: unknown, next: unknown): boolean {
-  return sameJson(withSortedConditions(live), withSortedConditions(next));
-}
-
-/** The API server treats conditions as a map by type and keeps its own order. */
-function withSortedConditions(status: unknown): unknown {
-  const { conditions } = status as { conditions?: { type: string }[] };
-  return Array.isArray(conditions)
-    ? { ...(status as object), conditions: conditions.toSorted((a, b) => (a.type < b.type ? -1 : 1)) }
-    : status;
-}
-
-/** Compares as JSON, ignoring key order and undefined values. List order matters. */
-export function sameJson(a: unknown, b: unknown): boolean {
-  return sortedJson(a) === sortedJson(b);
-}
-
-/** Returns a comparator that ignores the named fields at any depth, such as timestamps. */
-export function ignoring(...fields: string[]): (live: unknown, next: unknown) => boolean {
-  const names = new Set(fields);
-  const strip = (value: unknown): unknown =>
-    Array.isArray(value)
-      ? value.map(strip)
-      : typeof value === 'object' && value !== null
-        ? Object.fromEntries(
-            Object.entries(value)
-              .filter(([name]) => !names.has(name))
-              .map(([name, nested]) => [name, strip(nested)]),
-          )
-        : value;
-  return (live, next) => sameJson(strip(live), strip(next));
+function versionOf({ metadata }: KubeObject): string | undefined {
+  return metadata.resourceVersion;
 }

@@ -11,6 +11,7 @@ import { type MemberDirectory, renderDirectory } from '../../src/domain/director
 import type { RemovalLock } from '../../src/domain/voting/removal-lock.ts';
 import type { EventNote } from '../../src/runtime/events.ts';
 import { consortium, observe } from '../consortium/testing.ts';
+import { unchanged } from '../kube/preconditions.ts';
 import { quorumNode } from '../quorum-node/testing.ts';
 
 /** A test validator, the only one of its organization. */
@@ -46,7 +47,7 @@ export class VotingCluster {
     this.#declared = declared;
     const informers = { of: (type: ResourceType) => this.#cache(type) };
     const events = { event: (_: KubeObject, note: EventNote) => this.events.push(note) };
-    this.votes = new RemoteValidatorVotes({ informers, gateways, events } as never, lock);
+    this.votes = new RemoteValidatorVotes({ informers, gateways, events, preconditions: unchanged } as never, lock);
     this.#write();
   }
 

@@ -5,7 +5,7 @@ import {
   QUORUMNODES,
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
-import { FIELD_MANAGER, GROUP, LEASE_NAME, STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
+import { FIELD_MANAGER, GROUP, LEASE_NAME } from '@quorum-operator/common/base/names.ts';
 import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { LEASES, NAMESPACES } from '@quorum-operator/common/kube/resources.ts';
@@ -13,6 +13,7 @@ import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
+import { withDelays } from '@quorum-operator/common/test/delays.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { pino } from 'pino';
 import { readConfig } from '../../src/base/config.ts';
@@ -21,10 +22,11 @@ import { RemoteValidatorVotes, validatorsController } from '../../src/controller
 import type { ControllerDeps } from '../../src/domain/deps.ts';
 import { GatewayClient } from '../../src/domain/gateway-client/client.ts';
 import { Informers } from '../../src/domain/informers.ts';
+import { Preconditions } from '../../src/domain/preconditions.ts';
+import { statusWriter } from '../../src/domain/status-writer.ts';
 import { Applier } from '../../src/runtime/apply.ts';
 import type { Controller } from '../../src/runtime/controller.ts';
 import { EventRecorder } from '../../src/runtime/events.ts';
-import { StatusWriter } from '../../src/runtime/status.ts';
 import { applyDefaultAccount, claimNamespace } from './namespace-setup.ts';
 
 /** An in-process operator for tests against a real API server. */
@@ -102,16 +104,19 @@ export async function startControllers(
   gateways = new GatewayClient({ credentials: () => undefined }),
 ): Promise<TestOperator> {
   const client = typeof access === 'string' ? connect({ kubeconfig: access, userAgent: FIELD_MANAGER }) : access;
+  withDelays(client);
   const log = pino({ level: process.env.TEST_LOG_LEVEL ?? 'silent' });
+  const informers = new Informers(client, { log });
   const deps: ControllerDeps = {
     client,
     log,
     config: readConfig(environment),
     now: () => new Date(),
     applier: new Applier(client, { fieldManager: FIELD_MANAGER, removeAdditions: true }),
-    status: new StatusWriter(client, { fieldManager: STATUS_FIELD_MANAGER }),
+    status: statusWriter(client, informers),
+    preconditions: new Preconditions(client, informers),
     events: new EventRecorder(client, { controller: 'quorum-operator.io/operator', instance: 'test' }),
-    informers: new Informers(client, { log }),
+    informers,
     gateways,
   };
   const stop = new AbortController();

@@ -74,9 +74,8 @@ export function quorumBackupController(deps: ControllerDeps): Controller {
 }
 
 async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
-  const cached = deps.informers.of(QUORUMBACKUPS).get(key);
-  if (!cached || cached.metadata.deletionTimestamp) return { kind: 'done' };
-  const found = deps.status.withLatest(QUORUMBACKUPS, cached);
+  const found = deps.informers.of(QUORUMBACKUPS).get(key);
+  if (!found || found.metadata.deletionTimestamp) return { kind: 'done' };
   const rejections = new Rejections(deps, QUORUMBACKUPS, found);
   return rejections.during(() => reconcileBackup(deps, found, rejections));
 }
@@ -136,7 +135,8 @@ async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, reject
       snapshotProgress.finding ??
       restoreTest.finding ??
       (await start(deps, ready, now, copy?.name ?? awaited).catch((error: unknown) => {
-        if (!coldCopy.ready || (error instanceof KubeApiError && error.isAlreadyExists)) throw error;
+        if (!coldCopy.ready || (error instanceof KubeApiError && (error.isAlreadyExists || error.isConflict)))
+          throw error;
         const rejection = rejectionOf(error);
         if (rejection) rejections.add(rejection);
         // Restart the node if the Job cannot be created.
@@ -207,6 +207,8 @@ async function start(
   const name = chosenName ?? nextBackupName(observation, now);
   const time = timestamp(now);
   const plan = planOf(observation, name, time);
+  // The Job deletes the backups that `spec.retention` does not keep.
+  await deps.preconditions.requireUnchanged(observation.backup);
   await deletePreviousJobs(deps, observation);
   return createJob(deps, observation, plan, time);
 }

@@ -68,6 +68,7 @@ async function start(
     await ensureNetworkPolicy(deps, backup, {
       egress: [...destinationOf(backup).egress, gatewayEgress(backup), ...servers.map(databaseEgress)],
     });
+    await deps.preconditions.requireUnchanged(backup, target);
     await deps.client.create(
       JOBS,
       withPodSettings(loadJob(observation, target, attempt), backupPodSettings(deps, backup)),

@@ -5,8 +5,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { isAccepted } from '../../domain/directory/accepted.ts';
-import { removeCondition } from '../../runtime/conditions.ts';
-import { SECURE } from './status.ts';
+import { CHECKLIST_STATUS } from '../../domain/status-writer.ts';
 
 const TYPES: readonly ResourceType<QuorumNode | TesseraNode | HsmSigner>[] = [QUORUMNODES, TESSERANODES, HSMSIGNERS];
 
@@ -19,8 +18,7 @@ export async function clearRejected(
     for (const resource of informers.of(type).list()) {
       if (resource.spec.consortiumRef.name !== consortium || !resource.status?.checklist) continue;
       if (isAccepted(informers, resource)) continue;
-      const { checklist: _, ...rest } = resource.status;
-      await status.write(type, resource, { ...rest, conditions: removeCondition(rest.conditions, SECURE) });
+      await status.write(type, resource, {}, CHECKLIST_STATUS);
     }
   }
 }

@@ -45,6 +45,7 @@ function largeNetwork() {
     pods: cached.get(PODS)!,
     cached,
     created: [] as string[],
+    written: [] as string[],
   };
   const client = (registry: Registry) => ({
     metrics: { registry },
@@ -74,7 +75,7 @@ function largeNetwork() {
       client: client(registry),
       informers,
       config: { namespace: 'system', checklist: { sensors: { namespace: 'sensors', labelSelector: 'a=b' } } },
-      status: { write: async () => undefined },
+      status: { write: async (_: ResourceType, { metadata }: KubeObject) => cluster.written.push(metadata.name) },
       events: {
         event: ({ metadata }: KubeObject, { reason, message }: EventNote) =>
           events.push(`${reason} ${metadata.name} ${message.split(':')[0]}`),
@@ -110,6 +111,18 @@ it('reports an event and a metric for one changed node among hundreds, even afte
   cluster.blind = 8;
   await operator().reconcile();
   expect(cluster.events.slice(1).sort()).toEqual(['ControlFailed node-8 host.hids', 'ControlPassed node-7 host.hids']);
+});
+
+it('writes no verdict for a spec that changed during the round', async () => {
+  const { cluster, operator } = largeNetwork();
+  const nodes = cluster.cached.get(QUORUMNODES)!.slice(0, 2);
+  for (const node of nodes) Object.assign(node, { status: { observedGeneration: 1 } });
+  const { reconcile } = operator();
+  cluster.meanwhile = () => Object.assign(nodes[0]!.metadata, { generation: 99 });
+  await reconcile();
+  expect(cluster.written).toEqual(['node-1']);
+  await reconcile();
+  expect(cluster.written).toEqual(['node-1', 'node-0', 'node-1']);
 });
 
 it.each<[string, (pods: KubeObject[]) => void]>([

@@ -24,6 +24,7 @@ import {
 } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { organizationNamespace } from '../../domain/directory/claims.ts';
+import { CHECKLIST_STATUS } from '../../domain/status-writer.ts';
 import { podTarget } from '../../domain/workload/pod-status/gateway-target.ts';
 import { Controller, type Outcome } from '../../runtime/controller.ts';
 import { rejectionOf } from '../../runtime/rejection.ts';
@@ -103,6 +104,10 @@ function consortiumOfPod({ metadata }: Pod): Key[] {
   return name === undefined ? [] : [{ name }];
 }
 
+function specVersion({ metadata }: KubeObject): string {
+  return `${metadata.uid}/${metadata.generation}`;
+}
+
 interface ChecklistOptions {
   /** Called when a forbidden connection opens or closes, which affects every consortium. */
   readonly onEnforcementChange?: () => void;
@@ -147,6 +152,7 @@ export class Checklist {
     if ((consortium.status?.observedGeneration ?? -1) < 0) return { kind: 'requeue', afterSeconds: INTERVAL_SECONDS };
     if (!this.#hasCaches(consortium)) return { kind: 'requeue', afterSeconds: 2 };
     const rejections = new ChecklistRejections();
+    const specs = this.#specVersions(consortium);
     const read = await (this.#options.observe ?? observe)(this.#deps, this.#readings, this.#probeResults, consortium);
     const observed = await this.#probe(read, rejections);
     const live = await this.#deps.client.get(CHECKLISTREPORTS, { name });
@@ -158,7 +164,7 @@ export class Checklist {
     await this.#writeReport(consortium, { ...reportOf(rows, observed.now, before), network }, { live, before }).catch(
       rejections.record,
     );
-    await this.#writeStatuses(consortium, observed, rows, rejections);
+    await this.#writeStatuses(consortium, observed, rows, specs, rejections);
     this.#readings.endRound();
     return {
       kind: 'requeue',
@@ -179,6 +185,12 @@ export class Checklist {
     return consortium.spec.organizations
       .filter(({ hosted }) => hosted)
       .every((one) => informers.isFollowing(organizationNamespace(consortium, one)));
+  }
+
+  /** Identifies the specs that a round is about to check. */
+  #specVersions(consortium: Consortium): ReadonlySet<string> {
+    const types: ResourceType[] = [QUORUMNODES, TESSERANODES, HSMSIGNERS];
+    return new Set([consortium, ...types.flatMap((type) => this.#deps.informers.of(type).list())].map(specVersion));
   }
 
   async #probe(read: Observations, rejections: ChecklistRejections): Promise<Observations> {
@@ -274,28 +286,31 @@ export class Checklist {
     consortium: Consortium,
     observed: Observations,
     rows: readonly Row[],
+    specs: ReadonlySet<string>,
     rejections: ChecklistRejections,
   ): Promise<void> {
     const own = Map.groupBy(rows, ({ kind, namespace, name }) => `${kind}/${namespace}/${name}`);
     for (const { kind, namespace, name } of [...observed.nodes, ...observed.tesseras, ...observed.signers]) {
       const about = own.get(`${kind}/${namespace}/${name}`) ?? [];
-      await this.#writeStatus(TYPES[kind]!, { metadata: { namespace, name } }, about).catch(rejections.record);
+      await this.#writeStatus(TYPES[kind]!, { metadata: { namespace, name } }, about, specs).catch(rejections.record);
     }
     await clearRejected(this.#deps, consortium.metadata.name).catch(rejections.record);
-    await this.#writeStatus(CONSORTIUMS, consortium, rows, rejections);
+    await this.#writeStatus(CONSORTIUMS, consortium, rows, specs, rejections);
   }
 
   async #writeStatus(
     type: ResourceType<ResourceWithStatus>,
     of: { metadata: { namespace?: string; name: string } },
     rows: readonly Row[],
+    specs: ReadonlySet<string>,
     rejections?: ChecklistRejections,
   ): Promise<void> {
     const { informers, status, events, now } = this.#deps;
     // Read the object again, because its own controller may have written it since the round began.
     const object = informers.of(type).get(keyOf(of));
     const next = object && withChecklist(object, statusOf(rows), now());
-    if (object === undefined || next === undefined) return;
-    await status.write(type, object, rejections?.report(object, next, events, now()) ?? next);
+    // Condition Secure must not claim a generation that this round did not check.
+    if (object === undefined || next === undefined || !specs.has(specVersion(object))) return;
+    await status.write(type, object, rejections?.report(object, next, events, now()) ?? next, CHECKLIST_STATUS);
   }
 }

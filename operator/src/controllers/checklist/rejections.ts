@@ -1,12 +1,10 @@
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { CHECKLIST_APPLIED } from '../../domain/reasons/checklist.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import type { EventRecorder } from '../../runtime/events.ts';
 import { withRejection } from '../../runtime/rejected-status.ts';
 import { type Rejection, rejectionOf } from '../../runtime/rejection.ts';
 import type { StatusWithChecklist } from './status.ts';
-
-/** Consortium condition that exists, as False, only while a checklist write is rejected. The network is unaffected. */
-export const CHECKLIST_APPLIED = 'ChecklistApplied';
 
 /** Collects the writes that the API server rejected in one round: the report, a probe Job or a status. */
 export class ChecklistRejections {

@@ -1,10 +1,8 @@
 import type { ChecklistStatus } from '@quorum-operator/common/api/checklist-report.ts';
 import type { ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
-import { checklistReasons } from '../../domain/reasons/checklist.ts';
+import { checklistReasons, SECURE } from '../../domain/reasons/checklist.ts';
 import { setCondition } from '../../runtime/conditions.ts';
 import { listed } from './control.ts';
-
-export const SECURE = 'Secure';
 
 export type StatusWithChecklist = NonNullable<ResourceWithStatus['status']> & { readonly checklist: ChecklistStatus };
 

@@ -293,10 +293,11 @@ async function report(
   const verdict = verdictOf(observation, decision);
   const before = getCondition(consortium.status?.conditions, 'Stalled');
   const emergency = emergencyCondition(deps, emergencies);
-  await deps.rejections.report(
-    statusOf(observation, decision, emergency),
-    outranksRejection(verdict) ? verdict : FAILED,
-  );
+  const status = statusOf(observation, decision, emergency);
+  // A lower height lets validators seal over the lost blocks, so the confirmation must still be there.
+  if ((status.highestBlock?.number ?? 0) < (consortium.status?.highestBlock?.number ?? 0))
+    await deps.preconditions.requireUnchanged(consortium);
+  await deps.rejections.report(status, outranksRejection(verdict) ? verdict : FAILED);
   warnOfAttestations(deps, consortium, observation.now);
   emitTransitionEvent(deps, observation, decision);
   emitVoteEvent(deps, observation);

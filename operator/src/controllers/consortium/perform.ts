@@ -13,10 +13,11 @@ import { genesisConfigMap } from './build/genesis-config-map.ts';
 import type { Decision, Step } from './decide.ts';
 import { genesisData } from './genesis-source.ts';
 
-type PerformDeps = Pick<ControllerDeps, 'applier' | 'client' | 'events' | 'now'>;
+type PerformDeps = Pick<ControllerDeps, 'applier' | 'client' | 'events' | 'now' | 'preconditions'>;
 
 /** Keys, CAs and the genesis are only created, so an object that appeared in the meantime is kept. */
 export async function perform(deps: PerformDeps, consortium: Consortium, decision: Decision): Promise<void> {
+  await deps.preconditions.requireUnchanged(consortium);
   await Promise.all(decision.steps.map((step) => performStep(deps, consortium, decision, step)));
 }
 

@@ -1,6 +1,7 @@
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { expect, it, vi } from 'vitest';
 import { consortium, now, observe } from '../../../test/consortium/testing.ts';
+import { unchanged } from '../../../test/kube/preconditions.ts';
 import { rotateCas } from './rotate.ts';
 
 it.each([
@@ -13,6 +14,9 @@ it.each([
   const organizations = [{ ...observation.organizations[0]!, rotation }];
   const informers = { of: () => ({ get: () => ({ metadata: { name: 'organization-ca', resourceVersion } }) }) };
   const client = { patch: vi.fn() };
-  await rotateCas({ client, informers, now: () => now } as never, consortium(), { ...observation, organizations });
+  await rotateCas({ client, informers, preconditions: unchanged, now: () => now } as never, consortium(), {
+    ...observation,
+    organizations,
+  });
   expect(client.patch).toHaveBeenCalledTimes(patches);
 });

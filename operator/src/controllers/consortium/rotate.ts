@@ -8,7 +8,7 @@ import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
 import type { Observation } from './observation.ts';
 import { decideRotations, type OrganizationRotation } from './rotations.ts';
 
-type RotateDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'now'>;
+type RotateDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'now' | 'preconditions'>;
 
 /** Requeue delay while a rotation waits for other objects. Those are watched, so this is only a fallback. */
 const REQUEUE_MS = 30_000;
@@ -39,6 +39,7 @@ async function applyStep(
   const secret = await readObject(deps, SECRETS, { namespace, name: objectNames.organizationCa });
   // The decision is valid only for the observed version of the Secret.
   if (!secret || secret.metadata.resourceVersion !== state?.version) return;
+  await deps.preconditions.requireUnchanged(consortium);
   const taken = await takeRotationStep(deps, secret, decision, `${consortium.metadata.name}/${organization}`);
   const note = taken && notes[decision.kind];
   if (note) {

@@ -1,6 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
-import { FIELD_MANAGER, labels, MANAGED_BY, STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
+import { FIELD_MANAGER, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
@@ -20,9 +20,10 @@ import { certificatesOf, inspect, issuedBy } from '../../domain/pki/inspect.ts';
 import { ensureOperatorCa } from '../../domain/pki/operator-ca.ts';
 import { trustedIn } from '../../domain/pki/request.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
+import { Preconditions } from '../../domain/preconditions.ts';
+import { statusWriter } from '../../domain/status-writer.ts';
 import { Applier } from '../../runtime/apply.ts';
 import { EventRecorder } from '../../runtime/events.ts';
-import { StatusWriter } from '../../runtime/status.ts';
 import { reconcileConsortium } from './controller.ts';
 
 const unique = Date.now().toString(36);
@@ -42,15 +43,17 @@ const advanceClock = (ms: number) => {
 /** Starts no controllers, so that the tests drive each reconcile and can simulate an operator restart. */
 async function startProcess(): Promise<ControllerDeps> {
   const log = pino({ level: 'silent' });
+  const informers = new Informers(client, { log });
   const own: ControllerDeps = {
     client,
     log,
     config: readConfig({ OPERATOR_NAMESPACE: operatorNamespace, SIDECAR_IMAGE: 'sidecar' }),
     now: () => time,
     applier: new Applier(client, { fieldManager: FIELD_MANAGER }),
-    status: new StatusWriter(client, { fieldManager: STATUS_FIELD_MANAGER }),
+    status: statusWriter(client, informers),
+    preconditions: new Preconditions(client, informers),
     events: new EventRecorder(client, { controller: 'quorum-operator.io/operator', instance: 'test' }),
-    informers: new Informers(client, { log }),
+    informers,
     gateways: new GatewayClient({ credentials: () => undefined }),
   };
   own.informers.start(stop.signal);

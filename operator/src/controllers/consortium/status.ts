@@ -80,7 +80,6 @@ export function statusOf(
   const previous = { conditions, ...(observedGeneration === undefined ? {} : { observedGeneration }) };
   return {
     ...readyFrom(previous, verdictOf(observation, decision), generation, now),
-    ...(consortium.status?.checklist ? { checklist: consortium.status.checklist } : {}),
     genesis: genesisRecord(observation, decision),
     highestBlock: highestBlock(observation, decision.genesis),
     ...transitionRecord(observation, decision),

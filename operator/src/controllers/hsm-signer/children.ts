@@ -51,7 +51,10 @@ import { pinVersion, pinVersionKeyName, pinVersionKeySecret } from './pin-versio
 import { policiesProblem, policyFiles } from './policies.ts';
 import { expectedSerials, replacementConfig } from './replacement.ts';
 
-type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'events' | 'now' | 'config'>;
+type ChildDeps = Pick<
+  ControllerDeps,
+  'client' | 'applier' | 'informers' | 'events' | 'now' | 'config' | 'preconditions'
+>;
 
 export async function applyBaseObjects(deps: ChildDeps, observation: SignerObservation): Promise<void> {
   const parent = parentOf(observation.signer);
@@ -116,6 +119,8 @@ export async function createTokenJob(deps: ChildDeps, observation: SignerObserva
     deps.config.podDefaults,
     observation.signer.spec.pod,
   );
+  // The Job creates keys in the HSM.
+  if (!observation.job) await deps.preconditions.requireUnchanged(observation.signer);
   await deps.applier.createOnly(JOBS, job, observation.job ?? null);
 }
 
@@ -245,10 +250,11 @@ function postgresPlan(
 }
 
 /** Deletes an outdated Postgres pod at once. The database does not count towards the chain's quorum. */
-async function replaceOutdatedPod(deps: ChildDeps, { postgres, retained }: SignerObservation): Promise<void> {
+async function replaceOutdatedPod(deps: ChildDeps, { signer, postgres, retained }: SignerObservation): Promise<void> {
   const { statefulSet, pod } = postgres ?? {};
   if (!statefulSet || !pod || pod.metadata.deletionTimestamp || retained?.risks.VolumeTerminating) return;
   if (podRevision(statefulSet, pod) !== 'outdated') return;
+  await deps.preconditions.requireUnchanged(signer, statefulSet, ...(retained?.claims ?? []));
   const { name, namespace, uid } = pod.metadata;
   await deps.client.delete(PODS, { name, namespace }, { uid: uid! });
 }

@@ -140,7 +140,6 @@ export function status(
   const database = databaseStatus(observation);
   return {
     ...readiness,
-    ...optional('checklist', previous?.checklist),
     ...token,
     ...replicaStatus(observation),
     ...optional('externalUrl', observation.exposure ? observation.exposure.url : previous?.externalUrl),

@@ -15,6 +15,7 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilCached } from '../../../test/kube/cached.ts';
+import { duringRequest } from '../../../test/kube/preconditions.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { testClaim } from '../../../test/quorum-node/claim.ts';
 import {
@@ -243,6 +244,31 @@ describe('a deleted QuorumNode', () => {
       ]);
     },
   );
+
+  it('keeps the key and the claim if the policy changes to Retain during the release', async () => {
+    const name = 'standby';
+    await client.create(
+      QUORUMNODES,
+      testMember(consortium, 'QuorumNode', name, { role: 'Validator', deletionPolicy: 'Delete' }),
+    );
+    await until(() => client.get(STATEFULSETS, at(name)), 'the node has a StatefulSet');
+    await createClaim(name, `data-${name}-0`);
+    await untilCached(operator, PERSISTENTVOLUMECLAIMS, at(`data-${name}-0`));
+    await until(
+      async () => (await client.get(QUORUMNODES, at(name)))?.metadata.finalizers,
+      'the node has its finalizer',
+    );
+    const retain = duringRequest(
+      operator.deps.client,
+      () => operator.deps.informers.quorumNodes.get(at(name))?.metadata.deletionTimestamp !== undefined,
+      () => client.patch(QUORUMNODES, at(name), { spec: { deletionPolicy: 'Retain' } }),
+    );
+    await client.delete(QUORUMNODES, at(name));
+    await retain;
+    await until(async () => !(await client.get(QUORUMNODES, at(name))), 'the node is gone');
+    expect(await client.get(SECRETS, at(`${name}-nodekey`))).toBeDefined();
+    expect(await ownersOf(PERSISTENTVOLUMECLAIMS, `data-${name}-0`)).toEqual([]);
+  });
 
   it("keeps a declared validator's key despite deletionPolicy Delete, until the Consortium is deleted", async () => {
     await client.create(QUORUMNODES, validator({ deletionPolicy: 'Delete' }));

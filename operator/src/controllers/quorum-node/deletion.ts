@@ -63,7 +63,8 @@ export class Deletion {
     };
     const needsVote = removalWithoutVote(basics) === undefined;
     const lockedOut = needsVote && !this.#lock.take(node.spec.consortiumRef.name, id);
-    const ballot = needsVote && !lockedOut ? await this.#voteOut(node, basics.confirmation !== 'none', log) : undefined;
+    const ballot =
+      needsVote && !lockedOut ? await this.#voteOut(node, consortium, basics.confirmation !== 'none', log) : undefined;
     const decision = removal({
       ...basics,
       lockedOut,
@@ -74,25 +75,39 @@ export class Deletion {
     });
     // Keep the lock while voting or clearing proposals. Release it while waiting for the user.
     if (ballot?.kind !== 'vote' && ballot?.kind !== 'settle') this.#lock.release(id);
-    if (decision.kind === 'release') return this.#release(node, decision, log);
+    if (decision.kind === 'release') return this.#release(node, consortium, decision, log);
     return { ...decision, kind: decision.kind === 'stalled' ? 'stalled' : 'progressing' };
   }
 
-  async #voteOut(node: QuorumNode, confirmed: boolean, log: Logger): Promise<Decision | undefined> {
+  async #voteOut(
+    node: QuorumNode,
+    consortium: Consortium | undefined,
+    confirmed: boolean,
+    log: Logger,
+  ): Promise<Decision | undefined> {
     const subject = node.status?.address;
     if (!subject) return undefined;
     const voters = votingNodes(this.#deps.informers, this.#nodes(node));
     // `lastBlock` falls when the node syncs again.
     const block = Math.max(node.status?.lastBlock?.number ?? 0, node.status?.lastStop?.block ?? 0);
-    const selection = this.#consortium(node)?.status?.genesis?.validatorSelection;
-    return takeVote(this.#deps.gateways, { subject, goal: 'out', confirmed, voters, block, selection }, log);
+    const selection = consortium?.status?.genesis?.validatorSelection;
+    const beforeProposal = () => this.#deps.preconditions.requireUnchanged(node, consortium);
+    const request = { subject, goal: 'out', confirmed, voters, block, selection, beforeProposal } as const;
+    return takeVote(this.#deps.gateways, request, log);
   }
 
   /** The finalizer is removed last, so that an interrupted cleanup is repeated. */
-  async #release(node: QuorumNode, decision: Extract<Removal, { kind: 'release' }>, log: Logger): Promise<undefined> {
+  async #release(
+    node: QuorumNode,
+    consortium: Consortium | undefined,
+    decision: Extract<Removal, { kind: 'release' }>,
+    log: Logger,
+  ): Promise<undefined> {
     if (decision.reason !== reasons.RemovalWithoutVote) await this.#removePeer(node, log);
     if (decision.reason === reasons.RemovedWithoutVote) await this.#withdraw(node, log);
-    await this.#applyDeletionPolicy(node, decision.reason, log);
+    const absent = { kind: CONSORTIUMS.kind, metadata: { name: node.spec.consortiumRef.name } };
+    await this.#deps.preconditions.requireUnchanged(node, consortium ?? absent);
+    await this.#applyDeletionPolicy(node, consortium, decision.reason, log);
     const { reason, message, warning } = decision;
     this.#deps.events.event(node, { type: warning ? 'Warning' : 'Normal', reason, message, action: 'Delete' });
     const { finalizers = [] } = node.metadata;
@@ -127,8 +142,12 @@ export class Deletion {
   }
 
   /** `deletionPolicy: Delete` destroys nothing that a validator in the set, or an orphaned pod, would need. */
-  async #applyDeletionPolicy(node: QuorumNode, reason: Reason, log: Logger): Promise<void> {
-    const consortium = this.#consortium(node);
+  async #applyDeletionPolicy(
+    node: QuorumNode,
+    consortium: Consortium | undefined,
+    reason: Reason,
+    log: Logger,
+  ): Promise<void> {
     const lives = consortium !== undefined && consortium.metadata.deletionTimestamp === undefined;
     const isDeclared = lives && isDeclaredValidator({ node, consortium });
     const isListed = membersOf(this.#deps, node).some(

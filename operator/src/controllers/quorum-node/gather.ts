@@ -29,7 +29,7 @@ import type { NodeObservation } from './observation.ts';
 import { isDeclaredValidator } from './observation.ts';
 import { reportsUndeclared } from './permissioning.ts';
 import { readClaims } from './retention.ts';
-import { otherNodes } from './rollout/other-nodes.ts';
+import { otherNodes, validatorPods } from './rollout/other-nodes.ts';
 import { tesseraIn } from './tessera-connection.ts';
 
 type NodeKeyReading = Pick<NodeObservation, 'identity' | 'keySecret' | 'keyProblem' | 'keyNeedsCleaning'>;
@@ -102,6 +102,7 @@ export async function gather(
     cordoned: cordonedKubeNode(deps.informers, cached(PODS, podName(name))),
     copyFor: copyRequest(deps, node),
     others: otherNodes(deps, node, operator),
+    validatorPods: validatorPods(deps, node),
     gateways: gatewaysOf(
       nodesOf(deps.informers, consortiumRef.name).filter((other) => other.metadata.uid !== node.metadata.uid),
       node.spec.organization,

@@ -95,6 +95,8 @@ export interface NodeObservation {
   readonly lastStop?: LastStop | undefined;
   /** The other nodes of the consortium in this cluster. */
   readonly others: readonly OtherNode[];
+  /** For a validator, the pods of the other validators, from which `others` was derived. */
+  readonly validatorPods?: readonly Pod[] | undefined;
   readonly gateways?: readonly OtherGateway[] | undefined;
 }
 

@@ -20,7 +20,7 @@ it('reports an unclean exit of geth once, even if the reconcile fails', async ()
   const reconciler = new QuorumNodeReconciler({
     client: { get: async () => undefined },
     informers: { of, isFollowing: () => false },
-    status: { withLatest: () => node, write: () => Promise.reject(new Error('unreachable')) },
+    status: { write: () => Promise.reject(new Error('unreachable')) },
     config: { defaultImages: {} },
     events: { event },
     log,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { unchanged } from '../../../test/kube/preconditions.ts';
 import { testClaim } from '../../../test/quorum-node/claim.ts';
 import { NOW, observe, observeServing, pod, quorumNode, statefulSet } from '../../../test/quorum-node/testing.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
@@ -53,6 +54,7 @@ describe.each([
   const deleted: unknown[] = [];
   const deps = {
     now: () => NOW,
+    preconditions: unchanged,
     client: { get: async () => live, delete: async (type: unknown) => deleted.push(type) },
     informers: { of: () => ({ get: () => ({ data: { [HOLD_FILE]: 'tessera' } }) }) },
   } as unknown as ControllerDeps;

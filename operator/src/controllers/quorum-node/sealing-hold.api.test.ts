@@ -3,6 +3,7 @@ import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { delayByDefault } from '@quorum-operator/common/test/delays.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
@@ -67,6 +68,7 @@ async function startPod(): Promise<void> {
   await setStatus(PODS, `${NAME}-0`, servingPodStatus);
 }
 
+delayByDefault();
 shortenRequeues();
 
 beforeAll(async () => {

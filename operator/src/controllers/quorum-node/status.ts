@@ -247,7 +247,6 @@ export function status(
   const running = runningImage(pod, 'geth');
   return {
     ...readiness,
-    ...(previous?.checklist ? { checklist: previous.checklist } : {}),
     ...certificateStatuses(observation.certificates, previous?.certificates, observation.exposure?.given),
     ...defined({
       // Keep the recorded address, which is how a lost key is detected.

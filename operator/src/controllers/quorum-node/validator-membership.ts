@@ -85,13 +85,14 @@ export class ValidatorMembership {
     const goal = membershipGoal({ node, consortium, gateway });
     const subject = node.status?.address;
     if (!goal || !subject) return undefined;
-    const { informers, gateways } = this.#deps;
+    const { informers, gateways, preconditions } = this.#deps;
     const nodes = nodesOf(informers, node.spec.consortiumRef.name);
     const voters = votingNodes(informers, nodes);
     const { name, annotations } = node.metadata;
     const confirmed = annotations?.[CONFIRM_JOINING_ANNOTATION] === name;
     const selection = consortium?.status?.genesis?.validatorSelection;
-    const decision = await takeVote(gateways, { subject, goal, confirmed, voters, selection }, log);
+    const beforeProposal = () => preconditions.requireUnchanged(node, consortium);
+    const decision = await takeVote(gateways, { subject, goal, confirmed, voters, selection, beforeProposal }, log);
     if (decision.kind === 'done' && goal === 'in') {
       const message = `The node was voted in. The validator set now has ${decision.set.length} validators.`;
       this.#deps.events.event(node, { type: 'Normal', reason: reasons.VotedIn, message, action: 'Vote' });

@@ -337,6 +337,7 @@ export class TesseraNodeReconciler {
     const { outages } = this.#paired;
     const terminating = await readTerminatingClaim(this.#deps, tessera);
     if (terminating) return { kind: 'wait', message: terminating };
+    await this.#deps.preconditions.requireUnchanged(tessera, statefulSet, ...pods);
     const { uid } = decision.pod.metadata;
     const stopped = [decision.pod, decision.twin].flatMap((pod) => pod ?? []);
     const isLast = endsService(decision, pods);

@@ -203,7 +203,6 @@ export function status(observation: TesseraObservation, result: Verdict, now: Da
   );
   return {
     ...readiness,
-    ...(previous?.checklist ? { checklist: previous.checklist } : {}),
     ...certificates,
     ...known,
   } as TesseraNodeStatus;

@@ -7,3 +7,8 @@ export const checklistReasons = {
   ControlFailed: 'ControlFailed',
   ControlPassed: 'ControlPassed',
 } as const;
+
+export const SECURE = 'Secure';
+
+/** Consortium condition that exists, as False, only while a checklist write is rejected. The network is unaffected. */
+export const CHECKLIST_APPLIED = 'ChecklistApplied';

@@ -6,6 +6,7 @@ import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, it } from 'vitest';
+import { unchanged } from '../../../test/kube/preconditions.ts';
 import {
   demoConsortium,
   NOW,
@@ -59,6 +60,7 @@ function setUp(pods: readonly Pod[], node: QuorumNode = member, ...others: Quoru
   const deps = {
     now: () => clock.now,
     informers: { of },
+    preconditions: unchanged,
     client: { delete: async (_: ResourceType, { name }: { name: string }) => deleted.push(name) },
     applier: { apply: async () => ({}) },
   } as unknown as ControllerDeps;

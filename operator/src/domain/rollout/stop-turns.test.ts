@@ -8,6 +8,7 @@ import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { unchanged } from '../../../test/kube/preconditions.ts';
 import {
   demoConsortium,
   identities,
@@ -196,6 +197,7 @@ describe('an operator that is delayed between its decision and the stop', () => 
       now: () => new Date(now * 1000),
       gateways: gatewaysAt(sealed(validators, begin), begin),
       client: { delete: async (_: ResourceType, key: Key) => deleted.push(key.name) },
+      preconditions: unchanged,
       applier: { apply: async (_: ResourceType, { spec }: PodDisruptionBudget) => opened.push(spec.maxUnavailable) },
       informers: {
         of: (type: ResourceType) => ({

@@ -12,7 +12,7 @@ const snapshots: Record<string, { number: number; validators: string[] }> = {
   [another!]: { number: 120, validators: first },
 };
 
-it('ignores the outdated validator sets of syncing nodes during a removal', async () => {
+function removal() {
   const proposed: string[] = [];
   const gateways = {
     consensus: async ({ address }: GatewayTarget, method: string) => {
@@ -26,7 +26,18 @@ it('ignores the outdated validator sets of syncing nodes during a removal', asyn
     return { name: address, organization: 'echo', address, withholds: false, target };
   });
   const request = { subject: joined!, goal: 'out', confirmed: true, voters, block: 4990 } as const;
-  const log = pino({ level: 'silent' });
+  return { proposed, gateways, voters, request, log: pino({ level: 'silent' }) };
+}
+
+it('proposes nothing if the vote is no longer wanted after the poll', async () => {
+  const { proposed, gateways, request, log } = removal();
+  const beforeProposal = () => Promise.reject(new Error('withdrawn'));
+  await expect(takeVote(gateways as never, { ...request, beforeProposal }, log)).rejects.toThrow('withdrawn');
+  expect(proposed).toEqual([]);
+});
+
+it('ignores the outdated validator sets of syncing nodes during a removal', async () => {
+  const { proposed, gateways, voters, request, log } = removal();
   expect(await takeVote(gateways as never, request, log)).toMatchObject({ kind: 'vote', set: [...first, joined] });
   expect(proposed).toEqual([joined]);
   const others = { ...request, voters: voters.slice(1) };

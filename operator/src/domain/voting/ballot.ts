@@ -30,6 +30,8 @@ export interface BallotRequest extends Pick<Ballot, 'goal' | 'confirmed'> {
   readonly subject: string;
   readonly voters: readonly VotingNode[];
   readonly selection?: ValidatorSelection | undefined;
+  /** Runs before any proposal, and throws if the vote is no longer wanted. A block can count a proposal at once. */
+  readonly beforeProposal?: () => Promise<void>;
 }
 
 interface PolledBallotRequest extends BallotRequest {
@@ -74,7 +76,8 @@ export async function takeVoteWith(
       log.debug({ err: error, voter: voter.name, method }, 'Failed to submit a vote, will retry');
     });
   };
-  if (decision.kind === 'vote') {
+  if (decision.kind === 'vote' && decision.propose.length > 0) {
+    await request.beforeProposal?.();
     await Promise.all(decision.propose.map((voter) => call(voter, 'istanbul_propose', [subject, goal === 'in'])));
   }
   if (decision.kind !== 'done' && decision.kind !== 'unknown') {

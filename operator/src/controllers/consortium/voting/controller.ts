@@ -31,6 +31,8 @@ const REQUEUE_SECONDS = { voting: 3, waiting: 15, agreed: 30 } as const;
 /** An unresponsive gateway blocks a reconcile for seconds. */
 const CONCURRENCY = 4;
 
+type VoteDeps = Pick<ControllerDeps, 'informers' | 'gateways' | 'events' | 'preconditions'>;
+
 export interface VoteState {
   /** Lowercase addresses of the validator set. Undefined until a node has responded. */
   readonly set?: readonly string[] | undefined;
@@ -72,12 +74,12 @@ function consortiumOfDeleted({ metadata, spec }: QuorumNode): Key[] {
 
 /** Keeps only what it reports. Each reconcile derives the pending votes from the nodes, the spec and the directory. */
 export class RemoteValidatorVotes {
-  readonly #deps: Pick<ControllerDeps, 'informers' | 'gateways' | 'events'>;
+  readonly #deps: VoteDeps;
   readonly #lock: RemovalLock;
   readonly #known = new Map<string, VoteHistory>();
   #notify: (key: Key) => void = () => undefined;
 
-  constructor(deps: Pick<ControllerDeps, 'informers' | 'gateways' | 'events'>, lock = new RemovalLock()) {
+  constructor(deps: VoteDeps, lock = new RemovalLock()) {
     this.#deps = deps;
     this.#lock = lock;
   }
@@ -124,20 +126,22 @@ export class RemoteValidatorVotes {
 
   /** Removals run one at a time, under the lock shared with QuorumNode deletions. */
   async #vote(
-    { metadata, status }: Consortium,
+    consortium: Consortium,
     pending: readonly PendingVote[],
     responses: readonly Voter[],
     voters: readonly VotingNode[],
     log: Logger,
   ): Promise<{ vote: PendingVote; result: VoteOutcome }[]> {
     const results: { vote: PendingVote; result: VoteOutcome }[] = [];
+    const { metadata, status } = consortium;
     const selection = status?.genesis?.validatorSelection;
+    const beforeProposal = () => this.#deps.preconditions.requireUnchanged(consortium);
     for (const vote of pending) {
       const { subject, goal } = vote;
       const lockedOut = goal === 'out' && !this.#lock.take(metadata.name, subject);
       const result: VoteOutcome = lockedOut
         ? { kind: 'locked-out' }
-        : await takeVoteWith(responses, this.#deps.gateways, { ...vote, voters, selection }, log);
+        : await takeVoteWith(responses, this.#deps.gateways, { ...vote, voters, selection, beforeProposal }, log);
       if (goal !== 'out' || result.kind !== 'vote') this.#lock.release(subject);
       results.push({ vote, result });
     }

@@ -7,6 +7,7 @@ import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/res
 import type { Condition, Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { pino } from 'pino';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { unchanged } from '../../../../test/kube/preconditions.ts';
 import {
   demoConsortium,
   directory,
@@ -24,6 +25,7 @@ import { GatewayError } from '../../../domain/gateway-client/errors.ts';
 import { PROGRESS_CONDITION } from '../../../domain/reasons/consortium.ts';
 import { nextHaltedTurn } from '../../../domain/rollout/pace.ts';
 import type { EventNote } from '../../../runtime/events.ts';
+import { StaleObservationError } from '../../../runtime/stale.ts';
 import { Recovery } from './controller.ts';
 
 const log = pino({ level: 'silent' });
@@ -85,6 +87,7 @@ const deps = {
     },
   },
   config: { namespace: 'quorum-operator' },
+  preconditions: unchanged,
   client: {
     delete: async (_: ResourceType, { name }: Key) => {
       deleted.push(name);
@@ -247,6 +250,15 @@ describe('halt recovery', () => {
     await watch(new Recovery(deps), 60, { rollout: { paused: true } });
     expect(deleted).toEqual([]);
     expect(events.some(({ message }) => message.includes('spec.rollout.paused'))).toBe(true);
+  });
+
+  it('restarts nothing if the Consortium has changed since the gateways were queried', async () => {
+    const requireUnchanged = async ({ kind }: KubeObject) => {
+      throw new StaleObservationError(kind);
+    };
+    const recovery = new Recovery({ ...deps, preconditions: { requireUnchanged } });
+    await expect(watch(recovery, 60)).rejects.toThrow(/^Consortium/);
+    expect(deleted).toEqual([]);
   });
 
   it('does not report a halt that ends within seconds', async () => {

@@ -17,6 +17,7 @@ import { ConsortiumLock, type LockHolder } from '../../../domain/rollout/consort
 import { restartNeedsBlocks } from '../../../domain/rollout/contract-changes.ts';
 import { gethStartedAt, nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import { spansClusters } from '../../../domain/rollout/stop-turns.ts';
+import { RECOVERY_STATUS } from '../../../domain/status-writer.ts';
 import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
 import { podName, podRevision } from '../../../domain/workload/pod-status/pod.ts';
 import { getCondition, setCondition } from '../../../runtime/conditions.ts';
@@ -41,6 +42,12 @@ interface Halt {
   /** Node and pod for which recovery last took the rollout lock. */
   locked?: Pick<LockHolder, 'node' | 'pod'>;
   blockedReason?: string;
+}
+
+/** A node and its pod as they were when the gateways were queried. */
+interface Observed {
+  readonly node: QuorumNode;
+  readonly pod: Pod | undefined;
 }
 
 interface Candidate {
@@ -144,7 +151,7 @@ export class Recovery {
       return { kind: 'done' };
     }
     const awaitsRestarted = watched.watched.some(({ name: node, up }) => !up && halt.restarted.includes(node));
-    await this.#act(consortium, halt, diagnosis, awaitsRestarted, log).catch((error: unknown) => {
+    await this.#act(consortium, halt, diagnosis, { ...watched, awaitsRestarted }, log).catch((error: unknown) => {
       const rejection = rejectionOf(error);
       if (!rejection) throw error;
       this.#reportBlocked(consortium, halt, `the recovery restart was rejected. ${rejection.message}`);
@@ -161,6 +168,8 @@ export class Recovery {
     /** Median of the nodes' and the operator's clocks. */
     clock: Date;
     names: ReadonlyMap<string, string>;
+    /** By `namespace/name`. */
+    observed: ReadonlyMap<string, Observed>;
   }> {
     const { informers, gateways } = this.#deps;
     const nodes = nodesOf(informers, consortium.metadata.name);
@@ -169,12 +178,14 @@ export class Recovery {
     const addresses = new Map(known.map(({ publicKey, address }) => [publicKey, address.toLowerCase()]));
     const sets = new Map<string, { set: string[]; count: number }>();
     const heads: number[] = [];
+    const observed = new Map<string, Observed>();
     const clocks = [this.#deps.now().getTime()];
     const watched = await Promise.all(
       nodes.map(async (node): Promise<WatchedValidator> => {
         const target = gatewayTarget(informers, node);
         const pod = informers.of(PODS).get({ ...keyOf(node), name: podName(node.metadata.name) });
         const statefulSet = informers.of(STATEFULSETS).get(keyOf(node));
+        observed.set(keyString(keyOf(node)), { node, pod });
         const status = target && (await gateways.status(target).catch(() => undefined));
         const up = status?.reachable === true;
         if (status?.blockNumber !== undefined) heads.push(status.blockNumber);
@@ -202,7 +213,8 @@ export class Recovery {
       known.map(({ address, name, organization }) => [address.toLowerCase(), `${name} of ${organization}`]),
     );
     const clock = new Date(clocks.sort((a, b) => a - b)[Math.floor((clocks.length - 1) / 2)]!);
-    return { watched, validators: agreed, head: heads.length > 0 ? Math.max(...heads) : undefined, clock, names };
+    const head = heads.length > 0 ? Math.max(...heads) : undefined;
+    return { watched, validators: agreed, head, clock, names, observed };
   }
 
   /** All prepared namespaces have the same directory, and unprepared ones have none. */
@@ -220,7 +232,7 @@ export class Recovery {
     consortium: Consortium,
     halt: Halt,
     diagnosis: Diagnosis,
-    awaitsRestarted: boolean,
+    { observed, awaitsRestarted }: { observed: ReadonlyMap<string, Observed>; awaitsRestarted: boolean },
     log: Logger,
   ): Promise<void> {
     if (diagnosis.kind === 'disconnected') return this.#connect(consortium.metadata.name, log);
@@ -233,11 +245,13 @@ export class Recovery {
     const now = this.#deps.now().getTime();
     const pauseSeconds = awaitsRestarted ? RESTART_TIMEOUT_SECONDS : CACHE_LAG_SECONDS;
     if (step.kind !== 'restart' || now - halt.restartedAt < pauseSeconds * 1000) return;
-    const pods = (await Promise.all(step.nodes.map((node) => this.#candidate(node)))).flat();
+    const chosen = step.nodes.map((node) => observed.get(node)!);
+    const pods = (await Promise.all(chosen.map((one) => this.#candidate(one)))).flat();
     if (pods.length === 0) return;
     if (!(await this.#takeLock(consortium, halt, pods[0]!))) {
       return log.info({ nodes: step.nodes }, 'The recovery restart is waiting for the rollout lock');
     }
+    await this.#deps.preconditions.requireUnchanged(consortium, ...chosen.flatMap(({ node, pod }) => [node, pod]));
     // The turn may have expired during the API requests.
     if (step.until !== undefined && this.#deps.now() > step.until) return;
     halt.restartedAt = now;
@@ -265,15 +279,13 @@ export class Recovery {
   }
 
   /** Reads the StatefulSet and the claims from the API server, because the cache may lag behind a rollout. */
-  async #candidate(node: string): Promise<Candidate | []> {
-    const { namespace, name } = parseKey(node);
-    const key = { namespace, name: podName(name) };
-    const pod = this.#deps.informers.of(PODS).get(key);
+  async #candidate({ node, pod }: Observed): Promise<Candidate | []> {
+    const { namespace, name } = node.metadata;
     const fieldSelector = `metadata.name=${name}`;
     const { items } = await this.#deps.client.list(STATEFULSETS, { namespace, fieldSelector });
     if (!pod || changesWithRestart(items[0], pod) || terminatingClaims(await readLiveClaims(this.#deps, pod)))
       return [];
-    return { node, key, uid: pod.metadata.uid! };
+    return { node: keyString(keyOf(node)), key: { namespace, name: podName(name) }, uid: pod.metadata.uid! };
   }
 
   /**
@@ -342,7 +354,7 @@ export class Recovery {
       observedGeneration: consortium.metadata.generation ?? 0,
     };
     const conditions = setCondition(consortium.status?.conditions, condition, this.#deps.now());
-    await this.#deps.status.write(CONSORTIUMS, consortium, { ...consortium.status, conditions });
+    await this.#deps.status.write(CONSORTIUMS, consortium, { conditions }, RECOVERY_STATUS);
   }
 }
 

@@ -6,6 +6,7 @@ import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CONTROLLERREVISIONS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { delayByDefault } from '@quorum-operator/common/test/delays.ts';
 import { FaultProxy, type RecordedRequest } from '@quorum-operator/common/test/fault-proxy.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -133,6 +134,7 @@ async function isComplete(image: string): Promise<boolean> {
 
 const restarts = () => new Map(names.map((name) => [name, createdPods.get(name)!.length]));
 
+delayByDefault();
 shortenRequeues();
 
 beforeAll(async () => {

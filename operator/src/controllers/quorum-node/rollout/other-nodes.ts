@@ -31,6 +31,14 @@ export function otherNodes(
     });
 }
 
+/** Lists the pods that must be up for a validator to stop. Empty for a member. */
+export function validatorPods({ informers }: Pick<ControllerDeps, 'informers'>, node: QuorumNode): Pod[] {
+  const validates = ({ spec, status }: QuorumNode): boolean => spec.role === 'Validator' || status?.validator === true;
+  return (validates(node) ? nodesOf(informers, node.spec.consortiumRef.name) : [])
+    .filter((other) => validates(other) && other.metadata.uid !== node.metadata.uid)
+    .flatMap(({ metadata: { name, namespace } }) => informers.of(PODS).get({ namespace, name: podName(name) }) ?? []);
+}
+
 /** @param images the node's requested images, or undefined if a node has failed with them */
 function otherNode(
   node: QuorumNode,

@@ -15,6 +15,7 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { delayByDefault } from '@quorum-operator/common/test/delays.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { untilCached } from '../../../../test/kube/cached.ts';
@@ -127,6 +128,7 @@ async function setPaused(paused: boolean): Promise<void> {
   await until(async () => cached()?.spec.rollout?.paused === paused, `the operator sees paused: ${paused}`);
 }
 
+delayByDefault();
 shortenRequeues();
 
 beforeAll(async () => {

@@ -5,6 +5,7 @@ import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests
 import { PODDISRUPTIONBUDGETS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, it } from 'vitest';
+import { unchanged } from '../../../../test/kube/preconditions.ts';
 import {
   demoConsortium,
   identities,
@@ -18,6 +19,7 @@ import {
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import type { ConsortiumLock, LockHolder } from '../../../domain/rollout/consortium-lock.ts';
+import { StaleObservationError } from '../../../runtime/stale.ts';
 import type { NodeObservation } from '../observation.ts';
 import { replaceableHolder } from './lock-takeover.ts';
 import { Rollouts } from './rollouts.ts';
@@ -114,6 +116,7 @@ describe('a failed validator that holds the lock', () => {
     const deps = {
       now: () => NOW,
       client: { delete: async () => {} },
+      preconditions: unchanged,
       gateways: gatewaysOf(validators),
       informers: {
         of: (type: ResourceType) => ({
@@ -129,6 +132,49 @@ describe('a failed validator that holds the lock', () => {
     const others = [...observation.others, echo];
     expect(await new Rollouts(deps, lock).step({ ...observation, others }, false)).toMatchObject({ kind });
   });
+});
+
+describe('a decision that is outdated when the lock is taken', () => {
+  const running = pod({ geth: { state: { running: { startedAt: '2026-03-01T10:00:00Z' } } } });
+  const neighbor = { ...pod(), metadata: { ...pod().metadata, name: 'bravo-validator-0' } };
+  const outdated = { statefulSet: statefulSet('two') };
+
+  it.each<[string, Partial<NodeObservation>]>([
+    ['a restart', outdated],
+    ['the replacement of a pod whose geth did not run', { ...outdated, pod: pod({ geth: { state: {} } }) }],
+    ['an eviction', { cordoned: 'machine-1' }],
+    ['a turn for a cold copy', { copyFor: 'backup' }],
+  ])('does not lead to %s', async (_, change) => {
+    const observation = observeServing(
+      { node, pod: running, validatorPods: [neighbor], ...change },
+      { isValidator: false },
+    );
+    const steps: unknown[] = [];
+    const deps = {
+      now: () => NOW,
+      informers: { of: () => ({ get: () => undefined, byIndex: () => [] }) },
+      client: { delete: async () => steps.push('delete') },
+      applier: { apply: async () => steps.push('apply') },
+      preconditions: {
+        requireUnchanged: async (...objects: unknown[]) => {
+          steps.push(objects);
+          throw new StaleObservationError('Pod');
+        },
+      },
+    } as unknown as ControllerDeps;
+    const lock = { holder: async () => undefined, take: async () => steps.push('lock') } as unknown as ConsortiumLock;
+    await expect(new Rollouts(deps, lock).step(observation, false)).rejects.toThrow(StaleObservationError);
+    const { consortium, statefulSet: workload, pod: own } = observation;
+    expect(steps).toEqual(['lock', [node, consortium, workload, own, neighbor]]);
+  });
+});
+
+it.each([false, true])('a node that holds the lock for a cold copy stops unless paused: %s', async (paused) => {
+  const holder = { node: 'demo-alpha/alpha-validator', pod: 'uid-pod', purpose: 'Copy', since: NOW };
+  const deps = { now: () => NOW, informers: {}, preconditions: unchanged } as unknown as ControllerDeps;
+  const rollouts = new Rollouts(deps, { holder: async () => holder } as unknown as ConsortiumLock);
+  const consortium = demoConsortium({ rollout: { paused } });
+  expect(await rollouts.stoppedForCopy(observeServing({ node, consortium, copyFor: 'backup' }))).toBe(!paused);
 });
 
 describe('a stopped node that gets no new pod', () => {
@@ -179,6 +225,7 @@ describe('the lock of a drain', () => {
         config: {},
         informers,
         applier: { apply },
+        preconditions: unchanged,
         client: { list: async () => ({ items }) },
       };
       const lock = { holder: async () => holder, take: async () => true, release: async () => writes.push('release') };

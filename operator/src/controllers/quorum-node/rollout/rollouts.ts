@@ -119,7 +119,8 @@ export class Rollouts {
   }
 
   /** Whether the node holds the lock for a copy of its chain data, and must have no pod until the copy is done. */
-  async stoppedForCopy({ node, pod, copyFor, statefulSet }: NodeObservation): Promise<boolean> {
+  async stoppedForCopy(observation: NodeObservation): Promise<boolean> {
+    const { node, pod, copyFor, statefulSet } = observation;
     if (copyFor === undefined) return false;
     const holder = await this.#lock.holder(node.spec.consortiumRef.name);
     if (holder?.node !== keyString(keyOf(node)) || holder.purpose !== 'Copy') return false;
@@ -129,7 +130,9 @@ export class Rollouts {
     const stops = pod.metadata.deletionTimestamp !== undefined || statefulSet?.spec?.replicas === 0;
     if (stops) return true;
     const isPermitted = this.#deps.now().getTime() - holder.since.getTime() < COPY_MS;
-    return isPermitted && !terminatingClaims(await readLiveClaims(this.#deps, pod));
+    if (!isPermitted || pausedBy(observation) || terminatingClaims(await readLiveClaims(this.#deps, pod))) return false;
+    await this.#requireUnchanged(observation);
+    return true;
   }
 
   /** @param blocked whether a new pod could not start, in which case nothing is stopped */
@@ -175,6 +178,7 @@ export class Rollouts {
       { node: id, pod: decision.uid, purpose: decision.copy ? 'Copy' : 'Restart' },
       spared ? undefined : replaceableHolder(this.#deps, holder, observation),
     );
+    if (taken || !gethRuns(pod!)) await this.#requireUnchanged(observation);
     if (isTurnOver(decision, this.#deps.now())) {
       return decision.copy ? { ...TURN_OVER, drain: true } : TURN_OVER;
     }
@@ -189,6 +193,10 @@ export class Rollouts {
     const { name, namespace } = pod!.metadata;
     await this.#deps.client.delete(PODS, { name, namespace }, { uid: decision.uid });
     return decision;
+  }
+
+  #requireUnchanged({ node, consortium, statefulSet, pod, validatorPods = [] }: NodeObservation): Promise<void> {
+    return this.#deps.preconditions.requireUnchanged(node, consortium, statefulSet, pod, ...validatorPods);
   }
 
   /** Opens the disruption budget briefly. A drain retries its eviction every few seconds. */
@@ -214,6 +222,7 @@ export class Rollouts {
     if (!(await this.#lock.take(consortium, request, replaceableHolder(this.#deps, holder, observation)))) {
       return { ...ANOTHER_RESTARTS, drain: true };
     }
+    if (!open) await this.#requireUnchanged(observation);
     if (isTurnOver(decision, this.#deps.now())) return { ...TURN_OVER, drain: true };
     if (!open) {
       const tessera = this.#paired.restartingTessera(observation.node);
@@ -334,7 +343,7 @@ export class Rollouts {
       cordoned,
       copyFor,
       terminatingClaim: risksOf(observation).VolumeTerminating,
-      paused: pausedBy(node, consortium?.spec.rollout?.paused === true ? consortium.metadata.name : undefined),
+      paused: pausedBy(observation),
       inValidatorSet: gateway?.status?.isValidator,
       fresh: gateway?.status?.reachable ? isFresh(observation) : undefined,
       ...(stops ? haltState(observation, seals?.validators, this.#deps.now()) : {}),
@@ -355,7 +364,7 @@ function isTurnOver({ until }: { readonly until?: Date | undefined }, now: Date)
   return until !== undefined && now > until;
 }
 
-export function pausedBy(node: QuorumNode, consortium: string | undefined): string | undefined {
+export function pausedBy({ node, consortium }: Pick<NodeObservation, 'node' | 'consortium'>): string | undefined {
   if (node.spec.rollout.paused) return 'spec.rollout.paused of this QuorumNode';
-  return consortium === undefined ? undefined : `spec.rollout.paused of Consortium ${consortium}`;
+  return consortium?.spec.rollout?.paused ? `spec.rollout.paused of Consortium ${consortium.metadata.name}` : undefined;
 }

@@ -81,7 +81,7 @@ export class Stops {
   readonly #deps: ReadDeps<'gateways' | 'log' | 'now'>;
   /** Observed exits that are not in the status yet, by node. */
   readonly #observed = new Map<string, Stop>();
-  /** Latest result per node. Kept in memory because the cached status lags. */
+  /** Latest result per node. Kept in memory because a reconcile can end without writing its status. */
   readonly #latest = new Map<string, LastStop>();
   /** Highest block reported by each node. */
   readonly #blocks = new Map<string, number>();

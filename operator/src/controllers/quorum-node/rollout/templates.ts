@@ -12,7 +12,7 @@ import { imagesApplied, imagesIn, imagesOf, isRolledBack, rollBack, templateKey,
 /** Chooses between a node's requested pod template and the one with which it last served. */
 export class Templates {
   readonly #deps: ControllerDeps;
-  /** Failed template of each rolled-back node. Kept in memory because the cached status lags. */
+  /** Failed template of each rolled-back node. Kept in memory because a reconcile can end without writing its status. */
   readonly #rolledBack = new Map<string, { readonly template: string; readonly message: string }>();
   /** Template with which each node last served, loaded on demand. */
   readonly #good = new Map<string, { readonly revision: string; readonly template: PodTemplateSpec }>();
@@ -96,7 +96,7 @@ export class Templates {
     return { kind: 'failed', rolledBack: true, message };
   }
 
-  /** Marks a decision as part of a rollback, which the cached status may not show yet. */
+  /** Marks a decision as part of a rollback, which the status may not show yet. */
   markRollback(id: string, observation: NodeObservation, decision: Rollout): Rollout {
     const returnedFrom = this.#returnedFrom(id, observation);
     return decision.kind === 'underway' && returnedFrom !== undefined ? { ...decision, returnedFrom } : decision;

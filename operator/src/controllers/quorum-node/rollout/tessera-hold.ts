@@ -18,7 +18,7 @@ import { readLiveClaims, risksOf } from '../retention.ts';
 import { tesseraIn } from '../tessera-connection.ts';
 import { pausedBy } from './rollouts.ts';
 
-type HoldDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'>;
+type HoldDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now' | 'preconditions'>;
 
 /**
  * Keeps geth stopped during a planned outage of its Tessera (ADR 0043). The pod is deleted, and its replacement waits
@@ -59,7 +59,7 @@ export class TesseraHold {
 
   /** Deletes the pod once the hold is written, and confirms the stop once geth has exited. */
   async stop(observation: NodeObservation): Promise<void> {
-    const { node, pod, heldFor } = observation;
+    const { node, consortium, pod, heldFor } = observation;
     const id = keyString(keyOf(node));
     if (!heldFor || !this.#outages.isPlanned(heldFor) || !this.#isWritten(observation)) {
       this.#unheldPods.delete(id);
@@ -74,6 +74,9 @@ export class TesseraHold {
     }
     if (pod.metadata.deletionTimestamp || !this.#outages.mayStop(keyOf(node))) return;
     if (terminatingClaims(await readLiveClaims(this.#deps, pod))) return;
+    await this.#deps.preconditions.requireUnchanged(node, consortium);
+    // The TesseraNode controller may have cancelled the outage during the requests.
+    if (!this.#outages.isPlanned(heldFor)) return;
     await this.#deps.client.delete(PODS, keyOf(pod), { uid: pod.metadata.uid! });
   }
 
@@ -90,8 +93,8 @@ export class TesseraHold {
 
 /** Explains why the pod must not be replaced: the user forbids it, or its replacement would not start or not wait. */
 function objectionToStop(observation: NodeObservation, [finding]: readonly Finding[]): string | undefined {
-  const { node, consortium, statefulSet } = observation;
-  const paused = pausedBy(node, consortium?.spec.rollout?.paused ? consortium.metadata.name : undefined);
+  const { node, statefulSet } = observation;
+  const paused = pausedBy(observation);
   if (paused !== undefined) return `${paused} is true`;
   if (risksOf(observation).VolumeTerminating) return 'it reports VolumeTerminating';
   if (finding) return `it reports ${finding.reason}`;

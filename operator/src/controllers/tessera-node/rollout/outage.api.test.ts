@@ -6,10 +6,12 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Condition, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { delayByDefault } from '@quorum-operator/common/test/delays.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { untilCached } from '../../../../test/kube/cached.ts';
 import { objectsIn } from '../../../../test/kube/objects.ts';
+import { duringRequest } from '../../../../test/kube/preconditions.ts';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
 import {
   createAlphaNamespace,
@@ -111,6 +113,7 @@ function run(name: string, container: string): Promise<unknown> {
   });
 }
 
+delayByDefault();
 shortenRequeues();
 
 beforeAll(async () => {
@@ -151,13 +154,27 @@ it('keeps the pod template of a Tessera when an organization without Tessera joi
 });
 
 it("does not restart a single-pod Tessera while its node's rollout is paused", async () => {
-  // A reconcile that began before the pause would still stop the node.
   await reconcileWith(QUORUMNODES, 'member', { spec: { rollout: { paused: true } } });
   await untilCached(operator, PODS, { namespace, name: 'member-0' });
   await untilCached(operator, PODS, { namespace, name: 'box-0' });
   await setRevision('box', 'two');
   await reports(TESSERANODES, 'box', 'RolloutWaiting', 'spec.rollout.paused');
   await until(async () => (await peersFile(HOLD_FILE)) === undefined, 'the node is not held');
+  expect([await isTerminating('box'), await isTerminating('member')]).toEqual([false, false]);
+});
+
+it('does not stop a node whose rollout is paused during the reconcile that would stop it', async () => {
+  const isHeld = () =>
+    operator.deps.informers.of(CONFIGMAPS).get({ namespace, name: 'member-peers' })?.data?.[HOLD_FILE];
+  await until(() => !isHeld(), 'the cache shows no hold');
+  const pause = duringRequest(
+    operator.deps.client,
+    ({ path }) => path.endsWith('/persistentvolumeclaims/data-member-0') && isHeld() !== undefined,
+    () => patch(QUORUMNODES, 'member', { spec: { rollout: { paused: true } } }),
+  );
+  await patch(QUORUMNODES, 'member', { spec: { rollout: { paused: false } } });
+  await pause;
+  await reconcileWith(QUORUMNODES, 'member', {});
   expect([await isTerminating('box'), await isTerminating('member')]).toEqual([false, false]);
 });
 

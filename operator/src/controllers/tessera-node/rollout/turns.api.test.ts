@@ -3,6 +3,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { NODES, PODDISRUPTIONBUDGETS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
+import { delayByDefault } from '@quorum-operator/common/test/delays.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { objectsIn } from '../../../../test/kube/objects.ts';
@@ -121,6 +122,7 @@ async function holdReconcile(name: string): Promise<() => void> {
   return until(() => resume, `TesseraNode ${name} is being reconciled`);
 }
 
+delayByDefault();
 shortenRequeues();
 
 beforeAll(async () => {
