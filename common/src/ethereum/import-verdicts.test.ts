@@ -137,6 +137,43 @@ describe('the verdict list', () => {
     expect(findings(read(file(config, header)))).toEqual([expect.stringMatching(finding)]);
   });
 
+  describe('a fixed beneficiary with a gas price', () => {
+    const paid = { miningBeneficiary: contract };
+    const priced = (...transitions: object[]) => ({ enableGasPriceBlock: 5, transitions });
+    const price = (block: number, gasPriceEnabled: boolean) => ({ block, gasPriceEnabled });
+    const toProposer = (block: number) => ({ block, beneficiaryMode: 'validators' });
+    const found = (section: object, config: object) =>
+      findings(read(file({ qbft: { ...qbft, ...section }, ...config })));
+
+    it.each<[object, object, string]>([
+      [paid, priced(), 'qbft.miningBeneficiary: from block 5 on'],
+      [{ beneficiaryMode: 'Fixed' }, priced(), 'qbft.beneficiaryMode: from block 5 on'],
+      [paid, { transitions: [price(7, true)] }, 'qbft.miningBeneficiary: from block 7 on'],
+      [paid, { transitions: [price(7, true), price(9, false)] }, 'qbft.miningBeneficiary: from block 7 to block 8'],
+      [paid, priced(price(9, false)), 'qbft.miningBeneficiary: from block 5 on'],
+      [paid, priced(toProposer(9)), 'qbft.miningBeneficiary: from block 5 to block 8'],
+      [paid, priced(toProposer(9), { block: 20, ...paid }), 'qbft.miningBeneficiary: from block 5 on'],
+      [{}, priced({ block: 9, ...paid }), 'transitions: from block 9 on'],
+      [{}, priced({ block: 2, beneficiaryMode: 'fixed', ...paid }), 'transitions: from block 5 on'],
+      [{}, { transitions: [{ ...price(3, true), ...paid }] }, 'transitions: from block 3 on'],
+    ])('is risky with qbft %j and %j', (section, config, finding) => {
+      expect(found(section, config)).toEqual([expect.stringContaining(`Risky config.${finding}, `)]);
+    });
+
+    it.each<[object, object]>([
+      [paid, {}],
+      [{}, priced()],
+      [{ ...paid, beneficiaryMode: 'validator' }, priced()],
+      [paid, priced(toProposer(5))],
+      [{}, { transitions: [price(1, true), { ...price(9, false), ...paid }] }],
+      [{}, priced({ block: 9, beneficiaryMode: 'fixed' })],
+      [{}, priced({ block: 9, beneficiaryMode: 'list', ...paid })],
+      [{}, priced({ block: 9, beneficiaryMode: '', ...paid })],
+    ])('is not found with qbft %j and %j', (section, config) => {
+      expect(found(section, config)).toEqual([]);
+    });
+  });
+
   it('asks for the block period that a flag used to set, until it is declared', () => {
     const text = file(istanbul(), ibftHeader);
     expect(findings(read(text)).join()).toMatch(/"invalid timestamp".*spec.geth.blockPeriodSeconds/);

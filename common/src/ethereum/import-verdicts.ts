@@ -5,8 +5,9 @@ import {
   type TimingFlags,
   withoutTesseraRequirement,
 } from './effective-configuration.ts';
+import { beneficiaryFees } from './gas-price.ts';
 import { genesisRejections } from './genesis-rejections.ts';
-import { DEFAULT_GAS_LIMIT, decodeGenesis, type GenesisDocument } from './genesis-schema.ts';
+import { type ChainConfig, DEFAULT_GAS_LIMIT, decodeGenesis, type GenesisDocument } from './genesis-schema.ts';
 import { validatorContract } from './genesis-validators.ts';
 import type { DecodeNotes, Rejection } from './go-json.ts';
 import type { JsonObject } from './json-members.ts';
@@ -122,6 +123,7 @@ function* featureVerdicts(effective: EffectiveConfiguration): Generator<GenesisV
         'config.berlinBlock',
         `from block ${berlin}, a private call that writes storage crashes every party node; do not use private transactions after that block`,
       );
+  yield* beneficiaryVerdicts(config);
   if (config.isMPS)
     yield fatal(
       'config.isMPS',
@@ -159,4 +161,18 @@ function* featureVerdicts(effective: EffectiveConfiguration): Generator<GenesisV
     );
   if (!config.isQuorum)
     yield risky('config.isQuorum', 'false: the chain follows plain Ethereum rules; do not use private transactions');
+}
+
+/**
+ * For a private call, a party credits the fee to the beneficiary and every other node credits it to the proposer
+ * (TransitionDb in core/state_transition.go), so their public states differ.
+ */
+function* beneficiaryVerdicts(config: ChainConfig): Generator<GenesisVerdict> {
+  const fees = beneficiaryFees(config);
+  if (!fees) return;
+  const end = fees.lastBlock === Infinity ? 'on' : `to block ${fees.lastBlock}`;
+  yield risky(
+    fees.setting,
+    `from block ${fees.firstBlock} ${end}, gas can have a price and fees go to a fixed beneficiary, so every party node rejects the block of a private call with a gas price and stops following the chain; do not use private transactions in those blocks`,
+  );
 }
