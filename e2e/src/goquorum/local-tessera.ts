@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
-import { until } from '@quorum-operator/common/test/until.ts';
 import { tesseraCertificate } from '../../fixtures/tessera/certificate.ts';
+import { discover, NO_POLLING } from '../../fixtures/tessera/discovery.ts';
 import { writeKeyPair } from '../../fixtures/tessera/key-pair.ts';
 import { type RunningTessera, runTessera } from '../../fixtures/tessera/run.ts';
 
@@ -19,6 +19,7 @@ export class LocalTessera {
   running: RunningTessera | undefined;
 
   readonly #privacyEnhancements: boolean;
+  #peer: LocalTessera | undefined;
 
   private constructor(name: string, privacyEnhancements = false) {
     this.name = name;
@@ -40,13 +41,9 @@ export class LocalTessera {
     for (const each of [one, other]) each.peerUrl = `https://127.0.0.1:${await freePort()}`;
     await one.#writeConfig(trusted, [other.peerUrl]);
     await other.#writeConfig(trusted, [one.peerUrl]);
+    [one.#peer, other.#peer] = [other, one];
     for (const each of [one, other]) await each.run();
-    await until(() => one.#knows(other) && other.#knows(one), `${names.join(' and ')} to learn of each other`, 30_000);
     return [one, other];
-  }
-
-  #knows({ publicKey }: LocalTessera): boolean {
-    return this.running?.parties.locate(publicKey) !== undefined;
   }
 
   static async start(name = 'alpha-tessera'): Promise<LocalTessera> {
@@ -68,6 +65,7 @@ export class LocalTessera {
 
   async run(): Promise<void> {
     this.running = await runTessera(['-configfile', this.file('config.json')], () => {});
+    await discover([this.running, this.#peer?.running]);
   }
 
   /** The flags that connect geth to this Tessera. */
@@ -138,7 +136,7 @@ export class LocalTessera {
       communicationType: 'REST',
       serverAddress,
       sslConfig: { ...ssl, serverTrustCertificates: trusted, clientTrustCertificates: trusted },
-      properties: { partyInfoInterval: '200' },
+      properties: NO_POLLING,
     });
     if (this.peerUrl === '') this.peerUrl = `https://127.0.0.1:${await freePort()}`;
     const config = {
