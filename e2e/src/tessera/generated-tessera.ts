@@ -29,16 +29,29 @@ import { P2p } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/p2p.
 import { Tessera } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/tessera.ts';
 import { pino } from 'pino';
 import { writeKeyPair } from '../../fixtures/tessera/key-pair.ts';
+import { slowLink } from './slow-link.ts';
 
 const now = new Date();
-const KEY = 'default';
+
+interface Options {
+  /** Number of keys per Tessera. Default 1. */
+  readonly keys?: number;
+  /** Delay between the Tesseras. Default none. */
+  readonly roundTripMs?: number;
+  /** Omits the generated `partyInfoInterval`. */
+  readonly defaultInterval?: boolean;
+}
 
 export class GeneratedTessera {
   readonly folder = mkdtempSync(join(tmpdir(), 'tessera-generated-'));
   readonly publicKey: string;
   readonly #parent: TesseraParent;
   readonly #command: readonly string[];
-  readonly #ports = { p2p: 0, q2t: 0 };
+  readonly #options: Options;
+  readonly #keys: TesseraPlan['keys'];
+  /** Peers connect to `advertised`, which differs from `p2p` only with a delay. */
+  readonly #ports = { p2p: 0, advertised: 0, q2t: 0 };
+  #stopLink: (() => void) | undefined;
   #ca!: Ca;
   #nodesCa!: Ca;
   #own!: { cert: string; key: string };
@@ -49,7 +62,7 @@ export class GeneratedTessera {
   #child: ChildProcess | undefined;
   output = '';
 
-  private constructor(organization: string, command: readonly string[]) {
+  private constructor(organization: string, command: readonly string[], options: Options) {
     const namespace = `demo-${organization}`;
     const name = `${organization}-tessera`;
     const owner = { apiVersion: 'v1', kind: 'TesseraNode', metadata: { name, namespace, uid: 'u' } };
@@ -63,14 +76,24 @@ export class GeneratedTessera {
       clusterDomain: 'cluster.local',
     };
     this.#command = command;
+    this.#options = options;
     for (const path of ['config', 'tls', 'data', 'keys']) mkdirSync(join(this.folder, path));
-    this.publicKey = writeKeyPair(join(this.folder, 'keys', KEY));
+    this.#keys = Array.from({ length: options.keys ?? 1 }, (_, index) => {
+      const publicKey = writeKeyPair(join(this.folder, 'keys', `key-${index}`));
+      return { name: `key-${index}`, publicKey, source: 'secretRef', secretName: `key-${index}` };
+    });
+    this.publicKey = this.#keys[0]!.publicKey;
   }
 
   /** The Tesseras are each other's peers. `-configfile FILE` is appended to `command`. */
-  static async prepare(organizations: readonly string[], command: readonly string[]): Promise<GeneratedTessera[]> {
-    const tesseras = organizations.map((organization) => new GeneratedTessera(organization, command));
+  static async prepare(
+    organizations: readonly string[],
+    command: readonly string[],
+    options: Options = {},
+  ): Promise<GeneratedTessera[]> {
+    const tesseras = organizations.map((organization) => new GeneratedTessera(organization, command, options));
     for (const tessera of tesseras) await tessera.#createCertificates();
+    for (const tessera of tesseras) await tessera.#choosePorts();
     for (const tessera of tesseras) tessera.#configure(tesseras);
     return tesseras;
   }
@@ -96,6 +119,7 @@ export class GeneratedTessera {
 
   async remove(): Promise<void> {
     await this.stop();
+    this.#stopLink?.();
     rmSync(this.folder, { recursive: true, force: true });
   }
 
@@ -134,7 +158,7 @@ export class GeneratedTessera {
   }
 
   get #peerUrl(): string {
-    return `https://localhost:${this.#ports.p2p}/`;
+    return `https://localhost:${this.#ports.advertised}/`;
   }
 
   #write(file: string, content: string | Buffer): string {
@@ -163,14 +187,20 @@ export class GeneratedTessera {
     this.#node = { cert: node.certificatePem, key: node.keyPem };
     this.#write('tls/tls.crt', own.certificatePem);
     this.#write('tls/tls.key', own.keyPem);
-    Object.assign(this.#ports, { p2p: await freePort(), q2t: await freePort() });
+  }
+
+  async #choosePorts(): Promise<void> {
+    const { roundTripMs } = this.#options;
+    const p2p = await freePort();
+    Object.assign(this.#ports, { p2p, advertised: roundTripMs ? await freePort() : p2p, q2t: await freePort() });
+    if (roundTripMs) this.#stopLink = await slowLink(this.#ports.advertised, p2p, roundTripMs);
   }
 
   #configure(all: readonly GeneratedTessera[]): void {
     const others = all.filter((other) => other !== this);
     const plan: TesseraPlan = {
       peers: others.map((other) => ({ name: other.#parent.name, url: peerUrl(other.#parent) })),
-      keys: [{ name: KEY, publicKey: this.publicKey, source: 'secretRef', secretName: 'key' }],
+      keys: this.#keys,
       database: { kind: 'embedded' },
       memberCas: all.map((one) => one.#ca.certificatePem),
       nodesCa: this.#nodesCa.certificatePem,
@@ -181,6 +211,7 @@ export class GeneratedTessera {
       this.#write(`config/${file}`, Buffer.from(content, 'base64'));
     }
     const config = JSON.parse(this.#localize(Buffer.from(secret.data!['config.json']!, 'base64').toString(), all));
+    if (this.#options.defaultInterval) delete config.serverConfigs[0].properties;
     const masterSecret = randomBytes(32).toString('base64url');
     config.jdbc.password = encryptProperty('of the embedded database', masterSecret);
     this.#write('keys/config.json', JSON.stringify(config));
@@ -200,7 +231,7 @@ export class GeneratedTessera {
     for (const one of all) {
       for (const host of hostNames(one.#parent)) {
         here = here
-          .replaceAll(`//${host}:${ports.tesseraPeer}`, `//localhost:${one.#ports.p2p}`)
+          .replaceAll(`//${host}:${ports.tesseraPeer}`, `//localhost:${one.#ports.advertised}`)
           .replaceAll(`//${host}:${ports.tesseraQ2T}`, `//localhost:${one.#ports.q2t}`);
       }
     }

@@ -1,7 +1,8 @@
 /** TESSERA_BIN names real Tessera's start script. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { MAX_KEYS } from '@quorum-operator/common/api/tessera-node.ts';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { GeneratedTessera } from './generated-tessera.ts';
 
 const binary = process.env.TESSERA_BIN;
@@ -86,5 +87,29 @@ describe.each<[string, readonly string[] | undefined]>([
       const code = expect.stringMatching(/^(ERR_SSL_.*ALERT_.*|ECONNRESET)$/);
       await expect(alpha.asNode('p2p')('/upcheck')).rejects.toMatchObject({ code });
     });
+  });
+
+  describe.skipIf(command === undefined)(`with ${MAX_KEYS} keys each, 120 ms apart`, () => {
+    const TIMED_OUT = /Failed to connect to node \S+, due to .*timed out/;
+
+    async function startPair(defaultInterval: boolean): Promise<GeneratedTessera[]> {
+      const options = { keys: MAX_KEYS, roundTripMs: 120, defaultInterval };
+      const tesseras = await GeneratedTessera.prepare(['alpha', 'bravo'], command ?? [], options);
+      onTestFinished(async () => void (await Promise.all(tesseras.map((tessera) => tessera.remove()))));
+      for (const tessera of tesseras) tessera.start();
+      return tesseras;
+    }
+
+    test("each learns all of the other's keys, and no announcement times out", async () => {
+      const tesseras = await startPair(false);
+      const known = () => Promise.all(tesseras.map(async ({ p2p }) => (await p2p.partyInfo())?.keys.length));
+      await expect.poll(known, pollOptions).toEqual([2 * MAX_KEYS, 2 * MAX_KEYS]);
+      for (const { output } of tesseras) expect(output).not.toMatch(TIMED_OUT);
+    }, 300_000);
+
+    test("announcements time out with Tessera's default interval", async () => {
+      const tesseras = await startPair(true);
+      for (const tessera of tesseras) await expect.poll(() => tessera.output, pollOptions).toMatch(TIMED_OUT);
+    }, 300_000);
   });
 });

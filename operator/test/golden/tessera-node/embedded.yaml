@@ -149,7 +149,7 @@ spec:
 apiVersion: v1
 kind: Secret
 metadata:
-  name: alpha-tessera-config-c112c855
+  name: alpha-tessera-config-b4458d12
   namespace: demo-alpha
   labels:
     app.kubernetes.io/managed-by: quorum-operator
@@ -191,6 +191,8 @@ decoded:
       - app: P2P
         bindingAddress: https://0.0.0.0:9000
         communicationType: REST
+        properties:
+          partyInfoInterval: "10000"
         serverAddress: https://alpha-tessera.demo-alpha.svc.cluster.local:9000
         sslConfig:
           clientTlsCertificatePath: /tls/tls.crt
@@ -553,7 +555,7 @@ spec:
       volumes:
         - name: config
           secret:
-            secretName: alpha-tessera-config-c112c855
+            secretName: alpha-tessera-config-b4458d12
             defaultMode: 288
             items:
               - key: config.json
@@ -568,7 +570,7 @@ spec:
             defaultMode: 288
         - name: keys-config
           secret:
-            secretName: alpha-tessera-config-c112c855
+            secretName: alpha-tessera-config-b4458d12
             defaultMode: 288
             items:
               - key: keys.json
@@ -605,7 +607,7 @@ spec:
             sizeLimit: 256Mi
         - name: companion-config
           secret:
-            secretName: alpha-tessera-config-c112c855
+            secretName: alpha-tessera-config-b4458d12
             defaultMode: 288
             items:
               - key: companion.json

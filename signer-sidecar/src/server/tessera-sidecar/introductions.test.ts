@@ -1,5 +1,5 @@
 import { pino } from 'pino';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import type { SendRequest } from './http-client.ts';
 import { Introductions } from './introductions.ts';
 import { encodePartyInfo, type PartyInfo } from './party-info.ts';
@@ -41,6 +41,19 @@ it("registers each unknown peer's own keys, and again after Tessera has forgotte
   expect(introductions.ensure(false)).toBe(false);
   await expect.poll(() => introductions.ensure(true)).toBe(true);
   expect(introduce).toHaveBeenCalledTimes(2);
+});
+
+it('registers a forgotten peer again at the next readiness probe', async () => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const p2p = { partyInfo: async () => own, introduce: vi.fn(async () => {}) };
+  const peers = [{ name: 'bravo', url: bravo.url }];
+  const introductions = new Introductions({ peers, p2p, clientFor: () => send, log });
+  await expect.poll(() => introductions.ensure(true)).toBe(true);
+  // Probes are five seconds apart, and the first round took some of that.
+  now.mockReturnValue(4_500);
+  introductions.ensure(true);
+  await expect.poll(() => p2p.introduce).toHaveBeenCalledTimes(2);
 });
 
 it('completes despite unreachable or rejected peers, and retries while the local Tessera is down', async () => {

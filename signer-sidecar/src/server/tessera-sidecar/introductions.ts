@@ -1,7 +1,7 @@
 /**
  * Registers the peers with the local Tessera.
  *
- * Tessera learns a peer's keys only when that peer pushes them, every few seconds and through the Service. That reaches
+ * Tessera learns a peer's keys only when that peer pushes them, every ten seconds and through the Service. That reaches
  * one pod at a time and never a pod that is not ready, which would then report recipients as unknown. So each pod's
  * sidecar fetches the peers' party info and posts it to its own Tessera.
  */
@@ -12,7 +12,11 @@ import type { SendRequest } from './http-client.ts';
 import type { P2p } from './p2p.ts';
 import { readPartyInfo } from './party-info.ts';
 
-const EVERY_MS = 10_000;
+/**
+ * Less than the period of the readiness probe, so that each probe starts a round. Tessera forgets a peer after one
+ * failed announcement, and refuses to send to it until it is registered again.
+ */
+const EVERY_MS = 4_000;
 
 export interface IntroductionsParts {
   readonly peers: readonly NamedPeer[];

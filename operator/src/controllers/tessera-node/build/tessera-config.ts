@@ -62,6 +62,13 @@ export const MEMBERS_FILE = 'members.jks';
 export const MEMBERS_PASSWORD = 'certificates';
 export const NODES_CA_FILE = 'nodes-ca.crt';
 
+/**
+ * Time between announcements. Tessera gives every request to a peer 0.75 of it, and forgets a peer that takes longer.
+ * The peer answers an announcement after one round trip per key: 32 keys at 120 ms need 4.2 s, and the default allows 3.75 s.
+ * The limit must stay below geth's 15 s (`--ptm.timeout`), so that a sender learns that a recipient does not respond.
+ */
+const PARTY_INFO_INTERVAL_MS = 10_000;
+
 /** Whether an encrypted database password must be inserted into the configuration when the pod starts. */
 export function hasPassword({ database }: Pick<TesseraPlan, 'database'>): boolean {
   return database.kind === 'embedded' || database.client === undefined;
@@ -103,6 +110,7 @@ function servers(parent: TesseraParent): TesseraConfiguration['serverConfigs'] {
       serverAddress: peerUrl(parent).replace(/\/$/, ''),
       // Tessera takes only the port from a binding address (ServerUtils.buildWebServer) and listens on IPv4 and IPv6.
       bindingAddress: `https://0.0.0.0:${ports.tesseraPeer}`,
+      properties: { partyInfoInterval: String(PARTY_INFO_INTERVAL_MS) },
       sslConfig: {
         ...server,
         sslConfigType: 'SERVER_AND_CLIENT',
