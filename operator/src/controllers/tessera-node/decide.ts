@@ -3,6 +3,7 @@ import { reasons } from '../../domain/reasons/tessera-node.ts';
 import { nodesCaName } from '../../domain/tessera/secrets.ts';
 import { stalled, waiting } from '../../runtime/finding.ts';
 import { databaseLoaded, databaseUsable } from './decide-database.ts';
+import { imageKnown, imageReadsVaults } from './decide-image.ts';
 import { keySourcesAgree, keysDiffer, keysKept, keysUsable, signersUsable } from './decide-keys.ts';
 import { remnantProblem } from './decide-remnants.ts';
 import { externalEndpoint } from './exposure.ts';
@@ -41,17 +42,6 @@ export const nameUnique: Policy = ({ tessera, namesake }) =>
         ),
         blocks: 'children',
       };
-
-export const imageKnown: Policy = (observation) =>
-  tesseraImage(observation)
-    ? undefined
-    : stalled(
-        'template',
-        reasons.ImageMissing,
-        observation.tessera.spec.environment === 'Development'
-          ? 'spec.image is not set and the operator has no default (DEFAULT_TESSERA_IMAGE). Set one of them.'
-          : 'spec.image is not set. Outside the Development environment, it must reference an image by digest.',
-      );
 
 /** Waits for the external address, because Tessera's URL is part of its configuration and identifies it to peers. */
 export const reachableFromOutside: Policy = (observation) => {
@@ -127,6 +117,7 @@ const policies: readonly Policy[] = [
   segmentDeclared,
   nameUnique,
   imageKnown,
+  imageReadsVaults,
   reachableFromOutside,
   caBundlesExist,
   nodesCaUsable,
@@ -139,10 +130,6 @@ const policies: readonly Policy[] = [
 
 export function decide(observation: TesseraObservation): Finding[] {
   return policies.flatMap((policy) => policy(observation) ?? []);
-}
-
-export function tesseraImage({ tessera, operator }: TesseraObservation): string | undefined {
-  return tessera.spec.image ?? (tessera.spec.environment === 'Development' ? operator.defaultTesseraImage : undefined);
 }
 
 /** Undefined until an imported genesis is stored. For a genesis to be created, the spec decides. */

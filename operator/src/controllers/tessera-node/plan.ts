@@ -19,7 +19,8 @@ import {
   type TesseraKeyPlan,
   type TesseraPlan,
 } from './build/tessera-config.ts';
-import { privacyEnhancementsOf, tesseraImage } from './decide.ts';
+import { privacyEnhancementsOf } from './decide.ts';
+import { tesseraImage } from './decide-image.ts';
 import { forgottenKeys } from './decide-keys.ts';
 import { externalEndpoint } from './exposure.ts';
 import { keysAtStart } from './lineage.ts';

@@ -73,6 +73,11 @@ function hashicorpKind(vault: NonNullable<VaultKey['hashicorp']>): VaultKind {
   };
 }
 
+/** Name of the pod's volume with the vault's credentials. */
+export function vaultVolumeName({ type }: Pick<VaultKind, 'type'>): string {
+  return `vault-${type.toLowerCase()}`;
+}
+
 export function vaultCredentials(vault: VaultKey): string[] {
   return Object.keys(vaultKind(vault).environment);
 }

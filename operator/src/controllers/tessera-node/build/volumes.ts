@@ -1,7 +1,7 @@
 import { objectNames, TESSERA_SIDECAR } from '@quorum-operator/common/base/names.ts';
 import type { Volume } from '@quorum-operator/common/kube/manifests.ts';
 import type { TesseraParent } from '../../../domain/tessera/parent.ts';
-import { vaultKinds } from '../../../domain/tessera/vaults.ts';
+import { vaultKinds, vaultVolumeName } from '../../../domain/tessera/vaults.ts';
 import { SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
 import { KEYS_FILE } from './config.ts';
 import type { TesseraPodPlan } from './pod-plan.ts';
@@ -49,7 +49,7 @@ export function volumes(parent: TesseraParent, plan: TesseraPodPlan): Volume[] {
 
 function vaultVolumes(plan: TesseraPodPlan): Volume[] {
   return vaultKinds(plan.vaults).flatMap(({ type, credentials, environment, stores }) => [
-    secret(`vault-${type.toLowerCase()}`, credentials, sameNames(Object.keys(environment))),
+    secret(vaultVolumeName({ type }), credentials, sameNames(Object.keys(environment))),
     ...stores.map(({ file, secretName, key, passwordKey }) =>
       secret(`vault-${file}`, secretName, { [key]: file, [passwordKey]: 'password' }),
     ),

@@ -57,10 +57,10 @@ function withinRegions(regions: readonly string[]): Affinity['nodeAffinity'] {
   };
 }
 
-/** The official Tessera image and its vault variants, in any registry. They are published for amd64 only. */
-const OFFICIAL_TESSERA = /(^|\/)quorumengineering\/tessera([:@]|$)/;
+/** The official Tessera image and its vault variants, in any registry. Captures the repository, the tag and the digest. */
+export const OFFICIAL_TESSERA = /^((?:.*\/)?quorumengineering\/tessera)(?::([^@]+))?(@.+)?$/;
 
-/** Only a preference, because an arm64 node may emulate amd64, as Docker Desktop does. */
+/** Tessera is published for amd64 only. This is only a preference, because an arm64 node may emulate amd64, as Docker Desktop does. */
 export function architecturePreference(images: readonly string[]): Affinity['nodeAffinity'] {
   if (!images.some((image) => OFFICIAL_TESSERA.test(image))) return undefined;
   const preference = { matchExpressions: [{ key: 'kubernetes.io/arch', operator: 'In', values: ['amd64'] }] };
