@@ -1502,6 +1502,15 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 320
+                    missingNext:
+                      description: The nodes and remote organizations that lack the next transition. Absent if none is pending.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 320
                 validators:
                   description: The declared validators.
                   type: array

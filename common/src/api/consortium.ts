@@ -588,6 +588,9 @@ export const consortiumStatus = z.object({
       missing: listAtomic(z.array(text(320)).max(256)).describe(
         'Nodes in this cluster that have not yet reported these settings, and remote organizations that have not yet confirmed them.',
       ),
+      missingNext: listAtomic(z.array(text(320)).max(256))
+        .optional()
+        .describe('The nodes and remote organizations that lack the next transition. Absent if none is pending.'),
     })
     .optional()
     .describe('The current chain configuration, and the nodes and organizations that do not use it yet.'),

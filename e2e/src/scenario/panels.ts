@@ -65,7 +65,7 @@ export const HEALTHY: Readonly<Record<string, readonly Expected[]>> = {
   'Transactions per second by kind': [of(3, 0, 1)],
   'Top accounts by transactions per second': [of('some', 0, 1)],
   'Contracts created (1 hour)': [of(3, 0)],
-  'Next transition': [EMPTY, EMPTY],
+  'Next transition': [EMPTY, EMPTY, EMPTY],
   'Undeclared or missing validators': [EMPTY],
   // The local cluster's volumes report no statistics. volumes.integration.test.ts covers these two queries.
   'Days until volumes are full': [EMPTY],

@@ -170,9 +170,9 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
       message: 'The genesis is not stored in every namespace yet.',
     };
   }
+  const refusal = decision.forks?.refusal;
+  if (refusal !== undefined) return { kind: 'stalled', reason: reasons.TransitionRefused, message: refusal };
   const transition = decision.forks && transitionReady(observation, decision.forks);
-  if (transition?.reason === reasons.TransitionRefused)
-    return { kind: 'stalled', reason: reasons.TransitionRefused, message: transition.message };
   if (transition?.reason === reasons.TransitionMissed)
     return { kind: 'failing', reason: reasons.TransitionMissed, message: transition.message };
   const waiting = hostedValidators(observation).flatMap((node) => notReady(node) ?? []);

@@ -20,6 +20,11 @@ export function isDecided({ state }: Pick<ForkRecord, 'state'>): boolean {
   return state === 'Applied' || state === 'Missed';
 }
 
+/** The first accepted transition that has not taken effect. */
+export function nextFork(records: readonly ForkRecord[] = []): ForkRecord | undefined {
+  return records.find((record) => !record.passed && !isDropped(record));
+}
+
 /** The genesis.json that nodes receive, including transitions. */
 export interface ChainConfiguration {
   readonly text: string;

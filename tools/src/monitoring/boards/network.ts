@@ -84,7 +84,9 @@ export const network: Board = {
       queries: {
         [`max by (consortium) (quorum_transition_next_block{${C}}) - max by (consortium) (quorum_node_block{${C}})`]:
           '{{consortium}} blocks remaining',
-        [`max by (consortium) (quorum_transition_missing_nodes{${C}})`]: '{{consortium}} nodes without the transition',
+        [`max by (consortium) (quorum_transition_next_missing_nodes{${C}})`]: '{{consortium}} nodes without it',
+        [`max by (consortium) (quorum_transition_missing_nodes{${C}})`]:
+          '{{consortium}} nodes that differ in any transition',
       },
     },
     {

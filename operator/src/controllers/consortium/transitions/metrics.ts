@@ -1,32 +1,35 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { Gauge, type Registry } from 'prom-client';
-import { isDropped } from '../../../domain/consensus/forks.ts';
+import { nextFork } from '../../../domain/consensus/forks.ts';
 
 export function transitionMetrics(registry: Registry, consortiums: () => readonly Consortium[]): void {
-  const missing: Gauge<'consortium'> = new Gauge({
-    name: 'quorum_transition_missing_nodes',
-    help: 'Number of nodes and organizations whose chain configuration lacks a declared transition',
-    labelNames: ['consortium'],
-    registers: [registry],
-    collect: () => {
-      missing.reset();
-      for (const { metadata, status } of consortiums()) {
-        const { chainConfiguration, transitions } = status ?? {};
-        if (transitions) missing.set({ consortium: metadata.name }, chainConfiguration?.missing.length ?? 0);
-      }
-    },
-  });
-  const next: Gauge<'consortium'> = new Gauge({
-    name: 'quorum_transition_next_block',
-    help: 'Block number of the next declared transition. Absent if there is no upcoming transition',
-    labelNames: ['consortium'],
-    registers: [registry],
-    collect: () => {
-      next.reset();
-      for (const { metadata, status } of consortiums()) {
-        const coming = status?.transitions?.find((record) => !record.passed && !isDropped(record));
-        if (coming) next.set({ consortium: metadata.name }, coming.block);
-      }
-    },
-  });
+  const perConsortium = (name: string, help: string, read: (status: Consortium['status']) => number | undefined) =>
+    new Gauge({
+      name,
+      help,
+      labelNames: ['consortium'],
+      registers: [registry],
+      collect() {
+        this.reset();
+        for (const { metadata, status } of consortiums()) {
+          const value = read(status);
+          if (value !== undefined) this.set({ consortium: metadata.name }, value);
+        }
+      },
+    });
+  perConsortium(
+    'quorum_transition_missing_nodes',
+    'Number of nodes and organizations that lack any accepted transition, or still have a removed one',
+    (status) => status?.transitions && (status.chainConfiguration?.missing.length ?? 0),
+  );
+  perConsortium(
+    'quorum_transition_next_block',
+    'Block number of the next declared transition. Absent if there is no upcoming transition',
+    (status) => nextFork(status?.transitions)?.block,
+  );
+  perConsortium(
+    'quorum_transition_next_missing_nodes',
+    'Number of nodes and organizations that lack the next transition. Absent if there is no upcoming transition',
+    (status) => status?.chainConfiguration?.missingNext?.length,
+  );
 }

@@ -1,5 +1,6 @@
 import type { ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
+import { Registry } from 'prom-client';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { consortium, now, observe, quorumNode } from '../../../../test/consortium/testing.ts';
 import { forkDigest } from '../../../domain/consensus/forks.ts';
@@ -9,6 +10,7 @@ import { decide } from '../decide.ts';
 import { resolveGenesis } from '../genesis-source.ts';
 import type { Observation } from '../observation.ts';
 import { statusOf } from '../status.ts';
+import { transitionMetrics } from './metrics.ts';
 
 const transition = { block: 2000, blockPeriodSeconds: 5, requestTimeoutSeconds: 10, maxRequestTimeoutSeconds: 50 };
 
@@ -175,6 +177,85 @@ describe('TransitionReady', () => {
 
   it('omits the condition without transitions', () => {
     expect(transitionState(network(10, () => 'old', { spec: { transitions: undefined } })).value).toBeUndefined();
+  });
+});
+
+describe('several transitions', () => {
+  const later = { ...transition, block: 90_000, blockPeriodSeconds: 6 };
+  const [ALPHA, BRAVO] = ['demo-alpha/alpha-validator', 'demo-bravo/bravo-validator'];
+
+  /** @param differing by node, the blocks of the transitions that it lacks, or has although they were removed */
+  function judged(head: number, differing: number[][], spec: object = {}, removed: number[] = []) {
+    const forks = [transition, later];
+    const { status } = transitionState(network(10, () => 'old', { spec: { transitions: forks } }));
+    const transitions = forks.filter(({ block }) => !removed.includes(block));
+    const options = { spec: { transitions, ...spec }, status };
+    const current = transitionState(network(head, () => 'old', options)).status.chainConfiguration!.configHash;
+    const observation = network(head, (index) => (differing[index]?.length ? 'old' : current), options);
+    for (const [index, { quorumNode }] of observation.nodes.entries()) {
+      quorumNode!.status!.transitions = forks.map((fork) => ({
+        block: fork.block,
+        digest: forkDigest(fork),
+        configured: (differing[index] ?? []).includes(fork.block) === removed.includes(fork.block),
+        reached: head >= fork.block,
+      }));
+    }
+    return transitionState(observation);
+  }
+
+  /** The block and the names of each statement in a message. */
+  const statements = (message = '') =>
+    [...message.matchAll(/block (\d+) [^.]*\. Still running with(?:out)? it: ([^.]*)\./g)].map(
+      ([, block, names]) => `${block}: ${names}`,
+    );
+
+  it.each([
+    [1990, [[90_000]], 'TransitionUnconfirmed', [`90000: ${ALPHA}`]],
+    [1990, [[2000, 90_000], [90_000]], 'TransitionImminent', [`2000: ${ALPHA}`, `90000: ${ALPHA}, ${BRAVO}`]],
+    [2001, [[90_000]], 'TransitionUnconfirmed', [`90000: ${ALPHA}`]],
+    [2001, [[2000, 90_000]], 'TransitionMissed', [`2000: ${ALPHA}`, `90000: ${ALPHA}`]],
+    [90_001, [[90_000]], 'TransitionMissed', [`90000: ${ALPHA}`]],
+    [90_001, [[2000]], 'TransitionMissed', [`2000: ${ALPHA}`]],
+    [1990, [], 'TransitionConfirmed', []],
+  ])('at block %i, nodes that lack %j give %s', (head, lacking, reason, expected) => {
+    const found = judged(head, lacking);
+    expect([found.reason, statements(found.message)]).toEqual([reason, expected]);
+  });
+
+  it('does not blame the imminent transition on a node that still has a removed one', () => {
+    const { reason, message } = judged(1990, [[90_000]], {}, [90_000]);
+    expect([reason, statements(message)]).toEqual(['TransitionUnconfirmed', [`90000: ${ALPHA}`]]);
+    expect(message).toContain('being removed');
+  });
+
+  it('does not blame the imminent transition on an organization that has confirmed it', () => {
+    const echo = { name: 'echo', hosted: false, remote: { enodes: [`enode://${'ab'.repeat(64)}@10.0.0.1:30303`] } };
+    const { reason, message } = judged(1990, [], {
+      organizations: [...consortium().spec.organizations, echo],
+      transitions: [{ ...transition, confirmedBy: ['echo'] }, later],
+    });
+    expect([reason, statements(message)]).toEqual(['TransitionUnconfirmed', ['90000: organization echo']]);
+  });
+
+  it('keeps the reason that alerts while another transition is refused', () => {
+    const transitions = [transition, { ...transition, block: 2001 }, later];
+    const { reason, message, status } = judged(1990, [[2000]], { transitions });
+    expect([reason, statements(message)]).toEqual(['TransitionImminent', [`2000: ${ALPHA}`]]);
+    expect(getCondition(status.conditions, 'Stalled')).toMatchObject({
+      reason: 'TransitionRefused',
+      message: expect.stringMatching(/^The transition at block 2001 is too soon/),
+    });
+  });
+
+  it('counts the nodes that lack the next transition apart from those that lack any', async () => {
+    const registry = new Registry();
+    transitionMetrics(registry, () => [consortium({}, judged(1990, [[2000, 90_000], [90_000]]).status)]);
+    const values = (await registry.getMetricsAsJSON()).map(({ name, values }) => [name, values[0]?.value]);
+    expect(Object.fromEntries(values)).toEqual({
+      quorum_transition_next_block: 2000,
+      quorum_transition_next_missing_nodes: 1,
+      quorum_transition_missing_nodes: 2,
+    });
   });
 });
 
