@@ -6,6 +6,7 @@ import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { portForward } from '@quorum-operator/tools/cluster/port-forward.ts';
 import { ADMINISTRATOR, enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
 import { EXAMPLE, type Images, imageOf, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { jsonLines } from '@quorum-operator/tools/demo/jobs.ts';
@@ -16,7 +17,7 @@ import { parseAllDocuments } from 'yaml';
 import { quorum } from '../src/scenario/kubectl-quorum.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { hasCluster, openSharedCluster } from '../src/scenario/shared-cluster.ts';
-import { portForward, startRelay } from '../src/scenario/workstation.ts';
+import { RELAY_PORT, startRelay } from '../src/scenario/workstation.ts';
 
 const BACKEND = join(REPOSITORY, 'examples', 'unattended-backend');
 const SIGNER = ['alpha-signer', '-n', 'demo-alpha'];
@@ -124,7 +125,7 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')('an unatten
     const pods = async () =>
       kubectl('get', 'pods', '-n', 'demo-alpha', '-l', 'quorum-operator.io/signer', '-o', STARTS);
     const before = await pods();
-    relay = await portForward(cluster);
+    relay = await portForward(cluster, RELAY_PORT);
     const ca = await organizationCa(cluster, 'alpha');
     const status = async (issuer: Issuer) => {
       const headers = { authorization: `Bearer ${await issuer.token('alice', 'rpc://eth_*')}` };

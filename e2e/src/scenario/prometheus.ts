@@ -9,12 +9,12 @@ import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { ensurePrograms, VERSIONS } from '@quorum-operator/common/test/programs/tools.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
 import { writeImageArchive } from '@quorum-operator/tools/cluster/image-archive.ts';
+import { portForward } from '@quorum-operator/tools/cluster/port-forward.ts';
 import { applyManifests, installChart, namespace, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { commandsUnder } from '../docs/page.ts';
 import { shell } from '../docs/quick-start.ts';
 import { restrictedContainer, restrictedPod } from './restricted-pod.ts';
-import { portForward } from './workstation.ts';
 
 const NAMESPACE = 'monitoring';
 const NAME = 'quorum-prometheus';

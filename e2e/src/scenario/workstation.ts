@@ -1,16 +1,10 @@
-import { spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { targetFlags } from '@quorum-operator/common/test/programs/cluster-commands.ts';
-import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
-import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { quorum } from './kubectl-quorum.ts';
@@ -87,29 +81,5 @@ export async function startRelay(cluster: Cluster, gateway: string): Promise<voi
   await kubectlWithin(cluster, 120, ['wait', '--for=condition=Ready', ...POD]);
 }
 
-/** Forwards a free local port to `target`, by default the relay. */
-export async function portForward(
-  cluster: Cluster,
-  target: readonly string[] = [...POD, ':8443'],
-): Promise<{ port: number; stop: () => void }> {
-  const { kubectl } = await ensurePrograms(['kubectl'], consoleOutput().line);
-  const child = spawn(kubectl, [...targetFlags(cluster, '--context'), 'port-forward', ...target], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const forwarded = new Promise<number>((resolve, reject) => {
-    // Keep reading, because a full pipe would block kubectl.
-    createInterface({ input: child.stdout }).on('line', (line) => {
-      const [, port] = /^Forwarding from 127\.0\.0\.1:(\d+)/.exec(line) ?? [];
-      if (port !== undefined) resolve(Number(port));
-    });
-    child.once('error', reject);
-    child.once('exit', (code) => reject(new Error(`kubectl port-forward ended with code ${code}`)));
-  });
-  const late = (): Error => new Error('kubectl port-forward printed no port in 30 s');
-  try {
-    return { port: await withTimeout(forwarded, 30_000, late), stop: () => void child.kill() };
-  } catch (error) {
-    child.kill();
-    throw error;
-  }
-}
+/** The relay as a target of `portForward`. */
+export const RELAY_PORT = [...POD, ':8443'];

@@ -1,6 +1,7 @@
 import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import { KubeMetrics } from '@quorum-operator/common/kube/metrics.ts';
 import { expect, test } from 'vitest';
-import { isRollingOut } from './rollout.ts';
+import { hasCaughtUp, isRollingOut } from './rollout.ts';
 
 const SIDECAR = 'registry.example:5000/sidecar';
 
@@ -22,4 +23,20 @@ test.each([
     status: { replicas: 1, observedGeneration: 2, updatedReplicas: 1, readyReplicas: 1, ...status },
   };
   expect(isRollingOut(set, [`${SIDECAR}:new`])).toBe(expected);
+});
+
+test.each([
+  ['has not started', false, 0, 0, 0],
+  ['has resources in its queue', false, 2, 4, 0],
+  ['is reconciling', false, 5, 0, 1],
+  ['is idle', true, 6, 0, 0],
+])('a controller that %s has caught up: %s', async (_, expected, runs, queued, active) => {
+  const metrics = new KubeMetrics();
+  const controller = 'quorumnode';
+  metrics.reconcileTotal.inc({ controller, result: 'requeue_after' }, runs);
+  metrics.queueDepth.set({ name: controller, controller, priority: '-100' }, queued);
+  metrics.activeWorkers.set({ controller }, active);
+  metrics.reconcileTotal.inc({ controller: 'checklist', result: 'success' });
+  metrics.activeWorkers.set({ controller: 'checklist' }, 1);
+  expect(hasCaughtUp(await metrics.registry.metrics(), controller)).toBe(expected);
 });

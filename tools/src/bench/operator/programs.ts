@@ -12,6 +12,7 @@ import { poll } from '@quorum-operator/common/test/until.ts';
 import { TEST_IMAGES } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { parse } from 'yaml';
 import { REPOSITORY } from '../../demo/install.ts';
+import { sumSamples } from '../../monitoring/sum-samples.ts';
 import { profilingFlags } from '../profiling.ts';
 import { type BenchCluster, OPERATOR_NAMESPACE } from './bench-cluster.ts';
 
@@ -74,11 +75,7 @@ export async function startBundledOperator(cluster: BenchCluster, bundle: Bundle
     async metrics() {
       // Use a new connection each time, because the server may close an idle one just as it is reused.
       const reply = await fetch(`http://127.0.0.1:${metrics}/metrics`, { headers: { connection: 'close' } });
-      const lines = (await reply.text()).split('\n');
-      return (name, labels = '') =>
-        lines
-          .filter((line) => line.startsWith(`${name}{`) && line.includes(labels))
-          .reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' ') + 1)), 0);
+      return sumSamples(await reply.text());
     },
   };
 }
