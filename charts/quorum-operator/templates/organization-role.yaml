@@ -29,11 +29,11 @@ rules:
     resources: [events]
     verbs: [list]
   # Checks that the admission policy denies exec. The operator creates no pod with this name, so the permission gives no access
-  # to ledger pods even if the policy is missing.
+  # to ledger pods even if the policy is missing. From Kubernetes 1.35, an admitted request also needs create.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames: [checklist-probe.quorum-operator.io]
-    verbs: [get]
+    verbs: [get, create]
   # Creates the volumes of embedded databases, expands volumes and annotates them against pruning. With deletionPolicy Delete, Kubernetes
   # deletes them with their resource.
   - apiGroups: [""]
