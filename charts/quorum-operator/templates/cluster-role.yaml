@@ -75,6 +75,10 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]
+  # Checks whether the StorageClass of an unbound claim exists, while its pod cannot be scheduled.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
   # Reads the NetworkPolicies of the operator's namespace and of an in-cluster vault, which affect the checklist's network probe.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]

@@ -26,6 +26,11 @@ matchConditions:
       "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
   - name: not-already-deleted
     expression: "!has(oldObject.metadata.deletionTimestamp)"
+  # A claim that never had a volume holds no data, unless it stands for a restore. volumeName cannot be removed once it is set.
+  - name: not-an-unbound-claim
+    expression: >-
+      request.kind.kind != "PersistentVolumeClaim" || has(oldObject.spec.volumeName) || has(oldObject.spec.dataSource) ||
+      has(oldObject.spec.dataSourceRef) || has(oldObject.spec.selector) || "velero.io/restore-name" in oldObject.metadata.?labels.orValue({})
 validations:
   - expression: >-
       !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||

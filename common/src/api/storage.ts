@@ -4,7 +4,7 @@ import { BEFORE_RECREATING, immutable, neverAddedOrRemoved, objectName, type Rul
 import type { ObjectRule } from './definition.ts';
 import { celQuantity, quantity } from './quantity.ts';
 
-const SAME_CLASS = `a volume keeps its storage class; a resource with another name starts with a new, empty one. ${BEFORE_RECREATING}`;
+const SAME_CLASS = `a volume keeps its storage class; a resource with another name starts with a new, empty one. If the class does not exist, recreate both the resource and its unbound claim as in docs/runbooks/PodUnschedulable.md. ${BEFORE_RECREATING}`;
 
 export function storage(size: string) {
   return rules(

@@ -22,9 +22,9 @@ const object = (kind: string, name: string, namespace: string, rest: object): Ma
   ...rest,
 });
 const secret = (name: string, namespace = NAMESPACE): Manifest => object('Secret', name, namespace, {});
-const claim = (name: string): Manifest =>
+const claim = (name: string, source: object = { volumeName: name }): Manifest =>
   object('PersistentVolumeClaim', name, NAMESPACE, {
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, ...source },
   });
 const namespace = (name: string, consortium = 'net'): Manifest => ({
   apiVersion: 'v1',
@@ -60,10 +60,14 @@ const tessera = testMember('net', 'TesseraNode', 'box', {
 const users = [
   consortium,
   node('net', 'reader'),
+  ...['new', 'cloned', 'selecting', 'restored'].map((name) => node('net', name)),
   signer('hsm', {}),
   signer('own', { pinSecretRef: { name: 'my-pins' } }),
   tessera,
 ];
+
+const restoredClaim = claim('restored-signer-database', {});
+restoredClaim.metadata.labels = { 'velero.io/restore-name': 'restore' };
 
 const used: [string, Manifest, string][] = [
   ['a namespace', namespace('net-alpha-tessera'), 'Consortium net'],
@@ -72,6 +76,17 @@ const used: [string, Manifest, string][] = [
   ['the CA', secret('organization-ca'), 'Consortium net'],
   ['a node key', secret('reader-nodekey'), 'QuorumNode reader'],
   ['an embedded signer database', claim('reader-signer-database'), 'QuorumNode reader'],
+  [
+    'an unbound clone',
+    claim('cloned-signer-database', { dataSource: { kind: 'PersistentVolumeClaim', name: 'old' } }),
+    'QuorumNode cloned',
+  ],
+  [
+    'an unbound claim with a selector',
+    claim('selecting-signer-database', { selector: { matchLabels: { a: 'b' } } }),
+    'QuorumNode selecting',
+  ],
+  ['an unbound claim from Velero', restoredClaim, 'QuorumNode restored'],
   ['a token', secret('hsm-token'), 'HsmSigner hsm'],
   ['generated PINs', secret('hsm-pin'), 'HsmSigner hsm'],
   ["the user's PINs", secret('my-pins'), 'HsmSigner own'],
@@ -87,6 +102,7 @@ const used: [string, Manifest, string][] = [
 const unused: [string, Manifest][] = [
   ['a certificate', secret('reader-tls')],
   ['chain data', claim('data-reader-0')],
+  ['a database claim that was never bound', claim('new-signer-database', {})],
   ['the key of a deleted node', secret('retired-nodekey')],
   ['a Secret with a similar name', secret('box-main-sealed-good')],
   ["a Secret with a key's name in another namespace", secret('reader-nodekey', 'chosen')],

@@ -785,11 +785,11 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
+                          message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. If the class does not exist, recreate both the resource and its unbound claim as in docs/runbooks/PodUnschedulable.md. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                           reason: FieldValueForbidden
                   x-kubernetes-validations:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
+                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. If the class does not exist, recreate both the resource and its unbound claim as in docs/runbooks/PodUnschedulable.md. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 segment:
                   description: "Where this TesseraNode is created. Shared (default) is the organization's namespace. Namespace is <namespace>-tessera, which requires transactionManagers: Namespace in the Consortium."

@@ -9,6 +9,7 @@ import {
   EVENTS,
   JOBS,
   NETWORKPOLICIES,
+  PERSISTENTVOLUMECLAIMS,
   PODS,
   SECRETS,
   SERVICEACCOUNTS,
@@ -282,6 +283,36 @@ describe('a QuorumBackup', () => {
     await expect
       .poll(() => jobsOf('stuck'), { timeout: 30_000 })
       .toMatchObject([{ spec: { template: { spec: pod } } }]);
+  });
+
+  it('names the missing StorageClass of the claim that a Job waits for', async () => {
+    await client.create(PERSISTENTVOLUMECLAIMS, {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { namespace, name: 'typo' },
+      spec: {
+        accessModes: ['ReadWriteOnce'],
+        storageClassName: 'standrad',
+        resources: { requests: { storage: '1Gi' } },
+      },
+    });
+    const destination = { volume: { claimName: 'typo' } };
+    await client.create(QUORUMBACKUPS, quorumBackup('typo', { contents: ['Authority'], destination }));
+    await becomes('BackupRunning', 'Ready', 'typo');
+    const { metadata, spec } = (await jobsOf('typo'))[0]!;
+    const key = { namespace, name: metadata.name };
+    const podLabels = { ...spec.template.metadata!.labels, 'batch.kubernetes.io/job-name': key.name };
+    await client.create(PODS, {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { ...key, labels: podLabels },
+      spec: spec.template.spec,
+    });
+    const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }];
+    await client.patch(PODS, key, { status: { conditions } }, { subresource: 'status' });
+    await expect
+      .poll(async () => (await becomes('BackupRunning', 'Ready', 'typo')).message, { timeout: 30_000 })
+      .toMatch(/PersistentVolumeClaim typo .*StorageClass standrad does not exist/);
   });
 
   it('lets a Job run for days, and ends one that waits six hours or stalls', async () => {

@@ -17,6 +17,7 @@ import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import type { ReadDeps } from '../../domain/deps.ts';
 import { isAccepted, standing } from '../../domain/directory/accepted.ts';
 import { readObject } from '../../domain/read-object.ts';
+import { withMissingClass } from '../../domain/retention/missing-class.ts';
 import { terminatingClaims } from '../../domain/retention/risks.ts';
 import { KEY_LABEL } from '../../domain/tessera/key-names.ts';
 import { VOTE_OUT_FINALIZER } from '../../domain/voting/voters.ts';
@@ -251,7 +252,7 @@ async function jobsOf(
   const observations = jobs
     .filter((job) => belongsToBackup(job) && owned(job))
     .map(async (job) => ({
-      ...jobReading(job, await podOfJob(deps, job, pods)),
+      ...jobReading(job, await withMissingClass(deps, await podOfJob(deps, job, pods))),
       attempt: attemptOf(job),
       outdated: isStuckWithOldSettings(job, pods, backupPodSettings(deps, backup)),
     }));

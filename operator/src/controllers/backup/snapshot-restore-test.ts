@@ -10,6 +10,7 @@ import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import { type DataReport, parseReport } from '../../domain/chain-data/report.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
+import { withMissingClass } from '../../domain/retention/missing-class.ts';
 import { chainDataClaim } from '../../domain/retention/objects.ts';
 import { deleteJob, ensureJob } from '../../domain/workload/jobs/job.ts';
 import { jobCondition } from '../../domain/workload/jobs/stuck-job.ts';
@@ -64,7 +65,7 @@ export async function testSnapshot(
     await ensureJob(deps.client, restoreTest);
     return { finding };
   }
-  const pod = podOf(deps, job);
+  const pod = await withMissingClass(deps, podOf(deps, job));
   const terminated = stateOf(pod)?.terminated;
   const report = terminated?.message === undefined ? undefined : parseReport(terminated.message);
   if (report) {

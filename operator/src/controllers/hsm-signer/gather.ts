@@ -17,6 +17,7 @@ import { pinSecretName } from '../../domain/gateway/token-names.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { type UserCertificate, userCertificate } from '../../domain/pki/user-certificate.ts';
 import { readObject } from '../../domain/read-object.ts';
+import { withMissingClass } from '../../domain/retention/missing-class.ts';
 import { isStuckWithOldSettings, jobProblem, lastTerminationMessage } from '../../domain/workload/jobs/stuck-job.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { mergePodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
@@ -91,7 +92,7 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     jobOutdated: job && isStuckWithOldSettings(job, pods, mergePodSettings(deps.config.podDefaults, signer.spec.pod)),
     postgres: signer.spec.database.provision && {
       statefulSet: cached(STATEFULSETS, objectNames.postgres(name)),
-      pod: cached(PODS, podName(objectNames.postgres(name))),
+      pod: await withMissingClass(deps, cached(PODS, podName(objectNames.postgres(name)))),
     },
   };
 }

@@ -18,6 +18,7 @@ import { inPodSigner } from '../../domain/gateway/signer.ts';
 import type { GatewayReading } from '../../domain/gateway-client/gateway-watch.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
+import { withMissingClass } from '../../domain/retention/missing-class.ts';
 import { cordonedKubeNode } from '../../domain/rollout/cordoned-nodes.ts';
 import { nodesOf } from '../../domain/rollout/other-nodes.ts';
 import { readTesseraStates } from '../../domain/tessera/network-states.ts';
@@ -85,7 +86,14 @@ export async function gather(
     },
     ...key,
     claims,
-    adoptionInputs: now.prepared && adopt ? { jobs: all(JOBS), pods: all(PODS), genesisConfigMap } : undefined,
+    adoptionInputs:
+      now.prepared && adopt
+        ? {
+            jobs: all(JOBS),
+            pods: await Promise.all(all(PODS).map((pod) => withMissingClass(deps, pod))),
+            genesisConfigMap,
+          }
+        : undefined,
     peerService: cached(SERVICES, objectNames.peerService(name)),
     externalService: cached(SERVICES, objectNames.externalPeerService(name)),
     signer,
@@ -97,7 +105,7 @@ export async function gather(
       : undefined,
     issuers: now.prepared ? await readIssuers(deps, node, nodeIssuers(node, signer)) : [],
     statefulSet: cached(STATEFULSETS, name),
-    pod: cached(PODS, podName(name)),
+    pod: await withMissingClass(deps, cached(PODS, podName(name))),
     gateway: now.gateway,
     cordoned: cordonedKubeNode(deps.informers, cached(PODS, podName(name))),
     copyFor: copyRequest(deps, node),

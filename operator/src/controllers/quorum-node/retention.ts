@@ -18,6 +18,7 @@ import {
   terminatingClaims,
   volumeReasons,
 } from '../../domain/retention/risks.ts';
+import { mountedClaims } from '../../domain/workload/pod-status/pod.ts';
 import type { Policy } from './finding.ts';
 import type { NodeObservation } from './observation.ts';
 import { embeddedDatabaseClaim } from './plan.ts';
@@ -26,10 +27,6 @@ type RetentionDeps = Pick<ControllerDeps, 'client' | 'informers'>;
 
 function ownClaims(node: QuorumNode): string[] {
   return [chainDataClaim(node), embeddedDatabaseClaim(node.metadata.name)];
-}
-
-function mountedClaims(pod: Pod | undefined): string[] {
-  return (pod?.spec?.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
 }
 
 /** Asks the API server only for an uncached claim that is mounted or adopted, so most nodes cost no request. */

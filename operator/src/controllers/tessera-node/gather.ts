@@ -15,6 +15,7 @@ import { isAccepted, standing } from '../../domain/directory/accepted.ts';
 import { readDirectory } from '../../domain/gateway/inputs.ts';
 import { MEMBER_CAS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { stableTrustBundle } from '../../domain/pki/ca.ts';
+import { withMissingClass } from '../../domain/retention/missing-class.ts';
 import { recordedKeys } from '../../domain/retention/objects.ts';
 import { cordonedKubeNode } from '../../domain/rollout/cordoned-nodes.ts';
 import { readKeys, readSecret, readSigners } from '../../domain/tessera/gather-keys.ts';
@@ -65,7 +66,7 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
     prepared ? readDatabase(deps, tessera) : ({ kind: 'unread' } as const),
   ]);
   const statefulSet = cached(STATEFULSETS, tessera.metadata.name);
-  const pods = podsOf(deps, keyOf(tessera));
+  const pods = await Promise.all(podsOf(deps, keyOf(tessera)).map((pod) => withMissingClass(deps, pod)));
   const organizationNamespace = organizationNamespaceOf({ tessera, consortium });
   const nodesCa = readNodesCa(deps, nodesSecret, { statefulSet, pods, organizationNamespace });
   const others = tesseras

@@ -1,6 +1,7 @@
 import type { PersistentVolumeClaim } from '@quorum-operator/common/kube/manifests.ts';
 import { expect, test } from 'vitest';
-import { RESTORE_LABEL, restoreProblem, STARTED_ANNOTATION } from './restored-volumes.ts';
+import { restoreProblem, STARTED_ANNOTATION } from './restored-volumes.ts';
+import { RESTORE_LABEL } from './risks.ts';
 
 const labels = { [RESTORE_LABEL]: 'nightly-1' };
 const snapshot = { dataSource: { kind: 'VolumeSnapshot', name: 'copy' } };

@@ -14,10 +14,7 @@ import { rejectionReasons, VolumeNotRestoredError } from '../../runtime/rejectio
 import type { ControllerDeps } from '../deps.ts';
 import { podName } from '../workload/pod-status/pod.ts';
 import { patchMetadata } from './objects.ts';
-import type { ObjectHead } from './risks.ts';
-
-/** Velero sets this label on every object that it restores. Users remove it to accept a volume as it is. */
-export const RESTORE_LABEL = 'velero.io/restore-name';
+import { type ObjectHead, RESTORE_LABEL } from './risks.ts';
 
 /** The UID of a restored claim on which a workload has started. A later restore copies the value, but not the UID. */
 export const STARTED_ANNOTATION = `${GROUP}/started-on`;

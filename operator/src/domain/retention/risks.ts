@@ -8,6 +8,9 @@ import { warningConditions } from '../../runtime/warnings.ts';
 export const volumeReasons = { VolumeTerminating: 'VolumeTerminating' } as const;
 export const ownerReasons = { KeyHasOwner: 'KeyHasOwner' } as const;
 
+/** Velero sets this label on every object that it restores. Users remove it to accept a volume as it is. */
+export const RESTORE_LABEL = 'velero.io/restore-name';
+
 const CONDITIONS = {
   VolumeTerminating: 'VolumesRetained',
   VolumeDiffers: 'VolumesMatch',
@@ -29,6 +32,17 @@ export function terminatingClaims(claims: readonly (ObjectHead | undefined)[]): 
 
 /** A claim, of which only the head may be known. */
 export type ClaimHead = ObjectHead & Partial<Pick<PersistentVolumeClaim, 'spec' | 'status'>>;
+
+/** Whether a claim has never had a volume. `volumeName` cannot be removed once it is set. */
+export function isUnbound({ spec, status }: ClaimHead): boolean {
+  return spec !== undefined && !spec.volumeName && status?.phase === 'Pending';
+}
+
+/** Whether a claim is unbound, and does not stand for a restore either. The deletion policies of the chart agree. */
+export function holdsNoData(claim: ClaimHead): boolean {
+  const { dataSource, dataSourceRef, selector } = claim.spec ?? {};
+  return isUnbound(claim) && !(dataSource ?? dataSourceRef ?? selector ?? claim.metadata.labels?.[RESTORE_LABEL]);
+}
 
 /**
  * Describes a claim that differs from a resource's `storage`. A StatefulSet uses an existing claim as it is.
@@ -54,7 +68,8 @@ export function differingClaim(
       `storage class ${claim.spec.storageClassName || '(none)'} instead of ${storageClassName}`,
   ].filter(Boolean);
   if (differences.length === 0) return undefined;
-  return `PersistentVolumeClaim ${claim.metadata.name} has ${differences.join(', and ')}. An existing claim is used as it is, and deleting it loses its data. See docs/runbooks/VolumeDiffers.md.`;
+  const deletion = holdsNoData(claim) ? 'but this one is unbound and holds no data' : 'and deleting it loses its data';
+  return `PersistentVolumeClaim ${claim.metadata.name} has ${differences.join(', and ')}. An existing claim is used as it is, ${deletion}. See docs/runbooks/VolumeDiffers.md.`;
 }
 
 /** CloudNativePG deletes a password only together with its database. */

@@ -9,6 +9,13 @@ export function podName(statefulSet: string): string {
   return `${statefulSet}-0`;
 }
 
+/** Names of the pod's claims. Kubernetes names the claim of an ephemeral volume after the pod and the volume. */
+export function mountedClaims(pod: Pod | undefined): string[] {
+  return (pod?.spec?.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim }) =>
+    ephemeral ? `${pod!.metadata.name}-${name}` : (persistentVolumeClaim?.claimName ?? []),
+  );
+}
+
 export function podIsReady(pod: Pod): boolean {
   const conditions = pod.status?.conditions ?? [];
   return conditions.some((condition) => condition.type === 'Ready' && condition.status === 'True');
