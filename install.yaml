@@ -2193,6 +2193,15 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 320
+                    missingNext:
+                      description: The nodes and remote organizations that lack the next transition. Absent if none is pending.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 320
                 validators:
                   description: The declared validators.
                   type: array
@@ -3658,11 +3667,11 @@ spec:
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               x-kubernetes-validations:
                                 - rule: self == oldSelf
-                                  message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
+                                  message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. If the class does not exist, recreate both the resource and its unbound claim as in docs/runbooks/PodUnschedulable.md. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                                   reason: FieldValueForbidden
                           x-kubernetes-validations:
                             - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                              message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
+                              message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. If the class does not exist, recreate both the resource and its unbound claim as in docs/runbooks/PodUnschedulable.md. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                               reason: FieldValueForbidden
                     postgres:
                       description: An existing Postgres server. Connections use TLS with verify-full.
@@ -6857,11 +6866,11 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
+                          message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. If the class does not exist, recreate both the resource and its unbound claim as in docs/runbooks/PodUnschedulable.md. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                           reason: FieldValueForbidden
                   x-kubernetes-validations:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
+                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. If the class does not exist, recreate both the resource and its unbound claim as in docs/runbooks/PodUnschedulable.md. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 adopt:
                   description: Adopts the chain data of an existing node. The operator verifies that the data belongs to this network before anything writes to it. The node key goes into Secret <name>-nodekey.
@@ -8616,11 +8625,11 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
+                          message: "storageClassName cannot be changed: a volume keeps its storage class; a resource with another name starts with a new, empty one. If the class does not exist, recreate both the resource and its unbound claim as in docs/runbooks/PodUnschedulable.md. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                           reason: FieldValueForbidden
                   x-kubernetes-validations:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
+                      message: "storageClassName can be neither added nor removed: a volume keeps its storage class; a resource with another name starts with a new, empty one. If the class does not exist, recreate both the resource and its unbound claim as in docs/runbooks/PodUnschedulable.md. Deleting a resource with deletionPolicy Delete destroys its keys and data; see docs/data-loss.md"
                       reason: FieldValueForbidden
                 segment:
                   description: "Where this TesseraNode is created. Shared (default) is the organization's namespace. Namespace is <namespace>-tessera, which requires transactionManagers: Namespace in the Consortium."
@@ -9615,6 +9624,10 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]
+  # Checks whether the StorageClass of an unbound claim exists, while its pod cannot be scheduled.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
   # Reads the NetworkPolicies of the operator's namespace and of an in-cluster vault, which affect the checklist's network probe.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
@@ -9675,11 +9688,11 @@ rules:
     resources: [events]
     verbs: [list]
   # Checks that the admission policy denies exec. The operator creates no pod with this name, so the permission gives no access
-  # to ledger pods even if the policy is missing.
+  # to ledger pods even if the policy is missing. From Kubernetes 1.35, an admitted request also needs create.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames: [checklist-probe.quorum-operator.io]
-    verbs: [get]
+    verbs: [get, create]
   # Creates the volumes of embedded databases, expands volumes and annotates them against pruning. With deletionPolicy Delete, Kubernetes
   # deletes them with their resource.
   - apiGroups: [""]
@@ -10363,6 +10376,11 @@ spec:
         "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
     - name: not-already-deleted
       expression: "!has(oldObject.metadata.deletionTimestamp)"
+    # A claim that never had a volume holds no data, unless it stands for a restore. volumeName cannot be removed once it is set.
+    - name: not-an-unbound-claim
+      expression: >-
+        request.kind.kind != "PersistentVolumeClaim" || has(oldObject.spec.volumeName) || has(oldObject.spec.dataSource) ||
+        has(oldObject.spec.dataSourceRef) || has(oldObject.spec.selector) || "velero.io/restore-name" in oldObject.metadata.?labels.orValue({})
   validations:
     - expression: >-
         !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
@@ -10432,6 +10450,11 @@ spec:
         "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
     - name: not-already-deleted
       expression: "!has(oldObject.metadata.deletionTimestamp)"
+    # A claim that never had a volume holds no data, unless it stands for a restore. volumeName cannot be removed once it is set.
+    - name: not-an-unbound-claim
+      expression: >-
+        request.kind.kind != "PersistentVolumeClaim" || has(oldObject.spec.volumeName) || has(oldObject.spec.dataSource) ||
+        has(oldObject.spec.dataSourceRef) || has(oldObject.spec.selector) || "velero.io/restore-name" in oldObject.metadata.?labels.orValue({})
   validations:
     - expression: >-
         !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
@@ -10490,6 +10513,11 @@ spec:
         "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
     - name: not-already-deleted
       expression: "!has(oldObject.metadata.deletionTimestamp)"
+    # A claim that never had a volume holds no data, unless it stands for a restore. volumeName cannot be removed once it is set.
+    - name: not-an-unbound-claim
+      expression: >-
+        request.kind.kind != "PersistentVolumeClaim" || has(oldObject.spec.volumeName) || has(oldObject.spec.dataSource) ||
+        has(oldObject.spec.dataSourceRef) || has(oldObject.spec.selector) || "velero.io/restore-name" in oldObject.metadata.?labels.orValue({})
   validations:
     - expression: >-
         !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
@@ -10548,6 +10576,11 @@ spec:
         "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
     - name: not-already-deleted
       expression: "!has(oldObject.metadata.deletionTimestamp)"
+    # A claim that never had a volume holds no data, unless it stands for a restore. volumeName cannot be removed once it is set.
+    - name: not-an-unbound-claim
+      expression: >-
+        request.kind.kind != "PersistentVolumeClaim" || has(oldObject.spec.volumeName) || has(oldObject.spec.dataSource) ||
+        has(oldObject.spec.dataSourceRef) || has(oldObject.spec.selector) || "velero.io/restore-name" in oldObject.metadata.?labels.orValue({})
   validations:
     - expression: >-
         !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||

@@ -230,6 +230,10 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]
+  # Checks whether the StorageClass of an unbound claim exists, while its pod cannot be scheduled.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
   # Reads the NetworkPolicies of the operator's namespace and of an in-cluster vault, which affect the checklist's network probe.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
@@ -290,11 +294,11 @@ rules:
     resources: [events]
     verbs: [list]
   # Checks that the admission policy denies exec. The operator creates no pod with this name, so the permission gives no access
-  # to ledger pods even if the policy is missing.
+  # to ledger pods even if the policy is missing. From Kubernetes 1.35, an admitted request also needs create.
   - apiGroups: [""]
     resources: [pods/exec]
     resourceNames: [checklist-probe.quorum-operator.io]
-    verbs: [get]
+    verbs: [get, create]
   # Creates the volumes of embedded databases, expands volumes and annotates them against pruning. With deletionPolicy Delete, Kubernetes
   # deletes them with their resource.
   - apiGroups: [""]
@@ -874,6 +878,11 @@ spec:
         "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
     - name: not-already-deleted
       expression: "!has(oldObject.metadata.deletionTimestamp)"
+    # A claim that never had a volume holds no data, unless it stands for a restore. volumeName cannot be removed once it is set.
+    - name: not-an-unbound-claim
+      expression: >-
+        request.kind.kind != "PersistentVolumeClaim" || has(oldObject.spec.volumeName) || has(oldObject.spec.dataSource) ||
+        has(oldObject.spec.dataSourceRef) || has(oldObject.spec.selector) || "velero.io/restore-name" in oldObject.metadata.?labels.orValue({})
   validations:
     - expression: >-
         !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
@@ -943,6 +952,11 @@ spec:
         "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
     - name: not-already-deleted
       expression: "!has(oldObject.metadata.deletionTimestamp)"
+    # A claim that never had a volume holds no data, unless it stands for a restore. volumeName cannot be removed once it is set.
+    - name: not-an-unbound-claim
+      expression: >-
+        request.kind.kind != "PersistentVolumeClaim" || has(oldObject.spec.volumeName) || has(oldObject.spec.dataSource) ||
+        has(oldObject.spec.dataSourceRef) || has(oldObject.spec.selector) || "velero.io/restore-name" in oldObject.metadata.?labels.orValue({})
   validations:
     - expression: >-
         !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
@@ -1001,6 +1015,11 @@ spec:
         "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
     - name: not-already-deleted
       expression: "!has(oldObject.metadata.deletionTimestamp)"
+    # A claim that never had a volume holds no data, unless it stands for a restore. volumeName cannot be removed once it is set.
+    - name: not-an-unbound-claim
+      expression: >-
+        request.kind.kind != "PersistentVolumeClaim" || has(oldObject.spec.volumeName) || has(oldObject.spec.dataSource) ||
+        has(oldObject.spec.dataSourceRef) || has(oldObject.spec.selector) || "velero.io/restore-name" in oldObject.metadata.?labels.orValue({})
   validations:
     - expression: >-
         !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
@@ -1059,6 +1078,11 @@ spec:
         "system:serviceaccount:kube-system:generic-garbage-collector", "system:serviceaccount:kube-system:namespace-controller"])
     - name: not-already-deleted
       expression: "!has(oldObject.metadata.deletionTimestamp)"
+    # A claim that never had a volume holds no data, unless it stands for a restore. volumeName cannot be removed once it is set.
+    - name: not-an-unbound-claim
+      expression: >-
+        request.kind.kind != "PersistentVolumeClaim" || has(oldObject.spec.volumeName) || has(oldObject.spec.dataSource) ||
+        has(oldObject.spec.dataSourceRef) || has(oldObject.spec.selector) || "velero.io/restore-name" in oldObject.metadata.?labels.orValue({})
   validations:
     - expression: >-
         !variables.used || oldObject.metadata.?annotations[?"quorum-operator.io/confirm-deletion"].orValue("") == variables.name ||
