@@ -68,7 +68,7 @@ it.each<[string, Cluster, string]>([
   ['both claims of a node', { claims: ['data-n-0', 'n-signer-database'] }, 'pvc/data-n-0 pvc/n-signer-database'],
   ['a StatefulSet that has the class too', { templateClass: 'standrad' }, 'statefulset/n pvc/data-n-0'],
 ])('the command deletes %s', async (_, cluster, objects) => {
-  expect((await messageIn(cluster))?.split('run: ')[1]).toBe(`kubectl delete ${objects} -n org`);
+  expect((await messageIn(cluster))?.split('"')[1]).toBe(`kubectl delete ${objects} -n org`);
 });
 
 it("does not promise to recreate a user's claim", async () => {

@@ -83,10 +83,12 @@ export function missingClassMessage(missing: string, claims: readonly ClaimHead[
   const safe = `${cause} The claim was never bound and holds no data, so it is safe to delete.`;
   if (!origin) return `${safe} Create the class, or create the claim again with another class.`;
   const { kind, name, field, storageClassName, staleStatefulSet } = origin;
-  const deletion = (...objects: string[]) => `kubectl delete ${objects.join(' ')} -n ${claims[0]!.metadata.namespace}`;
-  const volumes = names.map((claim) => `pvc/${claim}`);
   if (storageClassName === missing)
     return `${safe} Create the class. Or, to correct ${field}.storageClassName, recreate ${kind} ${name} and the claim as in docs/runbooks/PodUnschedulable.md.`;
-  const workload = staleStatefulSet ? [`statefulset/${staleStatefulSet}`] : [];
-  return `${safe} It was retained from an earlier spec. To get a new claim, run: ${deletion(...workload, ...volumes)}`;
+  const objects = [
+    ...(staleStatefulSet ? [`statefulset/${staleStatefulSet}`] : []),
+    ...names.map((one) => `pvc/${one}`),
+  ];
+  const command = `kubectl delete ${objects.join(' ')} -n ${claims[0]!.metadata.namespace}`;
+  return `${safe} It was retained from an earlier spec. Run "${command}" to get a new claim.`;
 }
