@@ -5,6 +5,7 @@ import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { buildImages } from '@quorum-operator/tools/images/build.ts';
 import { quorum } from './kubectl-quorum.ts';

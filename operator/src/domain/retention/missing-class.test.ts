@@ -36,7 +36,7 @@ async function messageIn(cluster: Cluster): Promise<string | undefined> {
     metadata: { name: 'n-0', namespace: 'org' },
     spec: { volumes: claims.map((claimName) => ({ persistentVolumeClaim: { claimName } })) },
     status: { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: SCHEDULER }] },
-  } as Pod;
+  } as unknown as Pod;
   return podProblem(await withMissingClass({ informers: { of }, client: { get: getClass } } as never, pod))?.message;
 }
 
