@@ -1,4 +1,5 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
+import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import type { OperatorConfig } from '../base/config.ts';
 import type { Applier } from '../runtime/apply.ts';
@@ -7,14 +8,16 @@ import type { Rejections } from '../runtime/rejections.ts';
 import type { StatusWriter } from '../runtime/status.ts';
 import type { GatewayClient } from './gateway-client/client.ts';
 import type { Informers } from './informers.ts';
-import type { Preconditions } from './preconditions.ts';
 
 /** Dependencies of every controller. Controllers use no global state. */
 export interface ControllerDeps {
   readonly client: KubeClient;
   readonly applier: Applier;
   readonly status: StatusWriter;
-  readonly preconditions: Pick<Preconditions, 'requireUnchanged'>;
+  /** Guards the steps that cannot be undone. See preconditions.ts. */
+  readonly preconditions: {
+    requireUnchanged(...observed: readonly (Pick<KubeObject, 'kind' | 'metadata'> | undefined)[]): Promise<void>;
+  };
   readonly events: EventRecorder;
   readonly log: Logger;
   readonly informers: Informers;
