@@ -8,6 +8,7 @@ import type { KubeObject, ResourceType, ResourceWithStatus } from '@quorum-opera
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { untilCached } from '../../test/kube/cached.ts';
 import { claimNamespace } from '../../test/workload/namespace-setup.ts';
 import {
   prepareCluster,
@@ -153,6 +154,7 @@ describe('certificates on a real API server', () => {
     const good = (await get(SECRETS, key.name))!.data!['tls.key']!;
     const before = secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt');
     await client.patch(SECRETS, key, { data: secretData({ 'tls.key': 'damaged' }) });
+    await untilCached(operator, SECRETS, key);
     await annotate(QUORUMNODES, 'alpha-validator', { 'quorum-operator.io/renew-certificates': 'now' });
     const condition = await waitForReason(QUORUMNODES, 'alpha-validator', 'CertificateNotReady');
     expect(condition).toMatchObject({ status: 'False' });
@@ -161,6 +163,7 @@ describe('certificates on a real API server', () => {
     expect(secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt')).toBe(before);
     await waitForReason(CONSORTIUMS, consortium, 'AuthorityInvalid');
     await client.patch(SECRETS, key, { data: { 'tls.key': good } });
+    await untilCached(operator, SECRETS, key);
     await annotate(QUORUMNODES, 'alpha-validator', { 'quorum-operator.io/renew-certificates': 'again' });
     await waitForReason(QUORUMNODES, 'alpha-validator', 'CertificatesValid');
     expect(secretText(await get(SECRETS, 'alpha-validator-tls'), 'tls.crt')).not.toBe(before);
