@@ -253,14 +253,16 @@ describe('a deleted QuorumNode', () => {
     );
     await until(() => client.get(STATEFULSETS, at(name)), 'the node has a StatefulSet');
     await createClaim(name, `data-${name}-0`);
-    await untilCached(operator, PERSISTENTVOLUMECLAIMS, at(`data-${name}-0`));
+    const claim = () => operator.deps.informers.persistentVolumeClaims.get(at(`data-${name}-0`));
+    await until(() => claim()?.metadata.annotations?.[USED_KEYS_ANNOTATION], 'the claim records the key');
     await until(
       async () => (await client.get(QUORUMNODES, at(name)))?.metadata.finalizers,
       'the node has its finalizer',
     );
+    const isDeleted = () => operator.deps.informers.quorumNodes.get(at(name))?.metadata.deletionTimestamp !== undefined;
     const retain = duringRequest(
       operator.deps.client,
-      () => operator.deps.informers.quorumNodes.get(at(name))?.metadata.deletionTimestamp !== undefined,
+      ({ path }) => isDeleted() && /\/quorumnodes$|\/persistentvolumeclaims\//.test(path),
       () => client.patch(QUORUMNODES, at(name), { spec: { deletionPolicy: 'Retain' } }),
     );
     await client.delete(QUORUMNODES, at(name));
