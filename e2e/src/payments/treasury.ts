@@ -26,7 +26,6 @@ import {
   post,
   type Reply,
   rpc,
-  TestChain,
   TestPki,
   testConfig,
   tokenSigner,
@@ -40,6 +39,7 @@ import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Interface, JsonRpcProvider, NonceManager, toQuantity, Wallet } from 'ethers';
 import { pino } from 'pino';
 import type { z } from 'zod';
+import { startConsistentAnvil } from './consistent-anvil.ts';
 import type { PricedChain } from './priced-chain.ts';
 
 const log = pino({ level: 'silent' });
@@ -178,7 +178,7 @@ export class Treasury {
 
   async #startChain(): Promise<string> {
     if (binary === undefined) {
-      const chain = await TestChain.start('istanbul');
+      const chain = await startConsistentAnvil();
       this.#cleanUps.push(() => chain.stop());
       return chain.url;
     }
