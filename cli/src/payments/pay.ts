@@ -1,4 +1,11 @@
 import { randomUUID } from 'node:crypto';
+import { IDEMPOTENCY_KEY } from '@quorum-operator/common/contracts/payment-status.ts';
+import {
+  DECIMAL_MARKS,
+  type DecimalMark,
+  readingsOf,
+  twoReadings,
+} from '@quorum-operator/common/formats/decimal-mark.ts';
 import { command, INCOMPLETE, oneOf, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
@@ -25,8 +32,9 @@ const options = {
   '-f, --file <FILE>':
     'Pay the unpaid rows of a CSV file with the columns recipient, amount (in token units), reference and optionally token',
   '-y, --yes': 'With --file: do not ask for confirmation',
-  '--token <ADDRESS>': "Address of the ERC-20 contract. Default: the chain's coin",
+  '--token <ADDRESS>': "Address of the ERC-20 contract or, with --file, native. Default: the chain's coin",
   '--units <UNITS>': { help: 'Unit of AMOUNT. Token units allow decimal places', choices: ['base', 'token'] },
+  '--decimal-mark <MARK>': 'Decimal mark of the amounts: point or comma. Settles whether 1.250 is 1.25 or 1250',
   '--account <ACCOUNT>': 'Name or address of the paying account. Default: the only account',
   '--reference <TEXT>': 'Reference, such as an invoice number. An account pays each reference once',
   '--send-reference':
@@ -51,7 +59,7 @@ export const pay: Runnable = command({
   usage: ['AMOUNT RECIPIENT [options]', '--file FILE [options]'],
   description: `Transfer ERC-20 tokens or the chain's coin from a signer's account to RECIPIENT, an address or a payee's name. See docs/payments.md.
 
-The command warns of dust, and of paying the token contract, the zero address, the account itself or an address that is not among the declared payees. At a terminal, the warning comes before the password prompt.
+The command warns of dust, of an amount with two readings, of a reference that resembles a paid one, and of paying the token contract, the zero address, the account itself or an address that is not among the declared payees. At a terminal, the warning comes before the password prompt.
 
 Exit codes: ${EXIT_HELP}. After 4 or 5, repeat the command with the same idempotency key. ${FILE_EXIT_HELP}. A dry run exits with 0 (allowed), 1 (refused) or 3 (needs approval).
 
@@ -71,13 +79,17 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
   async run(values, [amount, recipient], args) {
     if (values.file !== undefined) {
       refuseBesideFile(values, amount, args);
-      const body = { ...sharedFields(values), file: await readPaymentFile(values.file) };
+      const body = {
+        ...sharedFields(values),
+        decimalMark: decimalMarkOf(values),
+        file: await readPaymentFile(values.file),
+      };
       return withGateway(values, (gateway) => payFile(gateway, body, values));
     }
     if (amount === undefined || recipient === undefined) return INCOMPLETE;
     const { output, 'idempotency-key': idempotencyKey = randomUUID() } = values;
     const body = transferBody(values, amount, recipient);
-    if (!/^[\x21-\x7e]{1,200}$/.test(idempotencyKey))
+    if (!IDEMPOTENCY_KEY.test(idempotencyKey))
       throw new Error('--idempotency-key: expected 1 to 200 visible ASCII characters');
     if (values['dry-run']) {
       const result = await withGateway(values, (gateway) => dryRun(gateway, body)).catch((error: unknown) => {
@@ -148,13 +160,25 @@ function refuseBesideFile(values: ValuesOf<typeof options>, amount: string | und
     throw new Error("--file cannot be combined with --units base. A file's amounts are in token units");
 }
 
+const decimalMarkOf = ({ 'decimal-mark': mark }: ValuesOf<typeof options>): DecimalMark | undefined =>
+  mark === undefined ? undefined : oneOf('decimal-mark', mark, DECIMAL_MARKS);
+
+function amountFields(text: string, mark: DecimalMark | undefined): { amount: string; amountTyped?: true | undefined } {
+  // Older gateways refuse the field, so it is sent only where it matters.
+  if (mark === undefined) return { amount: text, amountTyped: twoReadings(text) && true };
+  const amount = readingsOf(text)[mark];
+  if (amount === undefined)
+    throw new Error(`AMOUNT is not a number with a decimal ${mark}. Correct it, or --decimal-mark`);
+  return { amount };
+}
+
 function transferBody(values: ValuesOf<typeof options>, amount: string, receiver: string) {
   const { token, reference, units: amountUnits } = values;
   if (values['send-reference'] && (reference === undefined || token === undefined))
     throw new Error('--send-reference needs --reference and --token');
   return {
     ...sharedFields(values),
-    amount,
+    ...amountFields(amount, decimalMarkOf(values)),
     receiver,
     reference,
     amountUnits,

@@ -20,3 +20,6 @@ export function statusOf({ state, outcome, receipt, token, operation, private: i
 
 /** Reasons that describe the payment itself, and so also settle an earlier attempt. */
 export const FINAL_REASONS: readonly string[] = ['reverted', 'not_moved', 'approval_closed', 'cancelled'];
+
+/** The value of the header Idempotency-Key: 1 to 200 visible ASCII characters. */
+export const IDEMPOTENCY_KEY: RegExp = /^[!-~]{1,200}$/;

@@ -5,7 +5,7 @@ import type { Policy } from '../api/policies.ts';
 
 /** Addresses are in lower case. */
 export interface PayeeBook {
-  /** By `payeeKey` of the name. */
+  /** By normalized name. See `payeeAddress`. */
   readonly addresses: ReadonlyMap<string, string>;
   /** By address. */
   readonly names: ReadonlyMap<string, string>;
@@ -14,12 +14,28 @@ export interface PayeeBook {
 /** Returns the same text for spellings that differ only in letter case, spacing or Unicode form. */
 export const payeeKey = (name: string): string => name.normalize('NFKC').toLowerCase().replace(/\s+/g, ' ').trim();
 
+/** Like `payeeKey`, and undoes the quotation marks and dashes of autocorrection. */
+const typedKey = (name: string): string =>
+  payeeKey(
+    name
+      .replace(/[‘’‚‛ʼ′´`]/g, "'")
+      .replace(/[“”„«»]/g, '"')
+      .replace(/[\p{Pd}−]/gu, '-'),
+  );
+
 export function payeeBook(payees: readonly Payee[] = []): PayeeBook {
+  const unique = [...Map.groupBy(payees, ({ name }) => typedKey(name))].filter(([, same]) => same.length === 1);
   return {
-    addresses: new Map(payees.map(({ name, address }) => [payeeKey(name), address.toLowerCase()])),
+    addresses: new Map([
+      ...unique.map(([key, [payee]]) => [key, payee!.address.toLowerCase()] as const),
+      ...payees.map(({ name, address }) => [payeeKey(name), address.toLowerCase()] as const),
+    ]),
     names: new Map(payees.map(({ name, address }) => [address.toLowerCase(), name])),
   };
 }
+
+export const payeeAddress = ({ addresses }: PayeeBook, name: string): string | undefined =>
+  addresses.get(payeeKey(name)) ?? addresses.get(typedKey(name));
 
 /** Digits, and Latin, Cyrillic and Greek letters, each followed by the Latin letter that it resembles. */
 const RESEMBLES = new Map(
@@ -65,10 +81,10 @@ function firstPair(payees: readonly Payee[], keyOf: (payee: Payee) => string): s
 /** Replaces the payees' names in `recipients` with addresses, which gateways of every release can read. An unknown name stays. */
 export function withAddresses(list: readonly Policy[], payees: readonly Payee[] | undefined): readonly Policy[] {
   if (payees === undefined) return list;
-  const { addresses } = payeeBook(payees);
+  const book = payeeBook(payees);
   const resolved = <Rules extends { recipients?: string[] | undefined }>(rules: Rules): Rules => ({
     ...rules,
-    recipients: rules.recipients && [...new Set(rules.recipients.map((each) => addresses.get(payeeKey(each)) ?? each))],
+    recipients: rules.recipients && [...new Set(rules.recipients.map((each) => payeeAddress(book, each) ?? each))],
   });
   return list.map((policy) => ({
     ...policy,

@@ -10,6 +10,7 @@ import {
   ACCOUNTS_FILE,
   accountsDocument,
   MIN_GAS_PRICE_FILE,
+  PAYEES_FILE,
   type PolicySettings,
   policiesDocument,
   policiesHash,
@@ -314,6 +315,7 @@ export class Treasury {
   async declare(list: z.input<typeof policy>[], settings?: PolicySettings): Promise<string> {
     const parsed = list.map((each) => policy.parse({ timeZone: this.#timeZone, ...each }));
     const version = policiesHash(parsed, settings);
+    if (settings?.payees) this.#write(JSON.stringify(settings.payees), PAYEES_FILE);
     this.#write(policiesDocument(parsed, settings));
     for (const index of [0, 1]) await until(async () => (await this.status(index)).policies?.hash === version);
     return version;

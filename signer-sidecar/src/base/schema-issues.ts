@@ -11,10 +11,13 @@ const kinds: Record<string, string> = {
   null: 'null',
 };
 
-/** Never repeats a value, which may be a secret. */
+export const shortened = (text: string, length: number): string =>
+  text.length > length ? `${text.slice(0, length).toWellFormed()}…` : text;
+
+/** Never repeats a value, which may be a secret, or the whole of a long field name. */
 export function describeIssue({ message }: Pick<z.core.$ZodIssue, 'message'>): string {
   const wrongType = /^Invalid input: expected (\w+), received (\w+)$/.exec(message);
-  if (wrongType === null) return message;
+  if (wrongType === null) return shortened(message, 300);
   const [, expected, received] = wrongType as unknown as [string, string, string];
   if (received === 'undefined') return 'must be given';
   return `must be ${kinds[expected] ?? expected}, not ${kinds[received] ?? received}`;

@@ -58,7 +58,8 @@ export function adviceOf(action = ''): string {
   return action
     .split(/(?<=\.) /)
     .filter((sentence) => !/\/v1\b|Idempotency-Key|`run`|amountUnits/.test(sentence))
-    .join(' ');
+    .join(' ')
+    .replace(/ \(kubectl quorum: [^)]*\)/g, '');
 }
 
 /** A prominent amount. A long fraction is smaller, so that its wrapped digits do not read as an amount. */

@@ -1,11 +1,12 @@
 import { MAX_FILE_BYTES } from '@quorum-operator/common/contracts/payment-file-size.ts';
+import type { DecimalMark } from '@quorum-operator/common/formats/decimal-mark.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { problemOf } from '../api/errors.ts';
 import { type TabStore, tabStore } from '../api/tab-store.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
-import { Button, type Fields, Form, Input } from '../ui/form.tsx';
+import { Button, type Fields, Form, Input, Select } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { amountOf, counted, Text } from '../ui/text.tsx';
@@ -24,7 +25,7 @@ import { NeedsApproval, sourceFacts } from './terms.tsx';
 interface Checked {
   readonly name: string;
   /** The bytes are read once, so that a later change on the disk is not paid. */
-  readonly body: ReturnType<typeof sourceOf> & { file: string };
+  readonly body: ReturnType<typeof sourceOf> & { file: string; decimalMark?: DecimalMark };
   readonly dryRun: PaymentFile;
 }
 
@@ -49,7 +50,11 @@ export function PayFile(): VNode {
   const check = async (fields: Fields, form: FormData): Promise<void> => {
     setErrors(undefined);
     const file = form.get('file') as File;
-    const body = { ...sourceOf(fields), file: await base64Of(file) };
+    const body = {
+      ...sourceOf(fields),
+      decimalMark: fields.decimalMark as DecimalMark | undefined,
+      file: await base64Of(file),
+    };
     try {
       const dryRun = await app.api.call('post', '/v1/payment-files', { body: { ...body, dryRun: true } });
       if (file.name === interrupted) openFile(app.me).clear();
@@ -83,6 +88,7 @@ export function PayFile(): VNode {
                   hint="A CSV file with the columns recipient, amount and reference. A token column overrides the token below."
                 />
                 <SourceFields tokens={known} paying />
+                <DecimalMarkField />
                 <SendReference />
               </Form>
             </div>
@@ -91,6 +97,15 @@ export function PayFile(): VNode {
         <FileProblems kind="error" of={errors} />
       </div>
     </>
+  );
+}
+
+const MARKS = { '': 'Detect from the file', point: 'Point, as in 1,250.50', comma: 'Comma, as in 1.250,50' };
+
+function DecimalMarkField(): VNode {
+  const [mark, setMark] = useState('');
+  return (
+    <Select label="Decimal mark" name="decimalMark" value={mark} onChange={setMark} options={Object.entries(MARKS)} />
   );
 }
 
@@ -117,6 +132,7 @@ function Confirmation({ name, body, dryRun, onBack }: Checked & { onBack(): void
   const more = {
     'Left to pay': !isSent && due < count && (unpaid.map(amountOf).join(', ') || 'Nothing'),
     File: <Text of={name} />,
+    'Decimal mark': body.decimalMark && MARKS[body.decimalMark],
     ...sourceFacts({ ...body, account }),
   };
   return (

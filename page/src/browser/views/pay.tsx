@@ -1,3 +1,4 @@
+import { twoReadings } from '@quorum-operator/common/formats/decimal-mark.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { type Accepted, type Attempt, openAttempt, sendAttempt } from '../api/attempt.ts';
@@ -42,6 +43,8 @@ function PaymentForm({
   const { api } = useApp();
   const payees = useLoad(() => api.call('get', '/v1/payees')).value?.payees ?? [];
   const check = async (fields: Fields): Promise<void> => {
+    const both = twoReadings(fields.amount!);
+    if (both) throw new Error(`The amount can be ${both.point} or ${both.comma}. Write one of these.`);
     const { token, ...source } = sourceOf(fields);
     const hasNoDecimals = tokens.some((known) => known.token === token && known.decimals === undefined && !known.error);
     const body: Schemas['Transfer'] = {

@@ -30,6 +30,7 @@ import { sql as sentReferences } from './migrations/0031-sent-references.ts';
 import { sql as events } from './migrations/0032-events.ts';
 import { sql as amountTotals } from './migrations/0033-amount-totals.ts';
 import { sql as paymentFiles } from './migrations/0034-payment-files.ts';
+import { sql as approvalWarnings, digitsOf } from './migrations/0035-approval-warnings.ts';
 import type { Exec, Queries } from './store.ts';
 
 /** In order. Never change a released migration: add a new one instead. */
@@ -65,6 +66,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 32, name: 'events', sql: events },
   { version: 33, name: 'amount-totals', sql: amountTotals },
   { version: 34, name: 'payment-files', sql: paymentFiles },
+  { version: 35, name: 'approval-warnings', sql: approvalWarnings },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;
@@ -85,6 +87,7 @@ const indexes: Record<string, string> = {
     "transactions (issuer, subject, idempotency_key) WHERE status IN ('failed', 'replaced') AND idempotency_key IS NOT NULL",
   transactions_earlier_hashes: 'transactions USING gin (earlier_hashes) WHERE earlier_hashes IS NOT NULL',
   payments_reference_key: `payments (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
+  payments_terms: `payments (coalesce(recipient, ''), coalesce(amount, 0), ${digitsOf('reference')}) WHERE reference IS NOT NULL`,
   approvals_reference_key: `approvals (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
 };
 

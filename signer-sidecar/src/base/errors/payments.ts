@@ -53,12 +53,14 @@ export function referenceConflict(
     : unknown
       ? `an unrecorded ${unknown}`
       : 'the same recipient, token and amount';
+  const correction =
+    'approvalId' in holder
+      ? 'To correct the payment, have that request withdrawn or rejected first.'
+      : 'Do not pay this invoice again. If too little was paid, pay only the difference. If too much or a wrong address was paid, ask for a refund.';
   return conflict(
     'reference_conflict',
     `this reference already belongs to ${'approvalId' in holder ? `approval request ${holder.approvalId}` : `transaction ${holder.transactionId}`} of the account, with ${comparison}; nothing was signed`,
-    different
-      ? "Do not count this payment as made. If it is for another invoice, use another reference, such as one with the supplier's name."
-      : 'Check whether the payment was already made. A different payment needs a different reference.',
+    `${different ? correction : 'Check whether the payment was already made.'} Only a different invoice needs a reference of its own, such as one with the supplier's name.`,
     { ...holder, matches },
   );
 }

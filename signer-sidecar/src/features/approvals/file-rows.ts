@@ -61,7 +61,7 @@ export function withRows<T>(
   shared: Transfer,
   use: (rows: StoredRow[]) => T | Promise<T>,
 ): Promise<T> {
-  const result = lastRead.then(() => rowsOfRequest(queries, id, shared).then(use, throwDatabaseError));
+  const result = lastRead.then(() => rowsOfRequest(queries, id, shared).then(use).catch(throwDatabaseError));
   lastRead = Promise.allSettled([result]).then(() => undefined);
   return result;
 }

@@ -8,6 +8,7 @@ import type { Account } from '../accounts/accounts.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { lockedChange } from '../nonces/locked.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
+import type { Warning } from '../payments/warnings.ts';
 import { isKeyInUse } from '../transactions/idempotency.ts';
 import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { checkReference } from './admission.ts';
@@ -21,6 +22,7 @@ import {
   type NewApproval,
   type Participant,
 } from './rows.ts';
+import { insertWarnings } from './warning-rows.ts';
 
 export const MAX_PENDING_PER_USER = 1_000;
 
@@ -38,6 +40,7 @@ export function requestApproval(
   transfer: Transfer,
   caller: Caller,
   rule: ApprovalRule,
+  warnings: readonly Warning[],
 ): Promise<Approval> {
   const { account, ...fields } = transfer;
   const { identity, idempotencyKey } = caller;
@@ -61,6 +64,7 @@ export function requestApproval(
       const parties = { address: account.address, token: transfer.token!, requester: participantOf(caller) };
       const approval = { ...fields, ...parties, id: randomUUID(), required };
       await insertApproval(queries, context.organization, { ...approval, idempotencyKey, expiresAfterMinutes });
+      await insertWarnings(queries, approval.id, warnings);
       const { policyVersion } = granted;
       const verdict: Verdict = { policyVersion, result: 'allowed', rules: [...rules, granted.rule] };
       await record(approvalEntry(context, 'request', approval, account, caller, verdict));

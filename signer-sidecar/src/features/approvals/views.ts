@@ -3,7 +3,8 @@ import { z } from 'zod';
 import { approvalClosed, type RpcError, throwDatabaseError } from '../../base/errors.ts';
 import type { RestResponse } from '../../base/rest-route.ts';
 import { userSchema } from '../../base/rest-shared.ts';
-import { rowView, rowWarnings, totalViews } from '../payments/file.ts';
+import { rowView, totalViews } from '../payments/file.ts';
+import { fileWarnings } from '../payments/file-warnings.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
 import { review, reviewFields, unitView, withReview } from '../payments/readable.ts';
 import {
@@ -13,7 +14,8 @@ import {
   transferFields,
   transferResponse,
 } from '../payments/response.ts';
-import type { ReviewedTransfer } from '../payments/warnings.ts';
+import { similarPaymentWarnings } from '../payments/similar-payments.ts';
+import type { ReviewedTransfer, Warning } from '../payments/warnings.ts';
 import type { ApprovalContext } from './context.ts';
 import { countUnsigned, withRows } from './file-rows.ts';
 import { obstacleOf, progressOf, progressSchema } from './progress.ts';
@@ -25,6 +27,7 @@ import {
   requestedTransfer,
   underCurrentPolicies,
 } from './state.ts';
+import { storedWarnings } from './warning-rows.ts';
 
 export const approvalSchema = z
   .strictObject({
@@ -83,7 +86,11 @@ export async function approvalView(context: ApprovalContext, approval: CurrentAp
   if (view.file === undefined) return view;
   const details = await withRows(context.store, approval.id, requestedTransfer(context, approval), async (rows) => ({
     rows: rows.map((row) => rowView(context, row)),
-    warnings: await rowWarnings(context, rows),
+    warnings: await fileWarnings(
+      context,
+      { rows, warnings: await storedWarnings(context.store, approval.id) },
+      rows.filter(({ signed }) => !signed),
+    ),
   }));
   return { ...view, file: { ...view.file, ...details } };
 }
@@ -93,7 +100,7 @@ async function reviewed(
   { id, file, unit }: Approval,
   view: ApprovalView,
 ): Promise<ApprovalView> {
-  if (file === undefined) return withReview(context, view, unit);
+  if (file === undefined) return withWarnings(context, await withReview(context, view, unit)).catch(throwDatabaseError);
   const totals = await totalViews(context, file.totals);
   const count = totals.reduce((sum, total) => sum + total.count, 0);
   const signed = count - (await countUnsigned(context.store, id).catch(throwDatabaseError));
@@ -106,6 +113,15 @@ async function reviewed(
     amountText: totals.map((total) => total.amountText).join(' + '),
     warnings: [],
     file: { count, signed, totals },
+  };
+}
+
+async function withWarnings(context: ApprovalContext, view: ApprovalView): Promise<ApprovalView> {
+  if (view.state !== 'pending') return view;
+  const similar = await similarPaymentWarnings(context, { ...view, address: view.account, isPrivate: view.private });
+  return {
+    ...view,
+    warnings: [...view.warnings!, ...(await storedWarnings<Warning>(context.store, view.id)), ...similar],
   };
 }
 
@@ -185,12 +201,14 @@ export async function transferResult(
   context: ApprovalContext,
   response: ApprovalResponse | ({ dryRun: true } & TransferFields),
   amountUnits?: ReviewedTransfer['amountUnits'],
+  warnings: readonly Warning[] = [],
 ): Promise<RestResponse> {
   const body = {
     ...response,
     ...(await review(context, { ...response, recipient: response.receiver, amountUnits })),
     unit: undefined,
   };
+  body.warnings.push(...warnings);
   if ('dryRun' in response) return { status: 200, body };
   const location = `/v1/${response.state === 'awaiting_approval' ? 'approvals' : 'transactions'}/${response.id}`;
   return { status: response.state === 'mined' ? 200 : 202, body, headers: { location } };

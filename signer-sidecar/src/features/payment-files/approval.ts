@@ -10,6 +10,7 @@ import { insertFile, rowsOfRequest } from '../approvals/file-rows.ts';
 import { approvalEntry, MAX_PENDING_PER_USER, participantOf } from '../approvals/request.ts';
 import { type Approval, approvalById, countPending, insertApproval } from '../approvals/rows.ts';
 import { findApproval, requestedTransfer } from '../approvals/state.ts';
+import { insertWarnings } from '../approvals/warning-rows.ts';
 import { lockedChange } from '../nonces/locked.ts';
 import { digestOf, type FileRow, termsOf } from '../payments/file.ts';
 import { transferIntent } from '../payments/transfer.ts';
@@ -29,6 +30,7 @@ export async function requestApproval(
   context: TransferContext,
   { rows, totals, payer }: Due,
   rule: FileRule,
+  file: ParsedFile,
 ): Promise<Approval | undefined> {
   const { account, privacy, sendReference } = rows[0]!;
   const { address } = account;
@@ -57,6 +59,13 @@ export async function requestApproval(
       expiresAfterMinutes,
     });
     await insertFile(queries, approval, rows);
+    const due = new Set(rows);
+    const paid = new Set(file.rows.filter((row) => !due.has(row)).map(({ line }) => line));
+    await insertWarnings(
+      queries,
+      approval.id,
+      file.warnings.filter(({ line }) => !paid.has(line!)),
+    );
     const verdict = {
       policyVersion: context.policies!.engine.snapshot()?.hash,
       result: 'allowed' as const,

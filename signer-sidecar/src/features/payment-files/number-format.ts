@@ -1,62 +1,54 @@
 /** Decides once per file whether the point or the comma separates decimal places. */
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
-import { normalized } from '../payments/amount.ts';
+import { type DecimalMark, readingsOf, twoReadings } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { quoted } from './problems.ts';
 
-export const MAX_AMOUNT_LENGTH = 160;
-
-/** Captures the whole part, the fraction and the unit's name. The third alternative is Indian grouping. */
-const format = (decimal: string, group: string): RegExp =>
-  new RegExp(
-    String.raw`^\+?(?=\D?\d)(\d*|[1-9]\d{0,2}(?:[${group} _'’]\d{3})+|[1-9]\d?(?:[${group}]\d{2})+[${group}]\d{3})(?:[${decimal}](\d*))?( [\p{L}\p{Sc}].*)?$`,
-    'u',
-  );
-const FORMATS = { point: format('.', ','), comma: format(',', '.') };
-type Mark = keyof typeof FORMATS;
-
-/** Returns the number with a decimal point and no grouping, if the format allows the text. */
-function reading(text: string, mark: Mark): string | undefined {
-  const match = text.length <= MAX_AMOUNT_LENGTH && FORMATS[mark].exec(normalized(text));
-  if (!match) return undefined;
-  const [, whole = '', fraction, unit = ''] = match;
-  return `${whole.replace(/\D/g, '') || '0'}${fraction ? `.${fraction}` : ''}${unit}`;
+export interface NumberFormat {
+  /** Converts any of the amounts for `parseAmount`, or explains why it cannot. */
+  read(text: string): string | FileProblem;
+  /** Returns the warning for an amount that `read` converted only by the example of other amounts. */
+  doubt(text: string): FileProblem | undefined;
 }
 
-export const readingsOf = (text: string): Record<Mark, string | undefined> => ({
-  point: reading(text, 'point'),
-  comma: reading(text, 'comma'),
-});
+/** Spreadsheets separate cells with semicolons where the comma is the decimal mark. */
+const MARK_OF_SEPARATOR: Record<string, DecimalMark> = { ',': 'point', ';': 'comma' };
+const OTHER = { point: 'comma', comma: 'point' } as const;
 
-/** Returns a function that converts any of the amounts for `parseAmount`, or explains why it cannot. */
-export function numberFormat(amounts: readonly string[]): (text: string) => string | FileProblem {
-  const { point = [], comma = [] } = Object.groupBy(amounts, (text) => {
-    const readings = readingsOf(text);
-    if ((readings.point === undefined) === (readings.comma === undefined)) return 'either';
-    return readings.point === undefined ? 'comma' : 'point';
+export function numberFormat(amounts: readonly string[], separator: string, stated?: DecimalMark): NumberFormat {
+  const examples = Object.groupBy(amounts, (text) => {
+    const { point, comma } = readingsOf(text);
+    if ((point === undefined) === (comma === undefined)) return 'either';
+    return point === undefined ? 'comma' : 'point';
   });
-  const [mark, [example]] = comma.length > point.length ? (['comma', comma] as const) : (['point', point] as const);
-  return (text) => {
+  const mark = stated ?? ((examples.comma?.length ?? 0) > (examples.point?.length ?? 0) ? 'comma' : 'point');
+  const source = stated ? `the stated decimal ${mark}` : `the decimal ${mark} of ${quoted(examples[mark]?.[0] ?? '')}`;
+  const objection =
+    (!examples[mark] && 'no other amount shows the decimal mark') ||
+    (examples[OTHER[mark]] && 'the other amounts have both decimal marks') ||
+    (MARK_OF_SEPARATOR[separator] === OTHER[mark] && `${source} is unusual with the separator ${quoted(separator)}`);
+  const doubt = (text: string): FileProblem | undefined => {
+    const both = stated ? undefined : twoReadings(text);
+    if (both === undefined) return undefined;
+    const problem = `${quoted(text)} can be ${both.point} or ${both.comma}`;
+    return {
+      reason: 'ambiguous_amount',
+      message: objection ? `${problem}, and ${objection}` : `${problem}. It was read as ${both[mark]}, by ${source}`,
+      action: "Write one of these, or state the file's decimal mark (kubectl quorum: --decimal-mark).",
+    };
+  };
+  const read = (text: string): string | FileProblem => {
     const readings = readingsOf(text);
     if ((readings.point ?? readings.comma) === undefined) return notANumber(text);
-    if (example === undefined && readings.point !== readings.comma) {
-      const whole = text.replace(/[.,]/, '');
-      const fraction = text.replace(/\d{3}(?= |$)/, (digits) =>
-        digits.endsWith('0') ? digits.slice(0, 2) : `${digits}0`,
-      );
-      return {
-        reason: 'ambiguous_amount',
-        message: `${quoted(text)} is ambiguous: it can be ${whole} or ${fraction}, and no other amount shows the number format`,
-        action: `Write ${whole} or ${fraction}.`,
-      };
-    }
     return (
-      readings[mark] ?? {
+      (objection && doubt(text)) ||
+      readings[mark] || {
         reason: 'mixed_formats',
-        message: `${quoted(text)} does not fit the decimal ${mark} of ${quoted(example!)}`,
+        message: `${quoted(text)} does not fit ${source}`,
         action: 'Use one number format in the whole file.',
       }
     );
   };
+  return { read, doubt };
 }
 
 function notANumber(text: string): FileProblem {

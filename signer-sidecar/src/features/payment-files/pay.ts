@@ -60,7 +60,7 @@ export async function payFile(context: FileContext, file: ParsedFile, options: O
     if (isApproved) await setRequirement(context.store, request.id, rule!);
     const stored = isApproved
       ? { ...request, required: rule! }
-      : (request ?? (await requestApproval(context, due, rule!)));
+      : (request ?? (await requestApproval(context, due, rule!, file)));
     if (stored === undefined) return payFile(context, file, options);
     return fileView(context, { ...run, request: stored }, { state: 'awaiting_approval' });
   }

@@ -1,8 +1,9 @@
 import { printable } from '@quorum-operator/common/base/printable.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { fileRefused, RpcError } from '../../base/errors.ts';
+import { shortened } from '../../base/schema-issues.ts';
 
-export const quoted = (cell: string): string => `"${printable(cell.length > 80 ? `${cell.slice(0, 80)}…` : cell)}"`;
+export const quoted = (cell: string): string => `"${printable(shortened(cell, 80))}"`;
 
 /** Refuses a file whose rows cannot be read at all. */
 export function unreadable(reason: string, message: string, action: string, line?: number): RpcError {

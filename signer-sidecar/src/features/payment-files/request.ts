@@ -1,10 +1,11 @@
 /** Turns the body of POST /v1/payment-files into transfers, and collects the errors of all cells. */
 import { type FileProblem, MAX_FILE_ROWS } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import { DECIMAL_MARKS, MAX_AMOUNT_LENGTH } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { MaxUint256 } from 'ethers';
 import { z } from 'zod';
 import { invalidParams, RpcError } from '../../base/errors.ts';
-import { reference as referenceSchema } from '../../base/reference.ts';
+import { newReference } from '../../base/reference.ts';
 import { address } from '../../base/rest-shared.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { parseAmount } from '../payments/amount.ts';
@@ -19,7 +20,7 @@ import {
   transferBody,
   unitOf,
 } from '../transfers/request.ts';
-import { MAX_AMOUNT_LENGTH } from './number-format.ts';
+import { compareAssets, type PaidAsset } from './assets.ts';
 import { problemOf, quoted, refusal, unreadable } from './problems.ts';
 import { unusualKeys } from './rows.ts';
 import { runField } from './run-id.ts';
@@ -27,6 +28,8 @@ import { readSheet, type Sheet, type TextRow } from './sheet.ts';
 import type { Column } from './table.ts';
 
 const MAX_TOKENS = 20;
+/** Each suggestion compares a name with every payee. */
+const MAX_SUGGESTIONS = 100;
 const NATIVE = 'native';
 
 const jsonRow = z.strictObject({
@@ -66,7 +69,12 @@ export const fileBody = transferBody
       .optional()
       .meta({ description: 'The payments, instead of `file`.' }),
     token: address.or(z.literal(NATIVE)).optional().meta({
-      description: "The token of the rows that name none. If no row names one, it defaults to the chain's native coin.",
+      description:
+        "The token of the rows that name none. If no row names one, it defaults to the chain's native coin, with a warning.",
+    }),
+    decimalMark: z.enum(DECIMAL_MARKS).optional().meta({
+      description:
+        'The decimal mark of the amounts in `file`. Without it, an amount such as 1.250 gets a warning or an error.',
     }),
     dryRun: z
       .boolean()
@@ -78,6 +86,7 @@ export const fileBody = transferBody
     }),
   })
   .refine(({ file, rows }) => (file === undefined) !== (rows === undefined), 'must have either file or rows')
+  .refine(({ rows, decimalMark }) => !(rows && decimalMark), 'can have decimalMark only with file')
   .meta({ id: 'PaymentFileRequest' });
 export type FileBody = z.output<typeof fileBody>;
 
@@ -87,12 +96,12 @@ export interface ParsedFile extends Omit<Sheet, 'rows'> {
   readonly rows: readonly FileRow[];
 }
 
-export function sheetOf({ file, rows = [] }: FileBody): Sheet {
+export function sheetOf({ file, rows = [], decimalMark }: FileBody): Sheet {
   const token = rows.some((row) => row.token) ? '' : undefined;
   const sheet =
     file === undefined
       ? { rows: rows.map((row, at) => ({ line: at + 1, token, ...row })), errors: [], warnings: [] }
-      : readSheet(Buffer.from(file, 'base64'));
+      : readSheet(Buffer.from(file, 'base64'), decimalMark);
   if (sheet.rows.length + sheet.errors.length > 0) return sheet;
   throw unreadable('no_rows', 'the file has no payments', 'Add a row below the header.');
 }
@@ -103,6 +112,7 @@ export async function parseFile(context: TransferContext, body: FileBody, sheet:
   const errors = [...sheet.errors];
   const rows: FileRow[] = [];
   const references: Pick<FileRow, 'line' | 'reference'>[] = [];
+  const assets: PaidAsset[] = [];
   for (const row of sheet.rows) {
     const { line } = row;
     const cell = <T>(column: Column, parse: (text: string) => T): T | undefined => {
@@ -119,10 +129,15 @@ export async function parseFile(context: TransferContext, body: FileBody, sheet:
     const terms = found instanceof RpcError ? undefined : found;
     if (found instanceof RpcError)
       errors.push(row.token || (row.token === '' && !body.token) ? cellProblem(found, row, 'token') : problemOf(found));
-    const recipient = cell('recipient', (text) => recipientOf(context, text, 'recipient'));
+    const recipient = cell('recipient', (text) =>
+      recipientOf(context, text, 'recipient', errors.length - sheet.errors.length < MAX_SUGGESTIONS),
+    );
     const amount = cell('amount', (text) => terms && parseAmount(text, terms.unit));
     const reference = cell('reference', referenceOf);
     if (reference !== undefined) references.push({ line, reference });
+    const isDefault = !row.token && !body.token;
+    if (terms)
+      assets.push({ line, cells: row.assets ?? [], token: terms.token, symbol: terms.unit?.symbol, isDefault });
     if (!terms || !recipient || !amount || !reference) continue;
     const { token, privacy, sendReference } = terms;
     rows.push({ line, account, token, recipient, amount, reference, sendReference, privacy });
@@ -133,7 +148,13 @@ export async function parseFile(context: TransferContext, body: FileBody, sheet:
       "the file's total is not below 2^256 base units",
       'Write the amounts in token units.',
     );
-  return { account, rows, errors: errors.concat(await duplicates(context, references)), warnings: sheet.warnings };
+  const compared = compareAssets(assets);
+  return {
+    account,
+    rows,
+    errors: errors.concat(compared.errors, await duplicates(context, references)),
+    warnings: sheet.warnings.concat(compared.warnings),
+  };
 }
 
 function cellProblem(error: RpcError, row: TextRow, column: Column): FileProblem {
@@ -144,7 +165,7 @@ function cellProblem(error: RpcError, row: TextRow, column: Column): FileProblem
 }
 
 function referenceOf(text: string): string {
-  const { data, error } = referenceSchema.safeParse(text);
+  const { data, error } = newReference.safeParse(text);
   if (data !== undefined) return data;
   throw invalidParams(error!.issues[0]!.message, { action: 'Type the reference again.' });
 }

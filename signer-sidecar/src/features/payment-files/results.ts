@@ -7,6 +7,7 @@ import { type RpcError, referenceConflict, unconfirmed } from '../../base/errors
 import { transactionAccess } from '../payments/access.ts';
 import type { FileRow } from '../payments/file.ts';
 import { signedBytes, type TransactionView, transactionsByIds } from '../payments/history-rows.ts';
+import { holderText } from '../payments/holder.ts';
 import { storeOutcome } from '../payments/outcome-rows.ts';
 import { outcomesOf, type TransferOutcome } from '../payments/outcomes.ts';
 import { matchingTerms } from '../payments/references.ts';
@@ -24,9 +25,15 @@ export interface Result extends Pick<RowResult, 'state' | 'transactionId' | 'has
   readonly problem?: FileProblem;
 }
 
-export function conflictOf(error: RpcError, { line, reference }: FileRow): FileProblem {
-  const message = error.message.replace('this reference', () => quoted(reference)).replace(/; nothing was signed$/, '');
-  return { ...problemOf(error, line, 'reference'), message };
+function conflictOf(error: RpcError, { line, reference }: FileRow, holder: string): FileProblem {
+  const message = error.message
+    .replace(/nothing was signed$/, () => holder)
+    .replace('this reference', () => quoted(reference));
+  return {
+    ...problemOf(error, line, 'reference'),
+    message,
+    action: `Delete the row to pay the others. ${error.data.action}`,
+  };
 }
 
 /** Returns the results of the rows that have an attempt. Frees the reference of a payment that provably moved nothing. */
@@ -55,7 +62,7 @@ export async function resultsOf(
       const row = part[at]!;
       const { id, holds } = attemptOf(row);
       const view = byId.get(id)!;
-      const result = await resultOf(context, row, view, holds, outcomes.get(id));
+      const result = await resultOf(context, caller, row, view, holds, outcomes.get(id));
       const isVisible = transactionAccess(context, caller, view, id) === 'full';
       results.set(row, {
         ...result,
@@ -69,6 +76,7 @@ export async function resultsOf(
 
 async function resultOf(
   context: TransferContext,
+  caller: Caller,
   row: FileRow,
   view: TransactionView,
   holds: boolean,
@@ -97,7 +105,11 @@ async function resultOf(
     const isOther = Object.values(matches).includes(false);
     return {
       state: isOther ? 'unpaid' : 'unknown',
-      problem: conflictOf(referenceConflict({ transactionId: id }, matches), row),
+      problem: conflictOf(
+        referenceConflict({ transactionId: id }, matches),
+        row,
+        holderText(context, caller, view, outcome),
+      ),
     };
   }
   if (outcome === undefined) return { state: 'sent' };

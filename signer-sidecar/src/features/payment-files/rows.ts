@@ -82,13 +82,3 @@ export async function stillUnmined(queries: Queries, ids: readonly string[]): Pr
 export async function databaseTime(queries: Queries): Promise<number> {
   return (await queries.query<{ now: number }>("SELECT round(date_part('epoch', now()) * 1e6) AS now"))[0]!.now;
 }
-
-/** Returns the hashes of recent debits that the chain has and the database lacks, by "token recipient amount". */
-export async function unrecordedDebits(queries: Queries, address: string): Promise<Map<string, string>> {
-  const rows = await queries.query<{ terms: string; hash: string }>(
-    `SELECT concat(data ->> 'token', ' ', data ->> 'counterparty', ' ', data ->> 'amount') AS terms, data ->> 'hash' AS hash
-     FROM events WHERE type = 'funds.unrecorded_debit' AND ${inLineage('address', '$1')} ORDER BY at DESC LIMIT 20000`,
-    [address],
-  );
-  return new Map(rows.map(({ terms, hash }) => [terms, hash]));
-}

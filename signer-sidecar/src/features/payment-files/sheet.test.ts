@@ -4,7 +4,7 @@ import { readSheet, type Sheet } from './sheet.ts';
 const [A, B] = ['11', '22'].map((byte) => `0x${byte.repeat(20)}`);
 const HEADER = 'recipient,amount,reference\n';
 const CLEAN = `${HEADER}${A},12.50,ACME 4711\n${B},1300,Müller – 17\n`;
-const GERMAN = `Receiver;Amount;Reference\r\n${A};12,50;ACME 4711\r\n${B};1.300;Müller – 17\r\n;;\r\n`;
+const GERMAN = `Receiver;Amount;Reference\r\n${A};12,50;ACME 4711\r\n${B};1 300;Müller – 17\r\n;;\r\n`;
 const utf16 = (text: string) => Buffer.from(text, 'utf16le');
 
 const read = (file: string | Buffer) => readSheet(Buffer.from(file));
@@ -17,8 +17,11 @@ function errorsOf(file: string | Buffer) {
     return brief((error as { data: Sheet }).data);
   }
 }
-const withAmounts = (amounts: string[]) =>
-  `recipient;amount;reference\n${amounts.map((amount, at) => `${A};${amount};r${at}`).join('\n')}`;
+const withAmounts = (amounts: string[], separator = '\t') =>
+  `recipient;amount;reference\n${amounts.map((amount, at) => `${A};"${amount}";r${at}`).join('\n')}`.replaceAll(
+    ';',
+    separator,
+  );
 
 test.each([
   ['commas', CLEAN],
@@ -34,6 +37,7 @@ test.each([
   ['empty first columns and tabs', CLEAN.replace(/^./gm, ',,$&').replaceAll(',', '\t')],
   ['a totals row', `${CLEAN}\nTotal:,"1,312.50",\n`],
   ['a totals row without a label', `${GERMAN};1.312,50;`],
+  ['the header Payee', CLEAN.replace('recipient', 'Payee')],
   ['a repeated header', CLEAN.replace(B!, HEADER + B)],
   ['references as text formulas', CLEAN.replace('ACME 4711', '="ACME 4711"')],
   ['very many empty rows', CLEAN + ',,\n'.repeat(50_000)],
@@ -91,6 +95,23 @@ test.each([
   ['quotation marks around other rows', `${HEADER}${A},1,"a\n${B},2,b"`, '2 malformed'],
   ['an unclosed quotation mark', `${CLEAN}${A},1,"a\n${B},2,b`, '4 malformed'],
   ['a payment above the header', `${A},1,a\n${CLEAN}`, '1 malformed'],
+  ...[
+    'Err:502',
+    'Fehler:522',
+    '#NV',
+    '#N/A',
+    '#N/D',
+    '#Н/Д',
+    '#WERT!',
+    '#¿NOMBRE?',
+    '#DIV/0!',
+    '#ÜBERLAUF!',
+    '###',
+  ].map((text) => [
+    `the reference ${text}`,
+    `${HEADER}${A},1,${text}\n${A},1,#4711\n${A},1,#ACME`,
+    '2 reference damaged_reference',
+  ]),
   ['a rounded reference', `${HEADER}${A},1,2.02612E+11`, '2 reference damaged_reference'],
   [
     'two encodings',
@@ -112,4 +133,44 @@ test.each([
 test('warns of a wrong total, and keeps any other amount without a recipient as a row', () => {
   expect(read(`${CLEAN}Total,1400,`).warnings).toMatchObject([{ line: 4, reason: 'wrong_total' }]);
   expect(read(`${CLEAN},1400,`).rows[2]).toMatchObject({ line: 4, recipient: '' });
+});
+
+test.each([
+  ['1.250|12,50', ';', '1.25 or 1250. It was read as 1250'],
+  ['2.375|12.50', ',', '2.3750 or 2375. It was read as 2.3750'],
+  ['1,250|0,5', '\t', '1250 or 1,25. It was read as 1,25'],
+])('warns with both readings of the first amount of %s', (given, separator, readings) => {
+  expect(read(withAmounts(given.split('|'), separator))).toMatchObject({
+    errors: [],
+    warnings: [{ line: 2, reason: 'ambiguous_amount', message: expect.stringContaining(readings) }],
+  });
+});
+
+test.each([
+  ['1.250|12,5', ','],
+  ['1.250|12.5', ';'],
+  ['1.250|12,5|13,5|14.5', ';'],
+])('refuses the first amount of %s with the separator %s', (given, separator) => {
+  expect(errorsOf(withAmounts(given.split('|'), separator))[0]).toBe('2 amount ambiguous_amount');
+});
+
+test('reads by a stated decimal mark without a warning, and refuses an amount that contradicts it', () => {
+  const file = Buffer.from(withAmounts(['1.250', '12,5'], ','));
+
+  expect(readSheet(file, 'comma')).toMatchObject({
+    rows: [{ amount: '1250' }, { amount: '12.5' }],
+    errors: [],
+    warnings: [],
+  });
+  expect(readSheet(file, 'point')).toMatchObject({
+    rows: [{ amount: '1.250' }, {}],
+    errors: [{ line: 3, reason: 'mixed_formats' }],
+  });
+});
+
+test('ignores a payee column beside a recipient column', () => {
+  expect(read(`Payee,${HEADER}Acme,${A},1,a`)).toMatchObject({
+    rows: [{ recipient: A }],
+    warnings: [{ reason: 'ignored_columns' }],
+  });
 });

@@ -1,8 +1,11 @@
 /** Reads the payments of a spreadsheet as text. No row that may be a payment is skipped. */
 import { type FileProblem, MAX_FILE_ROWS } from '@quorum-operator/common/contracts/payment-file.ts';
+import { type DecimalMark, MAX_AMOUNT_LENGTH, readingsOf } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { fileRefused } from '../../base/errors.ts';
+import { FORMULA_ERROR } from '../../base/reference.ts';
 import { parseQuantity } from '../payments/amount.ts';
-import { MAX_AMOUNT_LENGTH, numberFormat, readingsOf } from './number-format.ts';
+import { type AssetCell, assetColumnsOf } from './assets.ts';
+import { type NumberFormat, numberFormat } from './number-format.ts';
 import { quoted, unreadable } from './problems.ts';
 import {
   type Column,
@@ -16,7 +19,9 @@ import {
 } from './table.ts';
 
 /** An absent recipient, amount or reference has an error already. `token` is absent if the file has no such column. */
-export type TextRow = { line: number } & Partial<Record<Column, string | undefined>>;
+export type TextRow = { line: number; assets?: readonly AssetCell[] | undefined } & Partial<
+  Record<Column, string | undefined>
+>;
 
 export interface Sheet {
   readonly rows: readonly TextRow[];
@@ -32,13 +37,22 @@ const EXPORT_COLUMNS = ['amountdecimal', 'amounttext', 'decimals', 'policyversio
 const TOTAL = /^((grand |sub-?)?total(s|e|t)?|totaal|(gesamt)?summe|gesamt|sum(m?a)?|somme|合計|合计)( ?\(.*\))? ?:?$/i;
 
 /** @throws RpcError file_refused if no row can be read */
-export function readSheet(bytes: Buffer): Sheet {
+export function readSheet(bytes: Buffer, decimalMark?: DecimalMark): Sheet {
   const table = readTable(bytes);
   const columns = columnsOf(table);
+  const assetColumns = assetColumnsOf(table, columns);
+  const formatOf = (rows: readonly Cells[]): NumberFormat =>
+    numberFormat(
+      rows.map(({ amount }) => amount),
+      table.delimiter,
+      decimalMark,
+    );
   const cellsOf = ({ line, cells }: TableRecord): Cells => {
     const cell = (column: Column): string => cells[columns.indexOf(column)] ?? '';
     const token = columns.includes('token') ? cell('token') : undefined;
-    return { line, recipient: cell('recipient'), amount: cell('amount'), reference: cell('reference'), token };
+    const named = assetColumns.flatMap((column) => (cells[column.at] ? { column, text: cells[column.at]! } : []));
+    const assets = named.length > 0 ? named : undefined;
+    return { line, recipient: cell('recipient'), amount: cell('amount'), reference: cell('reference'), token, assets };
   };
   const errors = table.titles.map(cellsOf).flatMap(aboveHeader);
   const payments: Cells[] = [];
@@ -47,11 +61,12 @@ export function readSheet(bytes: Buffer): Sheet {
     const row = cellsOf(record);
     if (REQUIRED.every((column) => columnOf(row[column]) === column)) continue;
     const damage = damageOf(table, record, columns.indexOf('amount'));
+    const format = record === table.records.at(-1) ? formatOf(payments) : undefined;
     if (damage !== undefined) errors.push(damage);
-    else (isTotal(row, record, payments, record === table.records.at(-1)) ? totals : payments).push(row);
+    else (isTotal(row, record, payments, format) ? totals : payments).push(row);
   }
   if (payments.length > MAX_FILE_ROWS) throw tooManyRows();
-  const read = numberFormat(payments.map(({ amount }) => amount));
+  const { read, doubt } = formatOf(payments);
   const rows = payments.map((row) => {
     const taken = (column: Column, value: string | FileProblem): string | undefined => {
       if (typeof value === 'string') return value;
@@ -64,7 +79,12 @@ export function readSheet(bytes: Buffer): Sheet {
       reference: taken('reference', intact(row.reference)),
     };
   });
-  return { rows, errors, warnings: [...ignoredColumns(table), ...wrongTotal(totals.at(-1), rows)] };
+  const doubts = payments.flatMap(({ line, amount }, at) => {
+    const warning = rows[at]!.amount && doubt(amount);
+    return warning ? { line, column: 'amount', ...warning } : [];
+  });
+  const ignored = table.header.cells.filter((_, at) => !columns[at] && !assetColumns.some((each) => each.at === at));
+  return { rows, errors, warnings: [...ignoredColumns(ignored), ...doubts, ...wrongTotal(totals.at(-1), rows)] };
 }
 
 function columnsOf({ header: { line, cells }, records }: Table): (Column | undefined)[] {
@@ -81,7 +101,9 @@ function columnsOf({ header: { line, cells }, records }: Table): (Column | undef
       line,
     );
   }
-  const columns = cells.map(columnOf);
+  // Beside a column of recipients, "Payee" is only a label.
+  const withoutPayee = cells.map((cell) => (plainName(cell) === 'payee' ? undefined : columnOf(cell)));
+  const columns = withoutPayee.includes('recipient') ? withoutPayee : cells.map(columnOf);
   const errors = [...REQUIRED, 'token'].flatMap((column) => {
     const count = columns.filter((each) => each === column).length;
     if (count === 1 || (count === 0 && column === 'token')) return [];
@@ -92,8 +114,8 @@ function columnsOf({ header: { line, cells }, records }: Table): (Column | undef
   return columns;
 }
 
-function ignoredColumns({ header }: Table): FileProblem[] {
-  const names = [...new Set(header.cells.filter((cell) => cell !== '' && columnOf(cell) === undefined))];
+function ignoredColumns(headers: readonly string[]): FileProblem[] {
+  const names = [...new Set(headers.filter(Boolean))];
   return names.length === 0
     ? []
     : [{ reason: 'ignored_columns', message: `Ignored columns: ${names.map(quoted).join(', ')}.` }];
@@ -134,12 +156,25 @@ function damageOf(
   );
 }
 
-/** Without a label, only a last row that has the sum counts. Any other is a payment that lacks its recipient. */
-function isTotal(row: Cells, { cells }: TableRecord, above: readonly Cells[], isLast: boolean): boolean {
+/**
+ * Without a label, only a last row that has the sum counts. Any other is a payment that lacks its recipient.
+ * @param format set for the last row
+ */
+function isTotal(
+  row: Cells,
+  { cells }: TableRecord,
+  above: readonly Cells[],
+  format: NumberFormat | undefined,
+): boolean {
   if (![row.recipient, row.reference].every((cell) => cell === '' || TOTAL.test(cell))) return false;
   if (cells.some((cell) => TOTAL.test(cell))) return true;
-  const amounts = isLast ? above.map(({ amount }) => amount) : [];
-  return isLast && isSum(row.amount, amounts.map(numberFormat(amounts)));
+  return (
+    format !== undefined &&
+    isSum(
+      row.amount,
+      above.map(({ amount }) => format.read(amount)),
+    )
+  );
 }
 
 function isSum(total: string, amounts: readonly unknown[]): boolean {
@@ -167,7 +202,7 @@ function wrongTotal(total: Cells | undefined, rows: readonly TextRow[]): FilePro
 /** A reference that a spreadsheet has changed would not match its earlier payment, and be paid again. */
 function intact(reference: string): string | FileProblem {
   const isChanged =
-    /^\d([.,]\d+)?E\+\d+$|^#(N\/A|[A-Z/0]+[!?]|#+)$|\ufffd/.test(reference) || MISREAD_UTF8.test(reference);
+    /^\d([.,]\d+)?E\+\d+$|\ufffd/.test(reference) || FORMULA_ERROR.test(reference) || MISREAD_UTF8.test(reference);
   if (!isChanged) return /^="(.*)"$/.exec(reference)?.[1] ?? reference;
   return {
     reason: 'damaged_reference',

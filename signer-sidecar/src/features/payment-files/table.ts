@@ -11,6 +11,7 @@ export type Column = 'recipient' | 'amount' | 'reference' | 'token';
 const COLUMNS = new Map<string, Column>([
   ['recipient', 'recipient'],
   ['receiver', 'recipient'],
+  ['payee', 'recipient'],
   ['amount', 'amount'],
   ['reference', 'reference'],
   ['token', 'token'],

@@ -1,13 +1,13 @@
-import type { FileProblem, PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
+import type { PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { Approval, Requirement } from '../approvals/rows.ts';
 import { countedVotes } from '../approvals/state.ts';
-import { type FileRow, rowView, rowWarnings, totalsOf, totalViews } from '../payments/file.ts';
+import { type FileRow, rowView, totalsOf, totalViews } from '../payments/file.ts';
+import { fileWarnings } from '../payments/file-warnings.ts';
 import type { TransferContext } from '../transfers/request.ts';
-import { inOrder } from './problems.ts';
 import type { ParsedFile } from './request.ts';
 import { type Result, resultsOf } from './results.ts';
-import { attemptsOf, unrecordedDebits } from './rows.ts';
+import { attemptsOf } from './rows.ts';
 import { formatRun, type RunId } from './run-id.ts';
 
 export interface Run {
@@ -59,24 +59,5 @@ export async function fileView(
   const unpaid = file.rows.filter((row) => resultOf(row).state === 'unpaid');
   const progress = await progressView(context, run, unpaid, rule);
   const rows = file.rows.map((row) => Object.assign(rowView(context, row), resultOf(row), { problem: undefined }));
-  const warnings = [
-    ...file.warnings,
-    ...(await rowWarnings(context, unpaid)),
-    ...(await mayBePaid(context, file, unpaid)),
-  ];
-  return { ...progress, state, rows, warnings: inOrder(warnings) };
-}
-
-/** A restored database lacks the references that were paid after its backup, but the chain has their transfers. */
-async function mayBePaid(
-  { store }: TransferContext,
-  { account }: ParsedFile,
-  rows: readonly FileRow[],
-): Promise<FileProblem[]> {
-  const debits = await unrecordedDebits(store, account.address);
-  return rows.flatMap(({ line, token = '', recipient, amount }) => {
-    const hash = debits.get(`${token} ${recipient} ${amount}`);
-    const message = `The row may be paid already. Transaction ${hash} paid this amount to this recipient, and the signer has no record of it.`;
-    return hash === undefined ? [] : { line, reason: 'unrecorded_debit', message };
-  });
+  return { ...progress, state, rows, warnings: await fileWarnings(context, file, unpaid) };
 }

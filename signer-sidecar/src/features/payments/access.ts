@@ -1,14 +1,14 @@
 /** Decides what a caller may read of other users' payments. See "Who sees a payment" in docs/rest-api.md. */
 import { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
-import { RpcError } from '../../base/errors.ts';
+import type { RpcError } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
 import { isAdministrator } from '../../base/rest-shared.ts';
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { mayUseAccount } from '../policies/check.ts';
 import { notAdministrator } from '../users/refusals.ts';
 import type { OutcomeContext, ViewContext } from './context.ts';
-import { type TransactionView, transactionById } from './history-rows.ts';
+import type { TransactionView } from './history-rows.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from './outcomes.ts';
 
 export const restrictedSchema = z
@@ -74,27 +74,4 @@ export async function restrictedTransaction(
   // The view has no receipt, which is the only proof for the native coin.
   const ofCoin = token === undefined && receipt ? (receipt.status === 'success' ? 'moved' : 'reverted') : undefined;
   return { id, state, outcome: outcome ?? ofCoin, restricted: true };
-}
-
-/** Rethrows an error, and adds to a `reference_conflict` the state of the payment or request that it names. */
-export async function rethrowWithHolder(context: OutcomeContext, error: unknown): Promise<never> {
-  if (!(error instanceof RpcError) || error.data.reason !== 'reference_conflict') throw error;
-  // The refusal stands even if the state cannot be read.
-  const holder = await holderOf(context, error).catch(() => undefined);
-  if (holder === undefined) throw error;
-  const { state, outcome } = holder;
-  const text = outcome === 'moved' ? 'paid' : `${state}${outcome === undefined ? '' : `, with the outcome ${outcome}`}`;
-  const details = { ...error.data, holder: { state, outcome } };
-  throw new RpcError(error.code, `${error.message}; that payment is ${text}`, details, {
-    httpStatus: error.httpStatus,
-  });
-}
-
-async function holderOf(
-  context: OutcomeContext,
-  { data: { transactionId } }: RpcError,
-): Promise<Pick<Restricted, 'state' | 'outcome'> | undefined> {
-  if (typeof transactionId !== 'string') return { state: 'pending' };
-  const found = await transactionById(context.store, transactionId);
-  return found && restrictedTransaction(context, found);
 }

@@ -49,7 +49,7 @@ test.each([
 });
 
 test.each([EURT, undefined])('offers both readings of 1,250 in the unit %j', (unit) => {
-  expect(() => parseAmount('1,250', unit)).toThrow(refusal(/1250 or 1\.250/));
+  expect(() => parseAmount('1,250', unit)).toThrow(refusal(/1250 or 1,25\./));
 });
 
 test.each(['1.5', '500.00', '1.000', '500 EURT'])('advises token units for %j, instead of paying dust', (text) => {

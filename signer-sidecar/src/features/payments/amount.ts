@@ -1,4 +1,5 @@
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import { normalized, unambiguous } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { invalidParams, notAToken, type RpcError } from '../../base/errors.ts';
 
 const LIMIT = 1n << 256n;
@@ -56,14 +57,9 @@ export function noDecimals(token: string): RpcError {
   );
 }
 
-/** Converts spaces and full-width characters. NFKC on the whole text would also turn 10² into 102. */
-export function normalized(text: string): string {
-  return text.trim().replace(/[\p{Zs}\uff01-\uff5e]/gu, (character) => character.normalize('NFKC'));
-}
-
 function digitsOf(number: string, field: string): { whole: string; fraction: string } {
   if (/^0*[1-9]\d*,\d{3}$/.test(number)) {
-    const action = `Write ${number.replace(',', '')} or ${number.replace(',', '.')}.`;
+    const action = `Write ${number.replace(',', '')} or ${unambiguous(number)}.`;
     throw wrong(field, 'is ambiguous, because its comma can separate thousands or decimal places', action);
   }
   const match = SPELLINGS.map((spelling) => spelling.exec(number)).find((found) => found !== null);

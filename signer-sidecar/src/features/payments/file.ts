@@ -1,12 +1,11 @@
 /** The rows of a payment file, their totals, and how both are shown. */
 import { hash } from 'node:crypto';
-import type { FileProblem, FileTotal, RowResult } from '@quorum-operator/common/contracts/payment-file.ts';
+import type { FileTotal, RowResult } from '@quorum-operator/common/contracts/payment-file.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
 import { mistakenRecipient } from '@quorum-operator/common/policies/recipients.ts';
 import type { ViewContext } from './context.ts';
 import { payeeName } from './payees.ts';
-import { review } from './readable.ts';
 import type { Transfer } from './transfer.ts';
 
 export interface FileRow extends Transfer {
@@ -71,21 +70,4 @@ export function rowView(
     amountText,
     reference,
   };
-}
-
-/** Call `totalViews` first. */
-export async function rowWarnings(context: ViewContext, rows: readonly FileRow[]): Promise<FileProblem[]> {
-  const found: FileProblem[] = [];
-  for (const { line, account, token, recipient, amount } of rows) {
-    const unit = context.units.known(token) ?? {};
-    const { warnings } = await review(context, {
-      account: account.address,
-      token,
-      recipient,
-      amount: String(amount),
-      unit,
-    });
-    found.push(...warnings.map((warning) => ({ line, ...warning })));
-  }
-  return found;
 }

@@ -1,7 +1,8 @@
 /** Translates between payees' names and addresses. Only addresses are signed and stored. */
 import { ADDRESS_LIKE } from '@quorum-operator/common/api/payees.ts';
-import { type PayeeBook, payeeBook, payeeKey } from '@quorum-operator/common/policies/payees.ts';
+import { type PayeeBook, payeeAddress, payeeBook, payeeKey } from '@quorum-operator/common/policies/payees.ts';
 import { getAddress } from 'ethers';
+import { distance } from 'fastest-levenshtein';
 import { z } from 'zod';
 import { invalidParams, policiesNotLoaded } from '../../base/errors.ts';
 import { address } from '../../base/rest-shared.ts';
@@ -38,20 +39,34 @@ export function withPayeeNames<Item extends Partial<Record<'recipient' | 'counte
 
 /**
  * Returns the lower-case address for an address or a payee's name.
+ * @param suggests names the closest payee in the error. Only for a caller who may list the payees.
  * @throws RpcError that names `field`
  */
-export function recipientOf(context: PayeeContext, text: string, field: string): string {
+export function recipientOf(context: PayeeContext, text: string, field: string, suggests = false): string {
   if (ADDRESS_LIKE.test(text)) return checked(text, field);
-  const { addresses } = loadedPayees(context);
-  const found = addresses.get(payeeKey(text));
+  const book = loadedPayees(context);
+  const found = payeeAddress(book, text);
   if (found !== undefined) return found;
+  const closest = suggests && closestPayee(book, text);
   throw invalidParams(`${field}: must be an address: 0x and 40 hex digits, or the name of a declared payee`, {
     field,
     action:
-      addresses.size === 0
+      book.names.size === 0
         ? 'Give the address. The signer has no spec.payees.'
-        : 'Check the spelling. kubectl quorum payees and GET /v1/payees list the names.',
+        : `${closest ? `The closest payee is "${closest}". ` : ''}Check the spelling. kubectl quorum payees and GET /v1/payees list the names.`,
   });
+}
+
+/** Finds a name that differs in at most a third of its characters, or only by its ending, such as a legal form. */
+function closestPayee({ addresses, names }: PayeeBook, text: string): string | undefined {
+  const given = payeeKey(text.slice(0, 100));
+  let closest = { address: '', edits: Infinity };
+  for (const [key, address] of addresses) {
+    const edits = distance(given, key);
+    const isNear = edits <= Math.ceil(key.length / 3) || key.startsWith(`${given} `) || given.startsWith(`${key} `);
+    if (isNear && edits < closest.edits) closest = { address, edits };
+  }
+  return names.get(closest.address);
 }
 
 /** Returns the address in lower case. A mixed-case address must have a valid checksum. */

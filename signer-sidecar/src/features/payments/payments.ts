@@ -3,7 +3,6 @@ import type { TransactionIntent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { inTurn } from '../gas/simulate.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
-import { rethrowWithHolder } from './access.ts';
 import { type PricedIntent, simulateTransfer } from './check.ts';
 import type { PaymentContext } from './context.ts';
 import { payingKey, withPayingKey } from './paying-key.ts';
@@ -20,7 +19,6 @@ export interface Payments {
   /** `sendTransfer` in sending/send.ts. */
   send(transfer: Transfer, caller: Caller, approval?: TransactionIntent['approval']): Promise<Sent | NeedsApproval>;
   awaitTransfer(transfer: Transfer, sent: Sent, options: ResponseOptions): Promise<TransferResponse>;
-  rethrowWithHolder(error: unknown): Promise<never>;
 }
 
 export function openPayments(context: PaymentContext, send: Payments['send']): Payments {
@@ -32,6 +30,5 @@ export function openPayments(context: PaymentContext, send: Payments['send']): P
       inTurn(context, requestOf(transfer), caller, (_, block) => simulateTransfer(context, transfer, block)),
     send,
     awaitTransfer: (...request) => awaitTransfer(context, ...request),
-    rethrowWithHolder: (error) => rethrowWithHolder(context, error),
   };
 }

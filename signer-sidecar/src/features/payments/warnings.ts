@@ -1,4 +1,5 @@
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import { twoReadings } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { mistakenRecipient, RECIPIENT_NAMES } from '@quorum-operator/common/policies/recipients.ts';
 import { z } from 'zod';
 
@@ -16,6 +17,8 @@ const warningSchema = z
       'retired_account',
       ...Object.values(RECIPIENT_REASONS),
       'unknown_payee',
+      'ambiguous_amount',
+      'similar_reference',
     ]),
     message: z.string(),
   })
@@ -52,6 +55,20 @@ export function warningsOf(
   return [amountWarning(transfer, unit), recipientWarning(transfer, retired), payeeWarning(transfer, payees)].filter(
     (each) => each !== undefined,
   );
+}
+
+/** Warns of an amount that was read with a decimal point, although the person who typed it may have meant thousands. */
+export function typingWarnings({
+  amount,
+  amountTyped,
+}: {
+  amount: string;
+  amountTyped?: boolean | undefined;
+}): Warning[] {
+  const both = amountTyped && twoReadings(amount);
+  if (!both) return [];
+  const message = `The amount "${amount}" can be ${both.point} or ${both.comma}. It was read as ${both.point}.`;
+  return [{ reason: 'ambiguous_amount', message }];
 }
 
 /** Dust is less than a hundredth of a token. */

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { dataAndInputDiffer } from '../../adapters/geth/call-params.ts';
 import { invalidParams } from '../../base/errors.ts';
 import { clientPrivateFields, MAX_PRIVATE_DATA_BYTES, type PrivateArgs, privateArgs } from '../../base/private-args.ts';
-import { describeIssue } from '../../base/schema-issues.ts';
+import { describeIssue, shortened } from '../../base/schema-issues.ts';
 
 /** GoQuorum's highest transaction size limit. */
 const MAX_PUBLIC_DATA_BYTES = 128 * 1024;
@@ -171,7 +171,7 @@ function invalidField(error: z.ZodError): ReturnType<typeof invalidParams> {
   const issue = error.issues[0]!;
   if (issue.code === 'unrecognized_keys') {
     const names = issue.keys.map((key) => key.slice(0, 40)).join(', ');
-    return invalidParams(`unknown transaction field: ${names}`, {
+    return invalidParams(`unknown transaction field: ${shortened(names, 300)}`, {
       action: 'Remove it. The gateway rejects unknown fields.',
     });
   }

@@ -5,6 +5,7 @@ import { checkReference } from '../approvals/admission.ts';
 import { remainingLimit, remainingLimits } from '../balances/remaining-limits.ts';
 import { dependsOnState } from '../gas/simulate.ts';
 import { unlockedAccount } from '../nonces/locked.ts';
+import { rethrowWithHolder } from '../payments/holder.ts';
 import { matchesField, paymentFields } from '../payments/payment-fields.ts';
 import { reviewFields } from '../payments/readable.ts';
 import { transferFields, transferResponse } from '../payments/response.ts';
@@ -74,7 +75,7 @@ export async function dryRun(context: TransferContext, body: TransferBody, calle
     granted = await policies?.screen(caller, account, intent);
     await freezes.check(account);
     const priced = await context.payments.simulateInTurn(transfer, caller);
-    await checkReference(unlocked, priced);
+    await checkReference(unlocked, priced).catch((error) => rethrowWithHolder(context, caller, error));
     await unlocked.funds.check(context.chain, { native: priced.cost });
     granted = await policies?.choose(unlocked, caller, account, priced);
     if (granted?.approval && transfer.sendReference) await requireUpgraded(context.store, 'sendReference');

@@ -4,7 +4,7 @@
  */
 
 import { ADDRESS_LIKE, type Payee } from '@quorum-operator/common/api/payees.ts';
-import { payeeKey } from '@quorum-operator/common/policies/payees.ts';
+import { payeeAddress, payeeBook } from '@quorum-operator/common/policies/payees.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { Approval } from '../approvals/rows.ts';
@@ -33,12 +33,11 @@ export async function repeatedReceiver(
   approval: Approval | undefined,
 ): Promise<string> {
   if (ADDRESS_LIKE.test(receiver)) return receiver;
-  const key = payeeKey(receiver);
   const first = approval ?? (await transactionOfKey(context.store, caller));
   if (first === undefined) return receiver;
-  if (first.recipient === payeesOf(context).addresses.get(key)) return first.recipient;
+  if (first.recipient === payeeAddress(payeesOf(context), receiver)) return first.recipient;
   for await (const payees of payeesAtTheTime(context, first)) {
-    const address = payees.find(({ name }) => payeeKey(name) === key)?.address.toLowerCase();
+    const address = payeeAddress(payeeBook(payees), receiver);
     if (address !== undefined && address === (first.recipient ?? address)) return address;
   }
   return receiver;

@@ -7,7 +7,7 @@ import { readUnit } from '../../adapters/geth/token-units.ts';
 import type { PayloadStore } from '../../adapters/tessera/client.ts';
 import { invalidParams, privateNotAvailable } from '../../base/errors.ts';
 import { type PrivateArgs, privateArgs, privateFields } from '../../base/private-args.ts';
-import { reference } from '../../base/reference.ts';
+import { newReference } from '../../base/reference.ts';
 import { address } from '../../base/rest-shared.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { isNamed, namedAccount } from '../accounts/accounts.ts';
@@ -51,6 +51,10 @@ export const transferBody = z
     amountUnits: z.enum(['base', 'token']).default('base').meta({
       description: 'Unit of amount. With "token", amount may have as many decimal places as the token declares.',
     }),
+    amountTyped: z.boolean().optional().meta({
+      description:
+        'Set this if a person typed amount. One with two readings, such as "12.500", then gets a warning, which approvers see too.',
+    }),
     privateFor: privateFields.privateFor.meta({
       description:
         'Tessera public keys of the other parties, for a token that was deployed with privateFor. [] means no other parties.',
@@ -66,7 +70,7 @@ export const transferBody = z
     password: z.string().min(1).max(1024).optional().meta({
       description: 'Password of the user. An alternative to the Quorum-Session and Quorum-Password headers.',
     }),
-    reference: reference.optional().meta({
+    reference: newReference.optional().meta({
       description:
         'Identifies the payment, such as an invoice number. The account pays a reference only once, whoever sends it. Case-sensitive, and written to the chain only with sendReference.',
     }),
@@ -89,7 +93,7 @@ export async function transferOf(
   repeating: Account | undefined,
 ): Promise<Transfer> {
   const account = accountOf(context, body.account, repeating);
-  const recipient = recipientOf(context, body.receiver, 'receiver');
+  const recipient = recipientOf(context, body.receiver, 'receiver', true);
   const token = body.token === undefined ? undefined : checked(body.token, 'token');
   const operation = operationOf(body);
   const sendReference = sendReferenceOf(body);

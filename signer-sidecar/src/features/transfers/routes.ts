@@ -1,12 +1,17 @@
+import { IDEMPOTENCY_KEY } from '@quorum-operator/common/contracts/payment-status.ts';
 import { z } from 'zod';
+import { throwDatabaseError } from '../../base/errors.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { transferResponses, transferResult } from '../approvals/views.ts';
+import { rethrowWithHolder } from '../payments/holder.ts';
 import { transferResponse } from '../payments/response.ts';
+import { similarPaymentWarnings } from '../payments/similar-payments.ts';
+import { typingWarnings } from '../payments/warnings.ts';
 import { dryRunResponse } from './dry-run.ts';
 import { type TransferContext, transferBody } from './request.ts';
 import { transfer } from './transfer.ts';
 
-const idempotencyKey = z.string().max(200).optional().meta({
+const idempotencyKey = z.string().min(1).max(200).regex(IDEMPOTENCY_KEY).optional().meta({
   description:
     'Makes the request safe to retry: requests with the same key and body result in one transfer. Keys are per user; use `reference` across users. 1 to 200 visible ASCII characters.',
 });
@@ -31,12 +36,30 @@ export function transferRoutes(context: TransferContext): RestRoute[] {
           body: z.union([transferResponse, dryRunResponse]),
         },
       },
-      handle: async ({ body, caller }) =>
-        transferResult(
-          context,
-          await transfer(context, body, caller).catch((error) => context.payments.rethrowWithHolder(error)),
-          body.amountUnits,
-        ),
+      async handle({ body, caller }) {
+        const response = await transfer(context, body, caller).catch((error) =>
+          rethrowWithHolder(context, caller, error),
+        );
+        const { account, receiver: recipient, token, amount, reference, operation } = response;
+        // A user whom the policies refuse learns nothing about the account's payments.
+        const isRefused = 'verdict' in response && response.verdict === 'refused';
+        const terms = {
+          address: account,
+          recipient,
+          token,
+          amount,
+          reference,
+          operation,
+          isPrivate: Boolean(body.privateFor),
+        };
+        const similar = isRefused
+          ? []
+          : await similarPaymentWarnings(context, terms).catch((error: unknown) => {
+              // An error must not hide that the transfer was signed or stored.
+              return body.dryRun ? throwDatabaseError(error) : [];
+            });
+        return transferResult(context, response, body.amountUnits, [...typingWarnings(body), ...similar]);
+      },
     }),
   ];
 }

@@ -9,6 +9,7 @@ import { requestApproval, sameTransfer } from '../approvals/request.ts';
 import { approvalOfKey } from '../approvals/rows.ts';
 import { type ApprovalResponse, approvalResponse } from '../approvals/views.ts';
 import { transferIntent } from '../payments/transfer.ts';
+import { typingWarnings } from '../payments/warnings.ts';
 import { accountOfKey, mayRepeat } from '../transactions/idempotency.ts';
 import { type DryRun, dryRun } from './dry-run.ts';
 import { repeatedReceiver } from './repeated-payee.ts';
@@ -45,7 +46,11 @@ export async function transfer(
   return context.payments.withPayingKey(requested, caller, async (paying) => {
     const sent = await context.payments.send(paying, caller);
     if (!('needsApproval' in sent)) return context.payments.awaitTransfer(paying, sent, options);
-    return approvalResponse(context, await requestApproval(context, paying, caller, sent.needsApproval), options);
+    return approvalResponse(
+      context,
+      await requestApproval(context, paying, caller, sent.needsApproval, typingWarnings(body)),
+      options,
+    );
   });
 }
 

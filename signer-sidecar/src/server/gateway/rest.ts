@@ -4,7 +4,9 @@ import type { Caller } from '../../base/caller.ts';
 import { accessDenied, invalidParams, parseError, type RpcError, wrongHttp } from '../../base/errors.ts';
 import { checkJson } from '../../base/json-text.ts';
 import type { RestMethod, RestRoute } from '../../base/rest-route.ts';
-import { describeIssue } from '../../base/schema-issues.ts';
+import { describeIssue, shortened } from '../../base/schema-issues.ts';
+
+const MAX_FAULTS = 100;
 
 interface Match {
   route: RestRoute;
@@ -77,8 +79,8 @@ export function parseRestBody({ body }: RestRoute, text: string): unknown {
   if (value === undefined) throw parseError('the body is not JSON');
   const parsed = body.safeParse(value, { reportInput: false });
   if (parsed.success) return parsed.data;
-  const faults = parsed.error.issues.map((issue) => ({
-    field: issue.path.join('.') || '(body)',
+  const faults = parsed.error.issues.slice(0, MAX_FAULTS).map((issue) => ({
+    field: shortened(issue.path.join('.'), 100) || '(body)',
     message: describeIssue(issue),
   }));
   const all = faults.map(({ field, message }) => `${field}: ${message}`).join('; ');

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { GETH_PATH } from '@quorum-operator/common/contracts/gateway-paths.ts';
+import { IDEMPOTENCY_KEY } from '@quorum-operator/common/contracts/payment-status.ts';
 import { invalidRequest, wrongHttp } from '../../base/errors.ts';
 import type { Dialect } from './dialect.ts';
 
@@ -31,6 +32,6 @@ export function checkTarget(request: IncomingMessage): void {
 export function idempotencyKey(request: IncomingMessage): string | undefined {
   const key = request.headers['idempotency-key'];
   if (key === undefined) return undefined;
-  if (typeof key === 'string' && /^[\x21-\x7e]{1,200}$/.test(key)) return key;
+  if (typeof key === 'string' && IDEMPOTENCY_KEY.test(key)) return key;
   throw invalidRequest('Idempotency-Key must be 1 to 200 visible ASCII characters');
 }
