@@ -214,6 +214,15 @@ groups:
           summary: "Approval requests of account {{ $labels.account }} of {{ $labels.organization }} have expired: {{ $value }}"
           description: An approval request expired unsigned in the last hour. Restoring the signer’s database also expires all pending requests.
           runbook_url: docs/runbooks/alerts/QuorumApprovalExpired.md
+      - alert: QuorumApprovedFileStopped
+        expr: max by (consortium, organization, account) (quorum_signer_approved_files_stopped) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Approved files of account {{ $labels.account }} of {{ $labels.organization }} are partly paid or unpaid: {{ $value }}"
+          description: An approved payment file has unpaid rows, and no gateway is paying it. Its approvers may believe that it is paid.
+          runbook_url: docs/runbooks/alerts/QuorumApprovedFileStopped.md
       - alert: QuorumUnrecordedDebit
         expr: max by (consortium, organization, account, token) (quorum_signer_recent_unrecorded_debits) > 0
         labels:

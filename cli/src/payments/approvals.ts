@@ -1,3 +1,4 @@
+import { paidText } from '@quorum-operator/common/formats/file-outcome.ts';
 import { command, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
@@ -20,7 +21,7 @@ const options = {
   },
   '--all': 'For list: include the requests of all users. Needs the scope signer:payments:read or signer:admin',
   ...limitOption,
-  '-y, --yes': 'For approve: do not ask for confirmation',
+  '-y, --yes': 'Do not ask before approving, or before closing a partly paid file',
   ...waitOption,
   '--reason <TEXT>': 'For reject and withdraw: reason to record',
   ...listOutputOption,
@@ -62,11 +63,13 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     if (output === 'csv') throw new Error('-o csv is only for approvals list');
     const path = `/v1/approvals/${id}`;
     if (action === 'approve') return approve(values, path, output);
-    const approval = await withGateway(values, (gateway) =>
-      action === 'show'
-        ? gateway.call<Approval | RestrictedApproval>('GET', path)
-        : gateway.call<Approval>('POST', `${path}/${action}`, { reason }),
-    );
+    const approval = await withGateway(values, async (gateway) => {
+      const reading = gateway.call<Approval | RestrictedApproval>('GET', path);
+      if (action === 'show') return reading;
+      // A failed read must not keep a user from stopping a payment.
+      await reviewClosing(await reading.catch(() => undefined), action, values.yes);
+      return gateway.call<Approval>('POST', `${path}/${action}`, { reason });
+    });
     process.stdout.write(output === 'json' ? printableJson(approval) : renderApproval(approval));
     return 0;
   },
@@ -112,6 +115,18 @@ async function review(approval: Approval | RestrictedApproval, isConfirmed: bool
   return approval;
 }
 
+async function reviewClosing(
+  approval: Partial<Approval> | undefined,
+  action: string,
+  isConfirmed: boolean,
+): Promise<void> {
+  const paid = approval?.state === 'pending' && approval.file && paidText(approval.file);
+  if (!paid) return;
+  process.stderr.write(`So far: ${printable(paid)}. To ${action} the request stops only the other rows.\n`);
+  if (!isConfirmed && process.stdin.isTTY && process.stdout.isTTY)
+    await confirm(`${action} the rest of this file`, 'the request is unchanged');
+}
+
 const approvalListing: Listing<Approval> = {
   name: 'approvals',
   columns: {
@@ -147,20 +162,23 @@ const approvalListing: Listing<Approval> = {
     reference_sent_to: (approval) => approval.sendReference && (approval.private ? 'parties' : 'all members'),
     recipient_name: ({ recipientName }) => recipientName,
     file: ({ file }) => file && `${rowsText(file.count)}, ${file.signed} signed`,
+    progress: ({ file }) => file?.progress,
+    paid: ({ file }) => file && paidText(file),
   },
   text: {
+    state: ({ state, file }) => (file?.progress ? `${state}, ${file.progress.replace('_', ' ')}` : state),
     amount: amountOf,
     recipient: ({ recipient, recipientName }) => withName(recipient, recipientName),
     operation: ({ operation }) => operation,
     private_for: partiesOf,
   },
-  occasional: ['file', 'reference_sent_to', 'operation', 'private_for', 'warnings', 'blocked'],
+  occasional: ['file', 'paid', 'reference_sent_to', 'operation', 'private_for', 'warnings', 'blocked'],
   brief: ['id', 'state', 'approvals', 'user', 'amount', 'token', 'recipient', 'reference'],
 };
 
 /** Explains a request that further approvals alone will not sign. */
-function renderNextStep({ id, blocked, nextStep, approvers, required }: Approval): string {
-  if (nextStep === undefined || (blocked === undefined && approvers.length < required.count)) return '';
+function renderNextStep({ id, blocked, nextStep, approvers, required, file }: Approval): string {
+  if (nextStep === undefined || (!blocked && !file?.progress && approvers.length < required.count)) return '';
   return `\n${printable(`${id}: ${blocked === undefined ? '' : `${blocked.message}. `}${nextStep}`)}\n`;
 }
 
@@ -177,7 +195,7 @@ function renderApproval(approval: Approval | RestrictedApproval): string {
     amount: () => `${operation === 'mint' ? 'mint of ' : ''}${amountOf(approval)}${signed}`,
   };
   const names = Object.keys(columns).filter(
-    (name) => !(name in amountColumns) && !['warnings', 'recipient_name'].includes(name),
+    (name) => !(name in amountColumns) && !['warnings', 'recipient_name', 'progress'].includes(name),
   );
   const cells = cellsOf<Approval>(columns, approval, names);
   const rows = names.map((name, index) => [`${name.replaceAll('_', ' ')}:`, cells[index]!]);

@@ -13,6 +13,8 @@ const TIMEOUT_SECONDS = 300;
 
 export const FILE_EXIT_HELP = 'For a file, 0 means that every row is paid, and 6 that the run stopped with unpaid rows';
 const EXIT_INCOMPLETE = 6;
+const UNATTENDED =
+  'The gateway keeps paying this file if you disconnect. To stop it, reject or withdraw the request.\n';
 
 export async function postFile(
   gateway: GatewayClient,
@@ -34,6 +36,7 @@ export async function followFile(
   patience: number,
 ): Promise<PaymentFile> {
   let file = await retried(() => send(Math.min(patience, STEP_SECONDS)));
+  if (file.unattended) process.stderr.write(UNATTENDED);
   let last = { progress: '', at: 0 };
   while (file.state === 'paying') {
     const { signed, count, rows, run } = file;
@@ -59,7 +62,7 @@ export async function reportFile(paying: Promise<PaymentFile>, output: 'text' | 
     if (file.state === 'paid') return EXIT.mined;
     if (file.state === 'awaiting_approval') return EXIT.awaiting_approval;
     if (countOf(file, 'unknown') > 0) return EXIT.unknown;
-    return countOf(file, 'unpaid') > 0 ? EXIT_INCOMPLETE : EXIT.sent;
+    return countOf(file, 'unpaid') > 0 && !file.unattended ? EXIT_INCOMPLETE : EXIT.sent;
   } catch (error) {
     if (!(error instanceof UnknownOutcomeError)) return reportRefusal(error, output);
     if (output === 'json') process.stdout.write(printableJson({ state: 'unknown', title: error.message }));

@@ -82,7 +82,8 @@ export function renderResult(file: PaymentFile): string {
   const rest = others
     .map((state) => `, ${countOf(file, state)} ${state === 'sent' ? 'not mined yet' : state}`)
     .join('');
-  return `${renderRows(file.rows)}\n${countOf(file, 'paid')} of ${rowsText(file.count)} paid${rest}.${rest && ' Running the file again pays only the unpaid rows.'}\n`;
+  const advice = file.unattended ? ' The gateway keeps paying.' : ' Running the file again pays only the unpaid rows.';
+  return `${renderRows(file.rows)}\n${countOf(file, 'paid')} of ${rowsText(file.count)} paid${rest}.${rest && advice}\n`;
 }
 
 export const renderRequestedFile = ({ rows, totals, warnings }: RequestedFile): string =>

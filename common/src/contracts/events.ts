@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { payeeNameField } from './payees.ts';
-import { fileTotal } from './payment-file.ts';
+import { fileOutcome, fileTotal } from './payment-file.ts';
 import { statementEntry } from './statement.ts';
 
 export const EVENT_TYPES = [
@@ -10,7 +10,7 @@ export const EVENT_TYPES = [
   ...['payment.repriced', 'payment.cancelling', 'payment.cancellation_refused', 'payment.reopened'],
   ...['payment.paid', 'payment.not_paid', 'payment.unconfirmed'],
   ...['approval.requested', 'approval.approved', 'approval.revoked', 'approval.changed', 'approval.signed'],
-  ...['approval.reopened', 'approval.rejected', 'approval.withdrawn', 'approval.expired'],
+  ...['approval.reopened', 'approval.rejected', 'approval.withdrawn', 'approval.expired', 'approval.partly_paid'],
   ...['funds.received', 'funds.debited', 'funds.unrecorded_debit', 'funds.moved', 'funds.unexplained'],
   ...['funds.reversed', 'account.frozen', 'account.unfrozen'],
 ] as const;
@@ -31,6 +31,7 @@ const eventData = statementEntry.partial().extend({
     .array(fileTotal.omit({ amountText: true }))
     .optional()
     .meta({ description: 'Set for the approval request of a payment file.' }),
+  ...fileOutcome.partial().shape,
   expiresAt: z.iso.datetime().optional(),
   user: user.optional().meta({ description: 'The user who requested the payment.' }),
   by: user.optional().meta({ description: 'The user who approved, rejected, withdrew, settled or froze.' }),

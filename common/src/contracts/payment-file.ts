@@ -37,14 +37,6 @@ const summary = {
   totals: z.array(fileTotal).meta({ description: 'The total of all rows, per token.' }),
 };
 
-export const requestedFile = z
-  .strictObject({ ...summary, rows: z.array(fileRow).optional(), warnings: z.array(fileProblem).optional() })
-  .meta({
-    id: 'RequestedFile',
-    description: 'The payment file of an approval request. A list leaves out `rows` and `warnings`.',
-  });
-export type RequestedFile = z.output<typeof requestedFile>;
-
 const rowResult = fileRow.extend({
   state: z.enum(['unpaid', 'sent', 'paid', 'unknown']).meta({
     description: 'sent: not mined yet. unknown: the chain does not show whether the transaction paid.',
@@ -54,6 +46,32 @@ const rowResult = fileRow.extend({
   received: z.string().optional().meta({ description: 'Set if the recipient received another amount.' }),
 });
 export type RowResult = z.output<typeof rowResult>;
+
+export const fileOutcome = z.strictObject({
+  progress: z.enum(['paying', 'paid', 'partly_paid', 'unpaid', 'unknown']).meta({
+    description:
+      'What has become of an approved file. partly_paid: paying has stopped with paid and unpaid rows. unknown: see `unconfirmed`. Absent until paying begins.',
+  }),
+  paid: z.array(fileTotal).meta({ description: 'What the chain shows as paid by this request, per token.' }),
+  unconfirmed: z
+    .array(fileTotal)
+    .meta({ description: 'The total of the rows that are sent or unknown, per token. They may be paid too.' }),
+});
+export type FileOutcome = z.output<typeof fileOutcome>;
+
+export const requestedFile = z
+  .strictObject({
+    ...summary,
+    ...fileOutcome.partial().shape,
+    rows: z.array(rowResult.omit({ hash: true, received: true }).partial({ state: true })).optional(),
+    warnings: z.array(fileProblem).optional(),
+  })
+  .meta({
+    id: 'RequestedFile',
+    description:
+      'The payment file of an approval request. A list leaves out `rows` and `warnings`. Rows have a state once `progress` is set.',
+  });
+export type RequestedFile = z.output<typeof requestedFile>;
 
 export const paymentFile = z
   .strictObject({
@@ -75,6 +93,10 @@ export const paymentFile = z
       })
       .optional(),
     rows: z.array(rowResult).optional().meta({ description: 'Absent while rows are being signed.' }),
+    unattended: z
+      .literal(true)
+      .optional()
+      .meta({ description: 'Set while the gateway pays an approved file without further requests.' }),
     errors: z.array(fileProblem),
     warnings: z.array(fileProblem),
   })

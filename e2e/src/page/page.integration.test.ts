@@ -1,8 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { ProxyProcess } from '@quorum-operator/cli/test/proxy/clients.ts';
+import { accountFrozen } from '@quorum-operator/signer-sidecar/base/errors.ts';
+import { Signatures } from '@quorum-operator/signer-sidecar/features/signing/signatures.ts';
 import { parseEther } from 'ethers';
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { addressOf, type Bank, PASSWORD, startBank } from './bank.ts';
 import { CHROMIUM, launchBrowser, PHONE, Tab } from './tab.ts';
 
@@ -72,7 +74,9 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     const tab = await visit('paula', 'pay');
     await tab.sees('Payee');
     await tab.audit('pay');
-    await tab.submit({ Payee: 'acme supplies', Amount: '1.250,50', Reference: 'acme/4712' });
+    await tab.submit({ Payee: 'acme supplies', Amount: '12.500', Reference: 'acme/4712' });
+    await tab.sees('can be 12.50 or 12500');
+    await tab.submit({ Amount: '1.250,50' });
     await tab.sees('Ready to pay');
     await tab.audit('pay-review');
     await tab.loseResponse('/v1/transfers');
@@ -160,6 +164,38 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await approver.pressAndSign('Approve and pay');
     await approver.sees('Every row is paid');
     expect(await Promise.all(received.map((read) => read()))).toEqual(['8400', '6120.75'].map(parseEther));
+  });
+
+  test('takes a decimal mark, and shows what a stopped file has paid before and after its rejection', async () => {
+    const received = await bank.watch(ACME);
+    const rows = Array.from({ length: 3 }, (_, at) => `${ACME};${at === 0 ? '12.500' : '1'};run/${at}`);
+    const payer = await visit('paula', 'file');
+    await payer.upload(...rows);
+    await payer.sees('can be 12.50 or 12500');
+    await payer.page.getByLabel('Decimal mark').selectOption('comma');
+    await payer.press('Check file');
+    await payer.sees('12,502.00 EURT');
+    await payer.pressAndSign('Request approval');
+    await payer.sees('0 of 1 approved');
+    const approver = await (await Tab.open(browser, payer.page.url(), PHONE)).signIn('anna');
+    await approver.sees('Approve and pay');
+    // A stand-in for a freeze, which could not be timed between the first row and the second.
+    const { allocated } = Signatures.prototype;
+    const signing = vi.spyOn(Signatures.prototype, 'allocated').mockImplementationOnce(allocated);
+    signing.mockRejectedValue(accountFrozen('default', 'today'));
+    onTestFinished(() => signing.mockRestore());
+    await approver.pressAndSign('Approve and pay');
+    await approver.sees('Partly paid', '12,500.00 EURT paid in 1 of 3 rows', 'Approve and pay the rest');
+    await approver.audit('file-partly-paid');
+    await approver.press('Reject');
+    await approver.sees('This stops only the other rows 12,500.00 EURT paid');
+    await approver.press('Reject request');
+    await approver.sees('Rejected by anna');
+    await approver.press('Approvals');
+    await approver.page.getByLabel('Show').selectOption('any');
+    await approver.sees('12,502.00 EURT Partly paid, rest rejected 12,500.00 EURT paid');
+    await approver.audit('approvals-partly-paid');
+    expect(await received()).toBe(parseEther('12500'));
   });
 
   test('pays each row of a file once, through a lost response and several requests', async () => {

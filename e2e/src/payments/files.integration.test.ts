@@ -1,14 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
-import { type PaymentFile, paymentFile, type RowResult } from '@quorum-operator/common/contracts/payment-file.ts';
+import { type PaymentFile, paymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { toBeHex } from 'ethers';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { FeedReader } from './feed.ts';
 import { PricedChain } from './priced-chain.ts';
 import { CHAIN, erc20, ROTATION, Treasury, type User } from './treasury.ts';
 
@@ -39,8 +38,7 @@ async function post(user: User, path: string, body: object, options: object): Pr
 }
 const send = (rows: Row[], more = {}, user: User = 'alice', options = {}) =>
   post(user, '/v1/payment-files', { token, rows, wait: 60, ...more }, options);
-const approve = (user: User, id: string | undefined, wait = 60, options = {}) =>
-  post(user, `/v1/approvals/${id}/approve`, { wait }, options);
+const approve = (user: User, id: string | undefined) => post(user, `/v1/approvals/${id}/approve`, { wait: 60 }, {});
 
 async function expectPaid(rows: Omit<Row, 'reference'>[], of = token) {
   const found = (await treasury.transfersOnChain(of)).map(({ to, amount }) => `${to} ${amount}`);
@@ -58,50 +56,12 @@ describe.skipIf(!postgresBinaries())(`payment files on ${CHAIN} (Postgres)`, { t
 
   beforeAll(async () => {
     treasury = new Treasury();
-    treasury.spawns = true;
     await treasury.start();
     tokens = await treasury.newTokens(18, 5_000n * ONE);
   }, 400_000);
   afterAll(() => treasury.stop(), 60_000);
   beforeEach(() => {
     token = tokens.pop()!;
-  });
-
-  test('pays each of 1,000 rows once, after one approval and a gateway that is killed halfway', async () => {
-    await declare({ ...approvalAbove(100), maxPerDay: units(5_000) });
-    // The file takes all funds and the whole limit, so counting a row twice would refuse it.
-    const rows = rowsOf(Array(1_000).fill(5));
-    const requested = await payFile(rows, '--yes', '-o', 'json');
-    const { id } = JSON.parse(requested.stdout).approval;
-    expect(requested.code).toBe(3);
-
-    const approving = approve('carol', id).catch(({ code }) => code);
-    await until(async () => (await treasury.nextNonce()) >= 450, undefined, 120_000);
-    await treasury.killGateway(0);
-    expect(await approving).toBe('ECONNRESET');
-    expect(await treasury.nextNonce()).toBeLessThan(1_000);
-    const again = await payFile(rows.toReversed(), '--yes', '--wait=60', '-o', 'json');
-
-    expect(again.code, again.stderr).toBe(0);
-    expect(JSON.parse(again.stdout).rows.map(({ state }: RowResult) => state)).toEqual(rows.map(() => 'paid'));
-    expect((await payFile(rows)).code).toBe(0);
-    await expectPaid(rows);
-    const balanceOf = async ({ recipient }: Row) =>
-      BigInt(await treasury.chain.call({ to: token, data: erc20.encodeFunctionData('balanceOf', [recipient]) }));
-    expect(new Set(await Promise.all(rows.map(balanceOf)))).toEqual(new Set([5n * ONE]));
-    const events = await new FeedReader(treasury).until('approval.signed', { approvalId: id });
-    const types = events.map(({ type }) => type);
-    expect(types.filter((type) => type.startsWith('approval'))).toEqual([
-      'approval.requested',
-      'approval.approved',
-      'approval.signed',
-    ]);
-    expect(types.indexOf('approval.signed')).toBeGreaterThan(900);
-    expect(events[0]!.data.totals).toEqual([{ token, count: 1_000, amount: units(5_000) }]);
-    expect((await treasury.entries(token))[0]!.purpose).toMatchObject({
-      action: 'request',
-      file: { totals: [{ count: 1_000 }] },
-    });
   });
 
   test('names every error by line and column, and pays nothing', async () => {
@@ -243,23 +203,6 @@ describe.skipIf(!postgresBinaries())(`payment files on ${CHAIN} (Postgres)`, { t
     });
     await expectPaid(rows.slice(0, 2));
     await expectPaid(rows.slice(2), other);
-  });
-
-  test('stops a partly paid file when its approver is disabled, and ends it when it is rejected', async () => {
-    await declare(approvalAbove(100));
-    const rows = rowsOf(Array(140).fill(1));
-    const { approval, run } = await send(rows);
-    const { signed, state } = await approve('dave', approval.id, 0);
-    expect(state).toBe('paying');
-
-    await treasury.setEnabled('dave', false);
-    expect(await send(rows)).toMatchObject({ state: 'awaiting_approval', signed });
-    await treasury.call('carol', `/v1/approvals/${approval.id}/reject`, {});
-    const ended = await send(rows, { run });
-
-    expect([ended.state, ...brief(ended)]).toEqual(['incomplete', 'approval_closed']);
-    expect(ended.rows.map((row) => row.state)).toEqual(rows.map((_, at) => (at < signed ? 'paid' : 'unpaid')));
-    await expectPaid(rows.slice(0, signed));
   });
 
   test('tries a row that moved nothing again only in a new run', async () => {

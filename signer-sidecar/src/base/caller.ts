@@ -7,6 +7,15 @@ import type { Turn } from './turns.ts';
 /** A secret that unlocks the account token's credential. It must never be logged, stored or put in an error. */
 export type AccessProof = { kind: 'session'; secret: string } | { kind: 'password'; password: string };
 
+/** Keeps the account unlocked for the rows of one approval request. It has no secret, and exists only in memory. */
+export interface ApprovalHold {
+  readonly approvalId: string;
+  /** For the audit log: the session or password that opened the hold. */
+  readonly rules: readonly string[];
+  isOpen(): boolean;
+  release(): void;
+}
+
 export interface Caller {
   identity: Identity;
   /** The rules that have allowed the call so far, for the audit log, such as `scope rpc://eth_sendTransaction`. */
@@ -16,6 +25,8 @@ export interface Caller {
   access?: AccessProof | undefined;
   /** Set while an approved request is signed: the user whose session unlocks the account instead of the requester's. */
   approver?: Caller | undefined;
+  /** Set while an approved file is signed, instead of `access` and `approver`. */
+  hold?: ApprovalHold | undefined;
   /** The request's position among the transactions of one batch or WebSocket. */
   turn?: Turn | undefined;
   /** The client's address, taken from the socket. */

@@ -191,6 +191,7 @@ function createSigner(
             {
               authorize: (caller) => credentials().access.authorize(caller),
               recheckOf: (caller) => credentials().access.recheckOf(caller),
+              holdLogin: (caller, milliseconds) => credentials().access.holdLogin(caller, milliseconds),
             },
           ],
     onRefusal: (rule) => metrics.policyRefusal(rule),

@@ -9,7 +9,7 @@ import { type Bench, selectBenches } from './bench.ts';
 import { haltBench, outageBench, rollOutBench } from './consensus/consensus.ts';
 import { type Figure, figureLine, summaryLines } from './figures.ts';
 import { callBench } from './gateway/call.ts';
-import { fileBench } from './gateway/file.ts';
+import { approvedFileBench, fileBench } from './gateway/file.ts';
 import { followingBench } from './gateway/following.ts';
 import { historyBench } from './gateway/history.ts';
 import { minedBench } from './gateway/mined.ts';
@@ -33,6 +33,7 @@ const benches: readonly Bench[] = [
   floodBench,
   transferBench,
   fileBench,
+  approvedFileBench,
   backlogBench,
   minedBench,
   ...quotaBenches,

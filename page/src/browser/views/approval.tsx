@@ -1,3 +1,4 @@
+import { paidText } from '@quorum-operator/common/formats/file-outcome.ts';
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { isInDoubt } from '../api/errors.ts';
@@ -7,17 +8,8 @@ import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Dialog, Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { counted, sentences, Text, Time, timeText } from '../ui/text.tsx';
-import { ApprovalBadge } from './approvals.tsx';
-import {
-  FileFailure,
-  FileProblems,
-  FileResult,
-  FileRows,
-  type FileRun,
-  FileTotals,
-  type PaymentFile,
-  useFileRun,
-} from './file-parts.tsx';
+import { ApprovalBadge, PROGRESS } from './approvals.tsx';
+import { FileFailure, FileProblems, FileRows, FileTotals } from './file-parts.tsx';
 import { Outcome } from './payments.tsx';
 import { sourceFacts, Terms, Warnings } from './terms.tsx';
 
@@ -34,13 +26,17 @@ export function Approval({ id }: { id: string }): VNode {
   const { api } = useApp();
   const found = useLoad(
     () => api.call('get', '/v1/approvals/{id}', { params: { id } }),
-    (request) => request.state === 'pending' && ('file' in request ? 30 : 5),
+    (request) => {
+      const file = 'file' in request ? request.file : undefined;
+      if (file?.progress === 'paying' || file?.unconfirmed?.length) return file.count > 1_000 ? 5 : 2;
+      return request.state === 'pending' && (file ? 30 : 5);
+    },
   );
   const request = found.value && !('restricted' in found.value) ? found.value : undefined;
   return (
     <div class={request?.file ? 'stack' : 'stack narrow'}>
       {/* A new state scrolls to the top, where its outcome is. */}
-      <Heading key={request?.state} title="Approval request">
+      <Heading key={`${request?.state} ${request?.file?.progress}`} title="Approval request">
         {request && <ApprovalBadge {...request} />}
       </Heading>
       <Loaded from={found} what="the request">
@@ -58,17 +54,28 @@ export function Approval({ id }: { id: string }): VNode {
 
 function Details({ request, reload }: Props): VNode {
   const { file, transactionId, blocked, nextStep, warnings } = request;
-  const run = useFileRun();
   const more = historyFacts(request, useApp().me);
-  // The rows of an approval that signed nothing go out of date when another approver signs them.
-  const results = run.result?.state === 'awaiting_approval' ? undefined : run.result?.rows;
+  const advice = nextStep?.replace(request.expiresAt, timeText);
+  const isApproved = request.state === 'pending' && request.approvers.length >= request.required.count;
   return (
     <>
       {transactionId && !file && <Outcome id={transactionId} />}
-      {run.result && <FileResult {...run.result} />}
+      {file?.progress && (
+        <Notice
+          tone={PROGRESS[file.progress][0]}
+          title={file.progress === 'paid' ? 'Every row is paid' : PROGRESS[file.progress][1]}
+        >
+          {sentences(paidText(file), blocked ? undefined : advice)}
+        </Notice>
+      )}
+      {isApproved && !blocked && !file?.progress && (
+        <Notice tone="warn" title="Approved, but not signed">
+          {sentences(advice)}
+        </Notice>
+      )}
       {blocked && (
         <Notice tone="warn" title="This request cannot be paid now">
-          {sentences(blocked.message, nextStep?.replace(request.expiresAt, timeText))}
+          {sentences(blocked.message, advice)}
         </Notice>
       )}
       <Warnings of={warnings} />
@@ -76,19 +83,18 @@ function Details({ request, reload }: Props): VNode {
         <>
           <FileProblems kind="warning" of={file.warnings} />
           <FileTotals totals={file.totals} more={{ ...sourceFacts(request), ...more }} />
-          <FileRows rows={results ?? file.rows ?? []} withState={results !== undefined} />
+          <FileRows rows={file.rows ?? []} withState={file.progress !== undefined} />
         </>
       ) : (
         <Terms of={request} more={more} />
       )}
-      {request.state === 'pending' && <Decision request={request} reload={reload} drive={run.drive} />}
-      {run.dialog}
+      {request.state === 'pending' && <Decision request={request} reload={reload} />}
     </>
   );
 }
 
 function historyFacts(request: Schemas['Approval'], me: Actor): Record<string, ComponentChildren> {
-  const { state, user, requestedAt, expiresAt, approvers, required, closedBy, reason, file } = request;
+  const { state, user, requestedAt, expiresAt, approvers, required, closedBy, reason } = request;
   // The same name at another issuer is another user.
   const person = ({ issuer, subject }: Actor, at?: string): VNode => (
     <p>
@@ -106,26 +112,21 @@ function historyFacts(request: Schemas['Approval'], me: Actor): Record<string, C
     Needs: state === 'pending' && (
       <Text of={`${counted(required.count, 'user')} with the role ${required.roles.join(' or ')}`} />
     ),
-    Signed: file?.signed && (
-      <>
-        {file.signed} of {counted(file.count, 'row')}. <a href="#/payments">History</a> shows their outcomes.
-      </>
-    ),
     Expiry: (state === 'pending' || state === 'expired') && <Time of={expiresAt} />,
     [state === 'rejected' ? 'Rejected by' : 'Withdrawn by']: closedBy && person(closedBy),
     Reason: reason && <Text of={reason} />,
   };
 }
 
-function Decision({ request, reload, drive }: Props & Pick<FileRun, 'drive'>): VNode {
+function Decision({ request, reload }: Props): VNode {
   const { api, me, can } = useApp();
   const { id, user, approvers, required, file } = request;
   const { busy, error, run } = useAction();
   const approve = async (): Promise<unknown> => {
     await api.unlock();
-    const send = () =>
-      api.call('post', '/v1/approvals/{id}/approve', { params: { id }, body: { wait: file ? 5 : 0 }, signs: true });
-    return (file ? drive(send as () => Promise<PaymentFile>) : send()).finally(reload);
+    return api
+      .call('post', '/v1/approvals/{id}/approve', { params: { id }, body: { wait: 0 }, signs: true })
+      .finally(reload);
   };
   const isOwn = isSame(user, me);
   const isApprover = can.pay && !isOwn && required.roles.some((role) => me.roles.includes(role));
@@ -141,9 +142,15 @@ function Decision({ request, reload, drive }: Props & Pick<FileRun, 'drive'>): V
       )}
       <FileFailure error={error} />
       <div class="actions">
-        {isApprover && !waitsForOthers && (
+        {isApprover && !waitsForOthers && file?.progress !== 'paying' && (
           <Button kind="primary" busy={busy} onClick={() => run(approve)}>
-            {busy ? 'Approving…' : missing > 1 ? 'Approve' : 'Approve and pay'}
+            {busy
+              ? 'Approving…'
+              : missing > 1
+                ? 'Approve'
+                : file?.progress
+                  ? 'Approve and pay the rest'
+                  : 'Approve and pay'}
           </Button>
         )}
         {can.pay && (isOwn || isApprover || can.freeze) && (
@@ -156,18 +163,28 @@ function Decision({ request, reload, drive }: Props & Pick<FileRun, 'drive'>): V
   );
 }
 
-function Close({ request: { id }, reload, action }: Props & { action: 'reject' | 'withdraw' }): VNode {
+function Close({ request: { id, file }, reload, action }: Props & { action: 'reject' | 'withdraw' }): VNode {
   const { api } = useApp();
   const [isOpen, setOpen] = useState(false);
   const verb = action === 'reject' ? 'Reject' : 'Withdraw';
   const close = ({ reason }: Fields) =>
     api.call('post', `/v1/approvals/{id}/${action}`, { params: { id }, body: { reason } }).finally(reload);
+  const open = (): void => {
+    // Another approver may have started the file since it was read.
+    if (file) reload();
+    setOpen(true);
+  };
   return (
     <>
-      <Button onClick={() => setOpen(true)}>{verb}</Button>
+      <Button onClick={open}>{verb}</Button>
       {isOpen && (
         <Dialog title={`${verb} this request?`} onClose={() => setOpen(false)}>
           <Form submit={`${verb} request`} kind="danger" onSubmit={close} onCancel={() => setOpen(false)}>
+            {file?.progress && (
+              <Notice tone="warn" title="This stops only the other rows">
+                {sentences(paidText(file))}
+              </Notice>
+            )}
             <Input label="Reason (optional)" name="reason" />
           </Form>
         </Dialog>

@@ -1,3 +1,4 @@
+import { paidText } from '@quorum-operator/common/formats/file-outcome.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
@@ -14,7 +15,19 @@ const CLOSED = {
   expired: ['plain', 'Expired'],
 } as const;
 
-export function ApprovalBadge({ state, approvers, required, blocked }: Schemas['Approval']): VNode {
+export const PROGRESS = {
+  paying: ['note', 'Being paid'],
+  paid: ['good', 'Paid'],
+  partly_paid: ['warn', 'Partly paid'],
+  unpaid: ['bad', 'Not paid'],
+  unknown: ['warn', 'Outcome unknown'],
+} as const;
+
+export function ApprovalBadge({ state, approvers, required, blocked, file }: Schemas['Approval']): VNode {
+  if (file?.progress) {
+    const [tone, text] = PROGRESS[file.progress];
+    return <Badge tone={tone}>{state === 'pending' || state === 'signed' ? text : `${text}, rest ${state}`}</Badge>;
+  }
   if (state !== 'pending') return <Badge tone={CLOSED[state][0]}>{CLOSED[state][1]}</Badge>;
   if (blocked) return <Badge tone="warn">Blocked</Badge>;
   return (
@@ -47,7 +60,16 @@ const COLUMNS: Columns<Schemas['Approval']> = {
         {amountOf(total)}
       </p>
     )),
-  Status: (request) => <ApprovalBadge {...request} />,
+  Status: (request) => (
+    <>
+      <ApprovalBadge {...request} />
+      {request.file?.progress && request.file.progress !== 'paid' && (
+        <small>
+          <Text of={paidText(request.file)} />
+        </small>
+      )}
+    </>
+  ),
 };
 
 export function Approvals(): VNode {

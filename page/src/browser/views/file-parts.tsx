@@ -100,7 +100,7 @@ export function FileRows({ rows, withState }: { rows: readonly Row[]; withState:
   return <Table what="rows" columns={columns} rows={rows} />;
 }
 
-export function FileResult({ state, count, signed, errors }: PaymentFile): VNode | null {
+export function FileResult({ state, count, signed, errors, unattended }: PaymentFile): VNode | null {
   if (state === 'paid')
     return (
       <Notice tone="good" title="Every row is paid">
@@ -108,6 +108,7 @@ export function FileResult({ state, count, signed, errors }: PaymentFile): VNode
       </Notice>
     );
   if (state === 'awaiting_approval') return null;
+  if (unattended) return <Notice tone="note">The gateway is paying the approved file. You can close this page.</Notice>;
   return (
     <>
       <Notice tone="warn" title="The file is not finished">
@@ -118,7 +119,7 @@ export function FileResult({ state, count, signed, errors }: PaymentFile): VNode
   );
 }
 
-export interface FileRun {
+interface FileRun {
   /** The last response. Absent after an error, because the rows may have changed since. */
   readonly result: PaymentFile | undefined;
   readonly dialog: VNode | undefined;
@@ -137,7 +138,7 @@ export function useFileRun(): FileRun {
     setProgress({});
     try {
       let last = await send();
-      while (last.state === 'paying' && !stopped.current) {
+      while (last.state === 'paying' && !last.unattended && !stopped.current) {
         setProgress(last);
         // A gateway that is shutting down responds at once.
         await new Promise((resolve) => setTimeout(resolve, 200));

@@ -119,11 +119,11 @@ function Confirmation({ name, body, dryRun, onBack }: Checked & { onBack(): void
     openFile(me).write(name);
     setSent(true);
     // `run` makes the gateway refuse rows that resolve to other addresses or amounts than in the dry run.
-    const { state, approval } = await drive((last = dryRun) =>
+    const { state, approval, unattended } = await drive((last = dryRun) =>
       api.call('post', '/v1/payment-files', { body: { ...body, run: last.run, wait: 5 }, signs: true }),
     );
-    if (state !== 'paying') openFile(me).clear();
-    if (state === 'awaiting_approval' && can.approvals) location.hash = `/approvals/${approval?.id}`;
+    if (state !== 'paying' || unattended) openFile(me).clear();
+    if ((state === 'awaiting_approval' || unattended) && can.approvals) location.hash = `/approvals/${approval?.id}`;
   };
   const { account, totals, unpaid, count, warnings, approval } = dryRun;
   const due = unpaid.reduce((sum, total) => sum + total.count, 0);

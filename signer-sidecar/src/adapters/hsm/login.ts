@@ -238,6 +238,11 @@ export class TokenLogin {
     return new CredentialError('PIN_REFUSED', error.message, { cause: error });
   }
 
+  /** Keeps the current login, if there is one. */
+  hold({ id, until }: Hold): void {
+    if (this.#mac !== undefined) this.#holds.set(id, until);
+  }
+
   /** Releases a hold. Releasing the last one logs out. */
   release(id: string): void {
     if (this.#holds.delete(id)) this.#checkHolds();

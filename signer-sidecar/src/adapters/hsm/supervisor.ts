@@ -1,6 +1,6 @@
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
 import type { Logger } from 'pino';
-import type { CredentialOp, CredentialRequest, CredentialResults } from '../sealing/types.ts';
+import type { CredentialOp, CredentialRequest, CredentialResults, Hold } from '../sealing/types.ts';
 import { restartDelayMs } from './backoff.ts';
 import { type HsmChild, spawnHsmChild } from './child.ts';
 import { CredentialCalls } from './credential-calls.ts';
@@ -205,6 +205,10 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   #restartIfArchiveChanged(child: HsmChild): void {
     if (this.#child !== child || fileVersion(this.#options.softhsm?.archiveFile) === this.#archiveVersion) return;
     this.#kill('had an outdated copy of the token');
+  }
+
+  hold(hold: Hold): void {
+    if (this.#ready) this.#child?.channel.write(encodeControl({ type: 'hold', ...hold }));
   }
 
   release(hold: string): void {

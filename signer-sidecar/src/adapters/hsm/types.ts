@@ -1,5 +1,5 @@
 import type { HsmKey } from '@quorum-operator/common/contracts/hsm-keys.ts';
-import type { CredentialOp, CredentialRequest, CredentialResults } from '../sealing/types.ts';
+import type { CredentialOp, CredentialRequest, CredentialResults, Hold } from '../sealing/types.ts';
 import type { KeyAccess, KeyName } from './key-access.ts';
 
 /** Contains file names but no secrets, and is safe to log. */
@@ -83,6 +83,8 @@ export interface AccountHsm extends HsmClient {
   epoch(): number;
   /** @throws CredentialError, HsmError */
   credential<Op extends CredentialOp>(request: CredentialRequest<Op>): Promise<CredentialResults[Op]>;
+  /** Keeps the current login beyond the sessions that opened it. It never logs in. */
+  hold(hold: Hold): void;
   /** Releases a closed session's hold. The process logs out after the last one. */
   release(hold: string): void;
 }

@@ -31,6 +31,7 @@ export type ControlToWorker =
   /** The response is `credential-done`. `digest` is base64. */
   | { readonly type: 'key-access'; readonly id: number; readonly key: KeyName; readonly digest?: string | undefined }
   /** A user session was closed. */
+  | { readonly type: 'hold'; readonly id: string; readonly until: number }
   | { readonly type: 'release'; readonly hold: string }
   | { readonly type: 'ping' }
   /** Rereads the token's keys. The response is `keys`. */

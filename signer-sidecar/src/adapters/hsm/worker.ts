@@ -112,6 +112,9 @@ class Worker {
       case 'log-in':
         this.#mayLogIn?.(message.may);
         break;
+      case 'hold':
+        this.#login?.hold(message);
+        break;
       case 'release':
         this.#login?.release(message.hold);
         break;

@@ -31,6 +31,7 @@ import { sql as events } from './migrations/0032-events.ts';
 import { sql as amountTotals } from './migrations/0033-amount-totals.ts';
 import { sql as paymentFiles } from './migrations/0034-payment-files.ts';
 import { sql as approvalWarnings, digitsOf } from './migrations/0035-approval-warnings.ts';
+import { sql as approvedRuns } from './migrations/0036-approved-runs.ts';
 import type { Exec, Queries } from './store.ts';
 
 /** In order. Never change a released migration: add a new one instead. */
@@ -67,6 +68,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 33, name: 'amount-totals', sql: amountTotals },
   { version: 34, name: 'payment-files', sql: paymentFiles },
   { version: 35, name: 'approval-warnings', sql: approvalWarnings },
+  { version: 36, name: 'approved-runs', sql: approvedRuns },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

@@ -1,5 +1,6 @@
 /** The checks of a transfer that read approval requests under the account's lock. */
 
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import { approvalClosed, referenceConflict, requesterDisabled } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
@@ -9,7 +10,7 @@ import { hasReference } from '../payments/history-rows.ts';
 import { matchingTerms, refusePaidReference } from '../payments/references.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
 import { pendingRows } from './file-rows.ts';
-import { approvalById, IS_PENDING, lockApproval } from './rows.ts';
+import { type Approval, approvalById, IS_PENDING, lockApproval } from './rows.ts';
 import { countedVotes } from './state.ts';
 
 /** @throws RpcError if another payment or pending approval request of the account has the transfer's reference */
@@ -56,9 +57,13 @@ export async function lostApproval(
   { id, approvers }: NonNullable<TransactionIntent['approval']>,
 ): Promise<NeedsApproval | undefined> {
   const locked = await account.once(id, () => lockApproval(account.queries, id));
-  if (locked.state !== 'pending') throw approvalClosed(id, locked.state);
-  if (!locked.requesterEnabled) throw requesterDisabled();
-  const counted = countedVotes(locked);
-  if (approvers.every((one) => counted.some((other) => isSameUser(one, other)))) return undefined;
-  return { needsApproval: { ...locked.required, expiresAfterMinutes: 0 } };
+  return lostVote(locked, approvers) ? { needsApproval: { ...locked.required, expiresAfterMinutes: 0 } } : undefined;
+}
+
+/** @throws RpcError if the request is closed, or its requester is disabled */
+export function lostVote(request: Approval, approvers: readonly AuditActor[]): boolean {
+  if (request.state !== 'pending') throw approvalClosed(request.id, request.state);
+  if (!request.requesterEnabled) throw requesterDisabled();
+  const counted = countedVotes(request);
+  return !approvers.every((one) => counted.some((other) => isSameUser(one, other)));
 }

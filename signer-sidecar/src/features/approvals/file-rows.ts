@@ -1,10 +1,11 @@
 /** SQL for the rows of a payment file that waits for approval. */
 import { IS_UNUSUAL } from '../../adapters/store/migrations/0024-payment-record.ts';
-import type { Queries } from '../../adapters/store/store.ts';
+import type { Queries, Store } from '../../adapters/store/store.ts';
 import { throwDatabaseError } from '../../base/errors.ts';
 import { inLineage } from '../accounts/lineages.ts';
-import type { FileRow } from '../payments/file.ts';
+import type { FileRow, Totals } from '../payments/file.ts';
 import type { Transfer } from '../payments/transfer.ts';
+import { mayBeMined } from '../transactions/rows.ts';
 import type { NewApproval } from './rows.ts';
 
 /** SQL for `reference_key(reference)`, which is slow, and changes only unusual references. */
@@ -13,6 +14,17 @@ const KEY = `CASE WHEN ${IS_UNUSUAL} THEN reference_key(reference) ELSE referenc
 /** SQL: a table `wanted` of the references in the JSON array $1, each as `given` and with its `key`. */
 export const WANTED: string = `(SELECT reference AS given, ${KEY} AS key
   FROM json_array_elements_text($1::json) AS reference OFFSET 0) AS wanted`;
+
+/** The planner expects thousands of rows from each lookup of a reference, and would spend a second on compiling the query. */
+export async function withoutJit<Row extends object>(
+  queries: Queries | Store,
+  sql: string,
+  parameters: unknown[],
+): Promise<Row[]> {
+  if ('transaction' in queries) return queries.transaction((own) => withoutJit(own, sql, parameters));
+  await queries.query('SET LOCAL jit = off');
+  return queries.query<Row>(sql, parameters);
+}
 
 export async function insertFile(queries: Queries, { id, file }: NewApproval, rows: readonly FileRow[]): Promise<void> {
   const records = rows.map(({ line, token, recipient, amount, reference }) => ({
@@ -54,21 +66,52 @@ export async function rowsOfRequest(queries: Queries, id: string, shared: Transf
 
 let lastRead: Promise<unknown> = Promise.resolve();
 
-/** Like `rowsOfRequest`, for views. They take turns, so that concurrent readers of a large file cannot exhaust the heap. */
+/** Runs a view's read of a file. Reads take turns, so that concurrent readers of a large file cannot exhaust the heap. */
+export function inReadingTurn<T>(read: () => Promise<T>): Promise<T> {
+  const result = lastRead.then(read).catch(throwDatabaseError);
+  lastRead = Promise.allSettled([result]).then(() => undefined);
+  return result;
+}
+
+/** Like `rowsOfRequest`, for views. */
 export function withRows<T>(
   queries: Queries,
   id: string,
   shared: Transfer,
   use: (rows: StoredRow[]) => T | Promise<T>,
 ): Promise<T> {
-  const result = lastRead.then(() => rowsOfRequest(queries, id, shared).then(use).catch(throwDatabaseError));
-  lastRead = Promise.allSettled([result]).then(() => undefined);
-  return result;
+  return inReadingTurn(() => rowsOfRequest(queries, id, shared).then(use));
 }
 
-export async function countUnsigned(queries: Queries, id: string): Promise<number> {
-  const sql = 'SELECT count(*)::int AS count FROM approval_rows WHERE approval_id = $1 AND NOT signed';
-  return (await queries.query<{ count: number }>(sql, [id]))[0]!.count;
+export async function unsignedTotals(queries: Queries, id: string): Promise<Totals> {
+  const totals = await queries.query<Totals[number]>(
+    `SELECT token, count(*)::int AS count, sum(amount)::text AS amount FROM approval_rows
+     WHERE approval_id = $1 AND NOT signed GROUP BY token ORDER BY min(line)`,
+    [id],
+  );
+  return totals.map((total) => ({ ...total, token: total.token ?? undefined }));
+}
+
+export interface RowPayment extends Pick<FileRow, 'line' | 'token' | 'amount' | 'reference'> {
+  readonly transactionId: string;
+  /** `paid`: the event feed has found the proof on the chain. `mined`: the chain must be asked. */
+  readonly state: 'paid' | 'mined' | 'sent' | 'unpaid';
+}
+
+/** Returns the transaction of each signed row. A row has several only if a node refused the earlier ones. */
+export async function paymentsOfRequest(queries: Queries, id: string): Promise<RowPayment[]> {
+  const rows = await withoutJit<Omit<RowPayment, 'amount'> & { amount: string }>(
+    queries,
+    `SELECT line, r.token, r.amount::text, r.reference, found.* FROM approval_rows r, LATERAL (
+       SELECT t.id AS "transactionId", CASE WHEN t.status <> 'mined' THEN CASE WHEN ${mayBeMined()} THEN 'sent' ELSE 'unpaid' END
+         WHEN (SELECT state FROM announced_states WHERE subject = t.id) = t.reopenings || '/moved' THEN 'paid' ELSE 'mined' END AS state
+       FROM (SELECT transaction_id, approval_id FROM payments WHERE reference = r.reference OFFSET 0) AS p,
+         LATERAL (SELECT * FROM transactions WHERE id = p.transaction_id OFFSET 0) AS t
+       WHERE p.approval_id = $1 ORDER BY t.status IN ('failed', 'replaced'), t.created_at DESC LIMIT 1) AS found
+     WHERE r.approval_id = $1 AND r.signed ORDER BY line`,
+    [id],
+  );
+  return rows.map((row) => ({ ...row, token: row.token ?? undefined, amount: BigInt(row.amount) }));
 }
 
 export interface HeldRow {

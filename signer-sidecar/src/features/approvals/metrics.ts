@@ -21,6 +21,11 @@ const GAUGES = [
     name: 'quorum_signer_oldest_pending_approval_seconds',
     help: 'Age of the oldest pending approval request in seconds, or 0 if there is none.',
   },
+  {
+    count: 'stoppedFiles',
+    name: 'quorum_signer_approved_files_stopped',
+    help: 'Approved payment files that are unpaid or partly paid, and that no gateway is paying.',
+  },
 ] as const;
 
 /**

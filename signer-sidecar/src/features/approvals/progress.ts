@@ -1,4 +1,6 @@
 /** Explains what a pending request waits for. Nothing is stored, because limits, funds and freezes change at any time. */
+
+import type { FileOutcome } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
 import { databaseError, type RpcError, requesterDisabled } from '../../base/errors.ts';
 import { unlockedAccount } from '../nonces/locked.ts';
@@ -20,7 +22,9 @@ export const progressSchema = z.strictObject({
       description:
         'The error that signing a pending request would get now. A list checks funds only for requests that have all their approvals.',
     }),
-  nextStep: z.string().optional().meta({ description: 'What must happen for a pending request to be signed.' }),
+  nextStep: z.string().optional().meta({
+    description: 'What must happen for a pending request to be signed, or for the rest of a file to be paid.',
+  }),
 });
 type Progress = z.output<typeof progressSchema>;
 
@@ -33,7 +37,7 @@ export async function obstacleOf(
   approval: CurrentApproval,
   simulate: boolean,
 ): Promise<RpcError | undefined> {
-  if (approval.state !== 'pending') return undefined;
+  if (approval.state !== 'pending' || approval.isPaying) return undefined;
   if (!approval.requesterEnabled) return requesterDisabled();
   if (approval.refusal !== undefined) return approval.refusal;
   try {
@@ -86,6 +90,27 @@ export function nextStepOf(approval: CurrentApproval, obstacle: RpcError | undef
     ? `To sign the request, a user ${role} must approve it again before ${expiresAt}.`
     : `${missing} more ${missing === 1 ? 'user' : 'users'} ${role} must approve the request before ${expiresAt}.`;
   return obstacle === undefined ? approve : `${remedyOf(obstacle)} ${approve}`;
+}
+
+/**
+ * Says how a file continues.
+ * @param approve the result of `nextStepOf` for a pending request
+ */
+export function fileNextStep(
+  approval: CurrentApproval,
+  progress: FileOutcome['progress'] | undefined,
+  approve: string | undefined,
+): string | undefined {
+  const { state, runProblem } = approval;
+  if (progress === 'paid') return undefined;
+  if (progress === 'paying') return 'The gateway is paying the file. Nobody needs to stay connected.';
+  if (state === 'pending' && (progress ?? runProblem) === undefined) return approve;
+  if (state === 'pending')
+    return `Paying has stopped${runProblem ? `: ${runProblem}` : ''}. ${approve} No row is paid twice.`;
+  return (
+    progress &&
+    'This request signs no more rows. To pay any that are still due, send the same file again. Paid rows are skipped.'
+  );
 }
 
 /** Replaces the advice to change the transfer, because a request cannot be edited. */

@@ -101,7 +101,7 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
       scope: WRITE_SCOPE,
       enrolledOnly: true,
       summary: "Approves another user's transfer. The last approval signs and sends it.",
-      note: "Also requires the user's session or password. If signing is refused, the approval stays recorded; repeat the request to try again. For a payment file, the response is that of POST /v1/payment-files: repeat the request while its state is paying.",
+      note: "Also requires the user's session or password. If signing is refused, the approval stays recorded; repeat the request to try again. For a payment file, the response is that of POST /v1/payment-files: the gateway pays it to its end, and repeating the request follows its progress or continues it after a stop.",
       credentials: ['session', 'password'],
       params,
       body: approveBody,

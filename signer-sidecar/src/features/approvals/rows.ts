@@ -46,6 +46,10 @@ export interface Approval extends NewApproval {
   readonly transaction: { id: string; hash: string; privateSend: PrivateSend | undefined } | undefined;
   /** The token's unit when the request was signed. */
   readonly unit?: Unit | undefined;
+  /** Whether a gateway is signing the rows of a pending file. */
+  readonly isPaying: boolean;
+  /** Why the latest run of a file stopped, if it could say so. */
+  readonly runProblem: string | undefined;
   readonly closedBy: AuditActor | undefined;
   readonly reason: string | undefined;
 }
@@ -74,6 +78,8 @@ const SELECT = `SELECT * FROM (
     coalesce(signed.address, a.address) AS payer, signed.unit, ${isEnabled('a.user_id')} AS enabled,
     (SELECT true FROM sent_references WHERE approval_id = a.id) AS send_reference,
     (SELECT summary FROM approval_files WHERE approval_id = a.id) AS file,
+    (SELECT paying_until > clock_timestamp() FROM approval_runs WHERE approval_id = a.id) AS paying,
+    (SELECT problem FROM approval_runs WHERE approval_id = a.id) AS run_problem,
     CASE WHEN signed.id IS NOT NULL THEN 'signed' WHEN a.closed IS NOT NULL THEN a.closed
       WHEN a.expires_at <= clock_timestamp() THEN 'expired' ELSE 'pending' END AS state,
     (SELECT coalesce(json_agg(json_build_object('issuer', v.issuer, 'subject', v.subject, 'roles', v.roles,
@@ -91,6 +97,8 @@ interface Row {
   reference: string | null;
   send_reference: true | null;
   file: FileSummary | null;
+  paying: boolean | null;
+  run_problem: string | null;
   private_args: string | null;
   issuer: string;
   subject: string;
@@ -143,6 +151,8 @@ function approvalOf(row: Row): Approval {
     requester: { issuer, subject, roles },
     required: { policy: row.policy, count: row.required_count, roles: row.required_roles },
     state,
+    isPaying: state === 'pending' && row.paying === true,
+    runProblem: row.run_problem ?? undefined,
     requesterEnabled: row.enabled,
     requestedAt: row.created_at.toISOString(),
     expiresAt: row.expires_at.toISOString(),
@@ -283,16 +293,22 @@ export interface ApprovalCounts {
   /** Requests that expired in the last hour. */
   readonly expired: number;
   readonly oldestPendingSeconds: number;
+  /** Approved files with unpaid rows that no gateway is paying, until they are closed or expire. */
+  readonly stoppedFiles: number;
 }
 
-/** Counts the undecided approval requests of each account that has any, by the database's clock. */
+/** Counts the undecided approval requests of each account that has any, by the database's clock. A count of 0 can be null. */
 export function countApprovals(queries: Queries): Promise<ApprovalCounts[]> {
   return queries.query<ApprovalCounts>(
-    `SELECT address, count(*) FILTER (WHERE expires_at > now())::int AS pending,
+    `SELECT * FROM (SELECT address, count(*) FILTER (WHERE expires_at > now())::int AS pending,
        count(*) FILTER (WHERE expires_at > now() AND expires_at - now() < now() - created_at)::int AS expiring,
        count(*) FILTER (WHERE expires_at <= now())::int AS expired,
        coalesce(extract(epoch FROM now() - min(created_at) FILTER (WHERE expires_at > now())), 0)::int AS "oldestPendingSeconds"
      FROM approvals a WHERE closed IS NULL AND expires_at > now() - interval '1 hour' AND NOT ${IS_SIGNED}
-     GROUP BY address`,
+     GROUP BY address) AS undecided FULL JOIN (
+       SELECT address, count(*)::int AS "stoppedFiles" FROM approvals a LEFT JOIN approval_runs r ON r.approval_id = a.id
+       WHERE closed IS NULL AND expires_at > now() AND token LIKE '${FILE}%' AND (has_failed_rows OR has_unsigned_rows(a.id))
+         AND coalesce(paying_until <= now(), (SELECT true FROM payments WHERE approval_id = a.id LIMIT 1))
+       GROUP BY address) AS stopped USING (address)`,
   );
 }

@@ -105,6 +105,8 @@ export async function underCurrentPolicies(
   const transfer = requestedTransfer(context, approval);
   const declared = declaredRequirement(context, approval, transfer);
   if (approval.state !== 'pending') return { ...approval, approverRoles: declared.roles };
+  // Rows that are signed meanwhile would count twice against the limits. Signing checks the policies for each row.
+  if (approval.isPaying) return { ...approval, approverRoles: declared.roles };
   const { account } = transfer;
   const spending = totals.get(account.address) ?? new DaySpending(context.store, account.address);
   totals.set(account.address, spending);

@@ -1,9 +1,9 @@
-import { requestedFile } from '@quorum-operator/common/contracts/payment-file.ts';
+import { type RequestedFile, requestedFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
 import { approvalClosed, type RpcError, throwDatabaseError } from '../../base/errors.ts';
 import type { RestResponse } from '../../base/rest-route.ts';
 import { userSchema } from '../../base/rest-shared.ts';
-import { rowView, totalViews } from '../payments/file.ts';
+import { countOf, rowView, totalViews } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
 import { review, reviewFields, unitView, withReview } from '../payments/readable.ts';
@@ -17,8 +17,9 @@ import {
 import { similarPaymentWarnings } from '../payments/similar-payments.ts';
 import type { ReviewedTransfer, Warning } from '../payments/warnings.ts';
 import type { ApprovalContext } from './context.ts';
-import { countUnsigned, withRows } from './file-rows.ts';
-import { obstacleOf, progressOf, progressSchema } from './progress.ts';
+import { fileOutcomeOf, readFileOutcome } from './file-outcome.ts';
+import { unsignedTotals, withRows } from './file-rows.ts';
+import { fileNextStep, obstacleOf, progressOf, progressSchema } from './progress.ts';
 import { APPROVAL_STATES, type Approval } from './rows.ts';
 import {
   type CurrentApproval,
@@ -82,28 +83,38 @@ export const awaitingApproval = z
 export type ApprovalResponse = TransferResponse | z.output<typeof awaitingApproval>;
 
 export async function approvalView(context: ApprovalContext, approval: CurrentApproval): Promise<ApprovalView> {
-  const view = await reviewed(context, approval, viewOf(approval, await obstacleOf(context, approval, true)));
-  if (view.file === undefined) return view;
-  const details = await withRows(context.store, approval.id, requestedTransfer(context, approval), async (rows) => ({
-    rows: rows.map((row) => rowView(context, row)),
-    warnings: await fileWarnings(
-      context,
-      { rows, warnings: await storedWarnings(context.store, approval.id) },
-      rows.filter(({ signed }) => !signed),
-    ),
-  }));
-  return { ...view, file: { ...view.file, ...details } };
+  return reviewed(context, approval, viewOf(approval, await obstacleOf(context, approval, true)), fileDetails);
+}
+
+function fileDetails(context: ApprovalContext, approval: Approval): Promise<Partial<RequestedFile>> {
+  const { store } = context;
+  return withRows(store, approval.id, requestedTransfer(context, approval), async (rows) => {
+    const { outcome, signed } = await readFileOutcome(context, approval);
+    const byLine = new Map(signed.map(({ line, state, transactionId }) => [line, { state, transactionId }]));
+    const unsigned = rows.filter(({ line }) => !byLine.has(line));
+    return {
+      ...outcome,
+      signed: signed.length,
+      rows: rows.map((row) =>
+        Object.assign(rowView(context, row), outcome && (byLine.get(row.line) ?? { state: 'unpaid' as const })),
+      ),
+      warnings: await fileWarnings(context, { rows, warnings: await storedWarnings(store, approval.id) }, unsigned),
+    };
+  });
 }
 
 async function reviewed(
   context: ApprovalContext,
-  { id, file, unit }: Approval,
+  approval: CurrentApproval,
   view: ApprovalView,
+  readFile: (context: ApprovalContext, approval: Approval) => Promise<Partial<RequestedFile> | undefined>,
 ): Promise<ApprovalView> {
+  const { id, file, unit } = approval;
   if (file === undefined) return withWarnings(context, await withReview(context, view, unit)).catch(throwDatabaseError);
   const totals = await totalViews(context, file.totals);
-  const count = totals.reduce((sum, total) => sum + total.count, 0);
-  const signed = count - (await countUnsigned(context.store, id).catch(throwDatabaseError));
+  const details = await readFile(context, approval);
+  const count = countOf(totals);
+  const signed = details?.signed ?? count - countOf(await unsignedTotals(context.store, id).catch(throwDatabaseError));
   return {
     ...view,
     ...unitView(view.token, context.units.known(view.token)),
@@ -112,7 +123,8 @@ async function reviewed(
     // A client that knows no files shows only this text.
     amountText: totals.map((total) => total.amountText).join(' + '),
     warnings: [],
-    file: { count, signed, totals },
+    nextStep: fileNextStep(approval, details?.progress, view.nextStep),
+    file: { count, signed, totals, ...details },
   };
 }
 
@@ -137,7 +149,7 @@ export async function approvalViews(
     if (obstacle !== undefined && obstacle.httpStatus >= 500) hasNode = false;
     views.push(viewOf(approval, obstacle));
   }
-  return Promise.all(views.map((view, at) => reviewed(context, approvals[at]!, view)));
+  return Promise.all(views.map((view, at) => reviewed(context, approvals[at]!, view, fileOutcomeOf)));
 }
 
 function viewOf(approval: CurrentApproval, obstacle: RpcError | undefined): ApprovalView {

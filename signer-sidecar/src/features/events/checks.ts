@@ -1,10 +1,15 @@
-/** Records the events that no write causes: the outcome of a payment, and the expiry or reopening of a request. */
+/** Records the events that no write causes: the outcome of a payment or a file, and the expiry or reopening of a request. */
 import type { SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
-import { lockApproval } from '../approvals/rows.ts';
+import { type FileOutcomeContext, readFileOutcome } from '../approvals/file-outcome.ts';
+import { inReadingTurn } from '../approvals/file-rows.ts';
+import { approvalById, lockApproval } from '../approvals/rows.ts';
+import { markChecked } from '../approvals/run-rows.ts';
 import type { OutcomeContext } from '../payments/context.ts';
+import { countOf } from '../payments/file.ts';
 import { type TransactionView, transactionById, transactionsByIds } from '../payments/history-rows.ts';
 import { outcomesOf, type TransferOutcome } from '../payments/outcomes.ts';
+import { paymentWithReference } from '../payments/references.ts';
 import { insertEvents, type NewEvent } from './rows.ts';
 
 const AT_ONCE = 1_000;
@@ -17,7 +22,7 @@ interface Check {
   readonly hasRival: boolean;
 }
 
-function dueChecks(queries: Queries, kind: 'payment' | 'approval'): Promise<Check[]> {
+function dueChecks(queries: Queries, kind: 'payment' | 'approval' | 'file'): Promise<Check[]> {
   return queries.query(
     `SELECT n::text, subject, coalesce((SELECT reopenings FROM transactions WHERE id = c.subject), 0) AS reopenings,
        (SELECT true FROM signed_transfers s JOIN transactions t USING (address, nonce)
@@ -48,6 +53,33 @@ export async function checkApprovals(store: Store): Promise<void> {
       await finish(queries, [check], isAbandoned ? [id] : []);
     });
   }
+}
+
+/** Reports each approved file whose run has ended without paying every row. */
+export async function checkFiles(context: FileOutcomeContext): Promise<void> {
+  for (const [id, checks] of Map.groupBy(await dueChecks(context.store, 'file'), ({ subject }) => subject))
+    await finish(context.store, checks, (await checkFile(context, id)) ? [] : [id]);
+}
+
+/** @returns whether the file needs no further check */
+async function checkFile(context: FileOutcomeContext, id: string): Promise<boolean> {
+  const { store } = context;
+  const approval = (await approvalById(store, id))!;
+  if (approval.isPaying) return false;
+  const { address, expiresAt } = approval;
+  const { outcome, signed } = await inReadingTurn(() => readFileOutcome(context, approval));
+  if (signed.some(({ state }) => state === 'sent')) return false;
+  let hasFailedRows = false;
+  for (const { state, reference, transactionId } of signed)
+    hasFailedRows ||=
+      state !== 'paid' && !(await paymentWithReference(store, address, reference, undefined, transactionId));
+  const occurrence = `${outcome?.progress}/${countOf(outcome?.paid ?? [])}`;
+  await store.transaction(async (queries) => {
+    if (!(await markChecked(queries, id, occurrence, hasFailedRows)) || outcome?.progress !== 'partly_paid') return;
+    const data = { ...outcome, reason: approval.runProblem };
+    await insertEvents(queries, [{ type: 'approval.partly_paid', address, subject: id, occurrence, data }]);
+  });
+  return !hasFailedRows || Date.parse(expiresAt) < Date.now();
 }
 
 /** @returns whether more checks may be due */

@@ -52,7 +52,10 @@ describe.skipIf(!postgresBinaries())('the event feed (Postgres)', { timeout: 120
     );
   async function read(after?: string, more: Partial<FeedQuery> = {}) {
     await publishEvents(store);
-    const page = await readFeed({ store, units: new TokenUnits(chain) }, { after, limit: 100, ...more });
+    const page = await readFeed(
+      { store, chain, state: undefined, log, units: new TokenUnits(chain) },
+      { after, limit: 100, ...more },
+    );
     return { ...page, names: page.events.map(({ type, data }) => data.reference ?? type) };
   }
   const refusal = (after: string) =>

@@ -1,11 +1,12 @@
 /** Reads the event feed from a cursor. */
 
 import { hash } from 'node:crypto';
-import type { EventPage, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
+import type { EventPage, EventType, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
-import type { TokenUnits } from '../../adapters/geth/token-units.ts';
-import type { Queries, Store } from '../../adapters/store/store.ts';
+import type { Queries } from '../../adapters/store/store.ts';
 import { cursorExpired, cursorLost } from '../../base/errors.ts';
+import { type FileOutcomeContext, fileOutcomeOf } from '../approvals/file-outcome.ts';
+import { approvalById } from '../approvals/rows.ts';
 import { type PayeeContext, withPayeeNames } from '../payments/payees.ts';
 import {
   eventsFrom,
@@ -25,10 +26,10 @@ export const CURSOR: RegExp = /^([0-9a-f]{8})-(\d{1,15})-([0-9a-z]{1,11})$/;
 const FILTERED = 1_000;
 const START: Position = { position: 0, published: 0 };
 
-export interface FeedContext extends PayeeContext {
-  readonly store: Store;
-  readonly units: TokenUnits;
-}
+/** The amount of these events would otherwise read as not paid at all. */
+const CLOSING: readonly EventType[] = ['approval.rejected', 'approval.withdrawn', 'approval.expired'];
+
+export type FeedContext = PayeeContext & FileOutcomeContext;
 
 export interface FeedQuery {
   /** A cursor, `now`, or undefined for the oldest event. */
@@ -52,6 +53,8 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
     const data: Record<string, unknown> = fields;
     for (const name in data) data[name] ??= undefined;
     if (fields.amount) data.amountText = formatAmount(BigInt(fields.amount), unit ?? (await units.read(fields.token)));
+    if (fields.totals && CLOSING.includes(type))
+      Object.assign(data, await fileOutcomeOf(context, (await approvalById(store, subject!))!));
     const digest = hash('sha256', JSON.stringify([type, address, subject, occurrence ?? [micros, event.data]]));
     const timestamp = new Date(micros / 1_000).toISOString();
     events.push({

@@ -8,14 +8,16 @@ import { type Approval, setRequirement } from '../approvals/rows.ts';
 import { countedVotes, isFullyApproved } from '../approvals/state.ts';
 import { digestOf, totalsOf } from '../payments/file.ts';
 import { type Coverage, coverageOf, requestApproval } from './approval.ts';
+import type { RunResult } from './approved-run.ts';
+import type { FileContext } from './approved-runs.ts';
 import { checkRows, type Due } from './checks.ts';
 import { inOrder, problemOf, unreadable } from './problems.ts';
 import type { ParsedFile } from './request.ts';
 import { resultsOf } from './results.ts';
 import { attemptsOf, databaseTime, stillUnmined } from './rows.ts';
 import type { RunId } from './run-id.ts';
-import { type FileContext, POLL_MS, type Signing, signRows } from './signing.ts';
-import { fileView, progressView, type Run } from './views.ts';
+import { POLL_MS, signRows } from './signing.ts';
+import { fileView, progressView, type Run, unattendedView, wholeOf } from './views.ts';
 
 /** The simulations of a dry run count for this many microseconds. */
 const SIMULATION_AGE = 10e6;
@@ -29,11 +31,13 @@ export interface Options {
   readonly runId?: RunId | undefined;
   /** Set if the caller is an approver: the request, with its unsigned rows. */
   readonly approved?: Required<Coverage>;
+  /** Set once this request has followed the run of an approved file. It then only reports. */
+  readonly followed?: { readonly result: RunResult; readonly isOver: () => boolean } | undefined;
 }
 
 /** @throws RpcError file_refused, unless the run has signed a row */
 export async function payFile(context: FileContext, file: ParsedFile, options: Options): Promise<PaymentFile> {
-  const { caller, dryRun, approved } = options;
+  const { caller, dryRun, approved, followed } = options;
 
   // 1. Find the unpaid rows, and their approval request.
   const { run, rows, errors: found, isStarted, isSimulated } = await resume(context, file, options);
@@ -46,16 +50,35 @@ export async function payFile(context: FileContext, file: ParsedFile, options: O
     approval: isApproved ? { id: request.id, approvers: countedVotes(request) } : undefined,
   };
 
-  // 2. Check every row, and the totals.
-  const { rule, ...verdict } = await checkRows(context, due, { simulate: !isSimulated, audit: !dryRun });
-  const errors = inOrder([...file.errors, ...found, ...closure(request), ...verdict.errors]);
+  const isRefused = file.errors.length + found.length + closure(request).length > 0;
+
+  // 2. An approved file has a run of its own, which checks and signs. Follow it, and start over to report its result.
+  if (isApproved && !dryRun && !followed && rows.length > 0 && !isRefused) {
+    const isOver = timerOf(options);
+    const result = await context.approvedRuns.follow(request, due.payer, isOver);
+    if (result === undefined) return unattendedView(context, run.id, request, wholeOf(file));
+    return payFile(context, file, {
+      ...options,
+      runId: { ...run.id, approvalId: request.id },
+      followed: { result, isOver },
+    });
+  }
+
+  // 3. Check every row, and the totals. Rows that a run signs meanwhile would count twice.
+  const checked = request?.isPaying ? { ...due, rows: [] } : due;
+  const verdict: RunResult = followed
+    ? withLinesOf(file, followed.result)
+    : await checkRows(context, checked, { simulate: !isSimulated, audit: !dryRun });
+  const { rule } = verdict;
+  const errors = inOrder([...file.errors, ...found, ...verdict.errors, ...closure(request)]);
+  const isOver = followed?.isOver ?? timerOf(options);
   if (errors.length > 0 && (dryRun || !isStarted)) throw fileRefused(errors);
-  if (errors.length > 0) return finish(context, run, due, timerOf(options), { errors });
+  if (errors.length > 0) return finish(context, run, due, isOver, { errors });
   const waits = rows.length > 0 && (rule !== undefined || (request !== undefined && !isApproved));
   if (dryRun)
     return { dryRun, ...(await fileView(context, run, { state: waits ? 'needs_approval' : 'allowed', rule })) };
 
-  // 3. Wait for approval.
+  // 4. Wait for approval.
   if (waits) {
     if (isApproved) await setRequirement(context.store, request.id, rule!);
     const stored = isApproved
@@ -65,14 +88,25 @@ export async function payFile(context: FileContext, file: ParsedFile, options: O
     return fileView(context, { ...run, request: stored }, { state: 'awaiting_approval' });
   }
 
-  // 4. Sign until the request's time is up.
-  const isOver = timerOf(options);
-  if (rows.length === 0) return finish(context, run, due, isOver, {});
+  // 5. Sign until the request's time is up.
+  if (rows.length === 0 || followed) return finish(context, run, due, isOver, verdict);
   const { signed, failures } = await signRows(context, due, isOver);
-  if (failures.size === 0 && signed > 0 && signed < rows.length) return progressView(context, run, rows.slice(signed));
+  if (failures.size === 0 && signed > 0 && signed < rows.length)
+    return progressView(context, run, { ...wholeOf(file), unpaid: totalsOf(rows.slice(signed)) });
 
-  // 5. Wait for the blocks, and report each row.
-  return finish(context, run, due, isOver, { failures });
+  // 6. Wait for the blocks, and report each row.
+  return finish(context, run, due, isOver, {
+    errors,
+    failures: new Map([...failures].map(([row, error]) => [row.reference, error])),
+  });
+}
+
+function withLinesOf({ rows }: ParsedFile, result: RunResult): RunResult {
+  const lines = new Map(rows.map(({ reference, line }) => [reference, line]));
+  return {
+    ...result,
+    errors: result.errors.map(({ reference, ...error }) => ({ ...error, line: lines.get(reference!) })),
+  };
 }
 
 interface Resumed extends Omit<Coverage, 'request'> {
@@ -129,7 +163,7 @@ function closure(request: Approval | undefined): FileProblem[] {
   ];
 }
 
-function timerOf({ wait, caller, isDraining }: Options): () => boolean {
+export function timerOf({ wait, caller, isDraining }: Options): () => boolean {
   const deadline = performance.now() + wait * 1000;
   return () => performance.now() >= deadline || caller.stopWaiting?.aborted === true || isDraining?.() === true;
 }
@@ -139,7 +173,7 @@ async function finish(
   run: Run,
   due: Due,
   isOver: () => boolean,
-  { errors = [], failures }: { errors?: FileProblem[]; failures?: Signing['failures'] },
+  { errors, failures }: RunResult,
 ): Promise<PaymentFile> {
   const { store } = context;
   const { file, caller, id } = run;
@@ -154,7 +188,7 @@ async function finish(
   let hasMore = false;
   for (const row of due.rows) {
     const attempt = attempts.get(row.reference);
-    const failure = failures?.get(row);
+    const failure = failures?.get(row.reference);
     // A concurrent run of the same file may have paid a row that failed here.
     if (attempt?.holds || (attempt !== undefined && attempt.at > id.since && failure === undefined)) continue;
     hasMore = true;

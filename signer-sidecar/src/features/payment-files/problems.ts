@@ -18,9 +18,11 @@ export function problemOf(
   return { line, column, reason, message, action };
 }
 
+export const isOutage = ({ data, httpStatus }: RpcError): boolean => data.retryable || httpStatus >= 500;
+
 /** Returns a refusal, and rethrows an error that says nothing about the file, such as an outage. */
 export function refusal(error: unknown): RpcError {
-  if (error instanceof RpcError && !error.data.retryable && error.httpStatus < 500) return error;
+  if (error instanceof RpcError && !isOutage(error)) return error;
   throw error;
 }
 

@@ -1,37 +1,34 @@
 import { MAX_FILE_ROWS, type PaymentFile, paymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { approvalClosed, fileRefused, RpcError, throwDatabaseError, tooManyFiles } from '../../base/errors.ts';
 import { type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
-import { vote } from '../approvals/approvals.ts';
+import { asRequester, vote } from '../approvals/approvals.ts';
 import { rowsOfRequest } from '../approvals/file-rows.ts';
 import type { ApproveFile } from '../approvals/routes.ts';
-import { requestedTransfer } from '../approvals/state.ts';
+import type { Approval } from '../approvals/rows.ts';
+import { findApproval, isFullyApproved, requestedTransfer } from '../approvals/state.ts';
+import { storedWarnings } from '../approvals/warning-rows.ts';
 import { mayLearnState } from '../payments/access.ts';
-import { totalsOf } from '../payments/file.ts';
+import { countOf, totalsOf } from '../payments/file.ts';
 import { transferIntent } from '../payments/transfer.ts';
+import type { FileContext } from './approved-runs.ts';
 import { checkRows } from './checks.ts';
-import { payFile } from './pay.ts';
+import { type Options, payFile, timerOf } from './pay.ts';
 import { inOrder } from './problems.ts';
 import { fileBody, parseFile, sheetOf } from './request.ts';
+import { RowBudget } from './row-budget.ts';
+import { databaseTime } from './rows.ts';
 import { parseRun } from './run-id.ts';
-import type { FileContext } from './signing.ts';
+import { unattendedView } from './views.ts';
 
 const STATUS = { allowed: 200, needs_approval: 200, paid: 200, awaiting_approval: 202, paying: 202, incomplete: 207 };
 
-/** Bounds the memory of a gateway's files. A small file counts as more rows, for its transfers in flight. */
-const MAX_ROWS_IN_MEMORY = 2 * MAX_FILE_ROWS;
-const MIN_ROWS = 1_000;
-let rowsInMemory = 0;
+const requestRows = new RowBudget(2 * MAX_FILE_ROWS);
 
 async function respond(count: number, pay: () => Promise<PaymentFile>): Promise<RestResponse> {
-  const rows = Math.max(count, MIN_ROWS);
-  if (rowsInMemory + rows > MAX_ROWS_IN_MEMORY) throw tooManyFiles();
-  rowsInMemory += rows;
-  try {
-    const body = await pay().catch(throwDatabaseError);
-    return { status: STATUS[body.state], body };
-  } finally {
-    rowsInMemory -= rows;
-  }
+  using room = requestRows.take(count);
+  if (room === undefined) throw tooManyFiles();
+  const body = await pay().catch(throwDatabaseError);
+  return { status: STATUS[body.state], body };
 }
 
 export function paymentFileRoutes(context: FileContext): RestRoute[] {
@@ -81,30 +78,35 @@ export function paymentFileRoutes(context: FileContext): RestRoute[] {
   ];
 }
 
-/** Records the caller's approval of a file, and pays with the caller's session once there are enough. */
+/** Records the caller's approval of a file. Once there are enough, starts its run and follows it. */
 export function fileApprover(context: FileContext): ApproveFile {
-  return (found, { caller, body: { wait }, isDraining }) =>
-    respond(
-      found.file!.totals.reduce((sum, { count }) => sum + count, 0),
-      async () => {
-        const request = await vote(context, found, caller);
-        const shared = requestedTransfer(context, request);
-        const rows = await rowsOfRequest(context.store, request.id, shared);
-        const unsigned = rows.filter(({ signed }) => !signed);
-        if (request.state !== 'pending' && unsigned.length === rows.length)
-          throw approvalClosed(request.id, request.state);
-        const file = { account: shared.account, rows, errors: [], warnings: [] };
-        return payFile(context, file, {
-          caller,
-          wait,
-          isDraining,
-          approved: { request, rows: unsigned, errors: [] },
-        }).catch((error) => {
-          if (error instanceof RpcError && error.data.reason === 'file_refused')
-            error.data.action =
-              'Your approval is recorded. Approve again once the errors are resolved, or reject the request.';
-          throw error;
-        });
-      },
-    );
+  const approve: ApproveFile = async (found, { caller, body: { wait }, isDraining }) => {
+    const options = { caller, wait, isDraining };
+    const { totals, sha256 } = found.file!;
+    const report = (request: Approval, followed?: Options['followed']): Promise<RestResponse> =>
+      respond(countOf(totals), () => approverView(context, request, { ...options, followed }));
+    const request = await vote(context, found, caller);
+    if (request.state !== 'pending' || !isFullyApproved(request)) return report(request);
+    const isOver = timerOf(options);
+    const result = await context.approvedRuns.follow(request, asRequester(request, caller), isOver);
+    if (result !== undefined) return report(await findApproval(context, request.id), { result, isOver });
+    const id = { digest: sha256.slice(0, 32), since: await databaseTime(context.store) };
+    const account = requestedTransfer(context, request).account.address;
+    return { status: STATUS.paying, body: await unattendedView(context, id, request, { account, totals }) };
+  };
+  return (found, request) => approve(found, request).catch(throwDatabaseError);
+}
+
+async function approverView(context: FileContext, request: Approval, options: Options): Promise<PaymentFile> {
+  const shared = requestedTransfer(context, request);
+  const rows = await rowsOfRequest(context.store, request.id, shared);
+  const unsigned = rows.filter(({ signed }) => !signed);
+  if (request.state !== 'pending' && unsigned.length === rows.length) throw approvalClosed(request.id, request.state);
+  const file = { account: shared.account, rows, errors: [], warnings: await storedWarnings(context.store, request.id) };
+  return payFile(context, file, { ...options, approved: { request, rows: unsigned, errors: [] } }).catch((error) => {
+    if (error instanceof RpcError && error.data.reason === 'file_refused')
+      error.data.action =
+        'Your approval is recorded. Approve again once the errors are resolved, or reject the request.';
+    throw error;
+  });
 }

@@ -1,25 +1,14 @@
 /** Looks up all references of a file at once. `OFFSET 0` keeps each lookup on its index, whatever the statistics say. */
 import { IS_UNUSUAL } from '../../adapters/store/migrations/0024-payment-record.ts';
-import type { Queries, Store } from '../../adapters/store/store.ts';
+import type { Queries } from '../../adapters/store/store.ts';
 import { inLineage } from '../accounts/lineages.ts';
-import { pendingRows, WANTED } from '../approvals/file-rows.ts';
+import { pendingRows, WANTED, withoutJit } from '../approvals/file-rows.ts';
 import { IS_PENDING } from '../approvals/rows.ts';
 import type { FileRow } from '../payments/file.ts';
 import { holdsReference } from '../payments/references.ts';
 
 const matching = (table: string): string => `LATERAL (SELECT * FROM ${table} WHERE reference = wanted.key
   UNION ALL SELECT * FROM ${table} WHERE ${IS_UNUSUAL} AND reference_key(reference) = wanted.key OFFSET 0)`;
-
-/** The planner expects thousands of rows from `matching`, and would spend a second on compiling the query. */
-async function withoutJit<Row extends object>(
-  queries: Queries | Store,
-  sql: string,
-  parameters: unknown[],
-): Promise<Row[]> {
-  if ('transaction' in queries) return queries.transaction((own) => withoutJit(own, sql, parameters));
-  await queries.query('SET LOCAL jit = off');
-  return queries.query<Row>(sql, parameters);
-}
 
 const referencesOf = (rows: readonly FileRow[]): string[] => rows.map(({ reference }) => reference);
 

@@ -107,7 +107,7 @@ test.each([
     '#DIV/0!',
     '#ÜBERLAUF!',
     '###',
-  ].map((text) => [
+  ].map((text): [string, string, string] => [
     `the reference ${text}`,
     `${HEADER}${A},1,${text}\n${A},1,#4711\n${A},1,#ACME`,
     '2 reference damaged_reference',

@@ -9,7 +9,7 @@ import { approved } from '../policies/authorizer.ts';
 import type { TransferContext } from '../transfers/request.ts';
 import type { Due } from './checks.ts';
 
-export interface FileContext extends TransferContext {
+export interface SigningContext extends TransferContext {
   readonly allocator: NonceAllocator;
 }
 
@@ -19,14 +19,14 @@ const IN_FLIGHT = 128;
 const MAX_UNMINED = 4_000;
 export const POLL_MS = 250;
 
-export interface Signing {
+interface Signing {
   readonly signed: number;
   readonly failures: ReadonlyMap<FileRow, RpcError>;
 }
 
 /** Stops at the first failure, and once `isOver`. The first rows ignore `isOver`, so that every request makes progress. */
 export async function signRows(
-  context: FileContext,
+  context: SigningContext,
   { rows, totals, payer, approval }: Due,
   isOver: () => boolean,
 ): Promise<Signing> {

@@ -1,8 +1,9 @@
 import type { PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Caller } from '../../base/caller.ts';
+import { unsignedTotals } from '../approvals/file-rows.ts';
 import type { Approval, Requirement } from '../approvals/rows.ts';
 import { countedVotes } from '../approvals/state.ts';
-import { type FileRow, rowView, totalsOf, totalViews } from '../payments/file.ts';
+import { countOf, type FileRow, rowView, type Totals, totalsOf, totalViews } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
 import type { TransferContext } from '../transfers/request.ts';
 import type { ParsedFile } from './request.ts';
@@ -19,21 +20,27 @@ export interface Run {
   readonly results: ReadonlyMap<FileRow, Result> | undefined;
 }
 
+export const wholeOf = ({ account, rows }: ParsedFile): { account: string; totals: Totals } => ({
+  account: account.address,
+  totals: totalsOf(rows),
+});
+
 export async function progressView(
   context: TransferContext,
-  { id, file, request }: Run,
-  unpaid: readonly FileRow[],
+  { id, request }: Pick<Run, 'id' | 'request'>,
+  { account, totals, unpaid }: { account: string; totals: Totals; unpaid: Totals },
   rule?: Requirement,
 ): Promise<PaymentFile> {
   const required = request?.required ?? rule;
   return {
     state: 'paying',
     run: formatRun({ ...id, approvalId: request?.id }),
-    account: file.account.address,
-    count: file.rows.length,
-    signed: file.rows.length - unpaid.length,
-    totals: await totalViews(context, totalsOf(file.rows)),
-    unpaid: await totalViews(context, totalsOf(unpaid)),
+    account,
+    count: countOf(totals),
+    signed: countOf(totals) - countOf(unpaid),
+    totals: await totalViews(context, totals),
+    unpaid: await totalViews(context, unpaid),
+    unattended: request?.isPaying || undefined,
     approval: required && {
       id: request?.id,
       count: required.count,
@@ -43,6 +50,17 @@ export async function progressView(
     errors: [],
     warnings: [],
   };
+}
+
+/** The progress of an approved file whose rows are being signed. Reads none of them. */
+export async function unattendedView(
+  context: TransferContext,
+  id: RunId,
+  request: Approval,
+  whole: ReturnType<typeof wholeOf>,
+): Promise<PaymentFile> {
+  const unpaid = await unsignedTotals(context.store, request.id);
+  return progressView(context, { id, request: { ...request, isPaying: true } }, { ...whole, unpaid });
 }
 
 /** Like `progressView`, with the result of each row and the warnings. */
@@ -57,7 +75,7 @@ export async function fileView(
     (await resultsOf(context, caller, file.rows, await attemptsOf(context.store, file.account.address, file.rows)));
   const resultOf = (row: FileRow): Result => results.get(row) ?? { state: 'unpaid' };
   const unpaid = file.rows.filter((row) => resultOf(row).state === 'unpaid');
-  const progress = await progressView(context, run, unpaid, rule);
+  const progress = await progressView(context, run, { ...wholeOf(file), unpaid: totalsOf(unpaid) }, rule);
   const rows = file.rows.map((row) => Object.assign(rowView(context, row), resultOf(row), { problem: undefined }));
   return { ...progress, state, rows, warnings: await fileWarnings(context, file, unpaid) };
 }

@@ -18,10 +18,12 @@ export type Totals = FileSummary['totals'];
 export const sumOf = (rows: readonly { amount: bigint }[]): bigint =>
   rows.reduce((sum, { amount }) => sum + amount, 0n);
 
-export function totalsOf(rows: readonly FileRow[]): Totals {
+export function totalsOf(rows: readonly Pick<FileRow, 'token' | 'amount'>[]): Totals {
   const byToken = [...Map.groupBy(rows, ({ token }) => token)];
   return byToken.map(([token, own]) => ({ token, count: own.length, amount: String(sumOf(own)) }));
 }
+
+export const countOf = (totals: Totals): number => totals.reduce((sum, { count }) => sum + count, 0);
 
 export const termsOf = ({ token, recipient, amount, reference }: FileRow): string =>
   JSON.stringify([token, recipient, String(amount), reference]);
@@ -46,7 +48,7 @@ export function policyGroups({ policies }: ViewContext, rows: readonly FileRow[]
   return [...groups.values()];
 }
 
-export function totalViews({ units }: ViewContext, totals: Totals): Promise<FileTotal[]> {
+export function totalViews({ units }: Pick<ViewContext, 'units'>, totals: Totals): Promise<FileTotal[]> {
   return Promise.all(
     totals.map(async (total) => ({
       ...total,

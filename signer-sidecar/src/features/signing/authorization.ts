@@ -3,7 +3,7 @@ import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amount
 import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
-import type { Caller } from '../../base/caller.ts';
+import type { ApprovalHold, Caller } from '../../base/caller.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
@@ -25,6 +25,8 @@ const REFUSALS = new Set([
   'requester_disabled',
 ]);
 
+export type LoginHold = Omit<ApprovalHold, 'approvalId'>;
+
 export interface Authorizer {
   /**
    * @returns the rules that allowed the request, for the audit log
@@ -36,6 +38,8 @@ export interface Authorizer {
    * uses a cache, the check sees a revocation that another gateway has just committed.
    */
   recheckOf?(caller: Caller): Promise<(queries: Queries) => Promise<void>>;
+  /** Verifies the caller's session or password, and keeps the token logged in even after that session has ended. */
+  holdLogin?(caller: Caller, milliseconds: number): Promise<LoginHold>;
 }
 
 interface AuthorizationParts {
@@ -76,6 +80,9 @@ export class Authorization {
 
   /** Verifies the caller's session or password, and audits a failure. Returns the rules that have allowed the call. */
   async authenticate(caller: Caller, account: Account, intent: Intent): Promise<string[]> {
+    const { hold } = caller;
+    if (hold?.isOpen() && intent.kind === 'transaction' && intent.approval?.id === hold.approvalId)
+      return [...caller.rules, ...hold.rules];
     const rules = [...caller.rules];
     try {
       for (const authorizer of this.#parts.authorizers)
@@ -87,6 +94,23 @@ export class Authorization {
       }
       throw error;
     }
+  }
+
+  /** Verifies the caller's session or password. The hold then stands in for it, only for this request's rows. */
+  async openHold(caller: Caller, approvalId: string, milliseconds: number): Promise<ApprovalHold> {
+    let until = performance.now() + milliseconds;
+    const logins: LoginHold[] = [];
+    for (const authorizer of this.#parts.authorizers)
+      if (authorizer.holdLogin) logins.push(await authorizer.holdLogin(caller, milliseconds));
+    return {
+      approvalId,
+      rules: [...logins.flatMap(({ rules }) => rules), 'hold'],
+      isOpen: () => performance.now() < until && logins.every((login) => login.isOpen()),
+      release() {
+        until = 0;
+        for (const login of logins) login.release();
+      },
+    };
   }
 
   /** See `Authorizer.recheckOf`. */

@@ -5,7 +5,7 @@ import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 import type { Registry } from 'prom-client';
 import type { Store } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
-import { checkApprovals, checkPayments } from '../events/checks.ts';
+import { checkApprovals, checkFiles, checkPayments } from '../events/checks.ts';
 import { pruneEvents, publishEvents } from '../events/rows.ts';
 import type { OutcomeContext } from '../payments/context.ts';
 import { followHoldings, type StatementContext } from './holdings.ts';
@@ -70,6 +70,7 @@ export function startStatements({ context, isLeader, ledgerBytes, registry }: St
     'checking approvals': () => checkApprovals(store),
     'publishing events': () => publishEvents(store),
   });
+  every(1_000, isLeader, { 'checking approved files': () => checkFiles(context) });
   every(60_000, isLeader, { 'deleting old events': () => pruneEvents(store), 'vacuuming events': () => vacuum(store) });
   repeaters.push(exportHealth(context, registry));
   // A node that hangs must not delay the exit. An interrupted step stores nothing.

@@ -96,7 +96,7 @@ describe('statements', { timeout: 120_000 }, () => {
   }
   async function events() {
     await publishEvents(store);
-    const page = await readFeed(context, { after: undefined, limit: 100 });
+    const page = await readFeed({ ...context, log: pino({ level: 'silent' }) }, { after: undefined, limit: 100 });
     return page.events.map(({ type, data }) => `${type} ${data.direction} ${data.amount}`);
   }
 

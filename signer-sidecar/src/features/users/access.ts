@@ -2,7 +2,7 @@
  * Authorizes signing by the user's own open session or password. Grants are cached without any secret, so the check
  * costs one map lookup per signature.
  */
-import { createHmac, randomBytes } from 'node:crypto';
+import { createHmac, randomBytes, randomUUID } from 'node:crypto';
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import { CredentialError, type SessionRow, type UserRole } from '../../adapters/sealing/types.ts';
@@ -10,7 +10,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { AccessProof, Caller } from '../../base/caller.ts';
 import { databaseUnavailable, type RpcError } from '../../base/errors.ts';
 import { identityKey } from '../../base/identity.ts';
-import type { Authorizer } from '../signing/authorization.ts';
+import type { Authorizer, LoginHold } from '../signing/authorization.ts';
 import type { Organization } from './organization.ts';
 import { sessionInvalid, sessionRequired, toRefusal } from './refusals.ts';
 import { holdUsers } from './rows.ts';
@@ -81,6 +81,14 @@ export class Access implements Authorizer {
       await holdUsers(queries, name);
       if (!isValid(grant, await validGrants(queries, ids, now()))) throw sessionInvalid();
     };
+  }
+
+  async holdLogin(caller: Caller, milliseconds: number): Promise<LoginHold> {
+    const { hsm, now } = this.#organization;
+    const { rules, epoch } = await this.open(caller);
+    const id = `approval/${randomUUID()}`;
+    hsm.hold({ id, until: now() + milliseconds });
+    return { rules, isOpen: () => hsm.epoch() === epoch, release: () => hsm.release(id) };
   }
 
   /** @throws RpcError session_required, session_invalid, wrong_password, or the reason that unlocking failed */

@@ -633,6 +633,7 @@ class ClosedHsm extends MemoryHsm implements AccountHsm {
     throw new CredentialError(op === 'bootstrap' ? 'PIN_REFUSED' : 'WRONG_PASSWORD', 'nobody knows it');
   }
 
+  hold(): void {}
   release(): void {}
 }
 

@@ -32,6 +32,7 @@ import { GasBounds } from '../../features/gas/gas-bounds.ts';
 import { signMessage, signTypedData } from '../../features/messages/sign-message.ts';
 import { FailoverRecovery } from '../../features/nonces/failover.ts';
 import { NonceAllocator } from '../../features/nonces/nonces.ts';
+import { ApprovedRuns, type FileContext } from '../../features/payment-files/approved-runs.ts';
 import { openPayments } from '../../features/payments/payments.ts';
 import { followSignedTransfers } from '../../features/payments/signed-transfers.ts';
 import { PolicyAuthorizer } from '../../features/policies/authorizer.ts';
@@ -45,7 +46,6 @@ import { Authorization, type Authorizer } from '../../features/signing/authoriza
 import { Signatures } from '../../features/signing/signatures.ts';
 import { OutcomeSweep } from '../../features/transactions/private-outcomes.ts';
 import { Sender } from '../../features/transactions/sender.ts';
-import type { TransferContext } from '../../features/transfers/request.ts';
 import { backfillPayments } from '../../features/upgrades/payment-backfill.ts';
 
 const BIND_RETRY_MS = 2_000;
@@ -96,7 +96,7 @@ export interface SignerParts {
 }
 
 /** The long-lived objects of a signer. Each feature declares the ones that it takes. */
-export type SignerServices = SendContext & TransferContext & AnchorContext & ComparisonContext;
+export type SignerServices = SendContext & FileContext & AnchorContext & ComparisonContext;
 
 export class Signer {
   readonly accounts: Accounts;
@@ -168,7 +168,8 @@ export class Signer {
       signatures: new Signatures({ hsm, audit, freezes, onSignature }),
       assertUsable: () => this.#assertUsable(),
     };
-    return { ...context, payments: openPayments(context, (...request) => sendTransfer(context, ...request)) };
+    const paying = { ...context, payments: openPayments(context, (...request) => sendTransfer(context, ...request)) };
+    return { ...paying, approvedRuns: new ApprovedRuns(paying) };
   }
 
   /** Returns immediately. Once the database is ready, binds the accounts and starts the background loops. */
@@ -305,6 +306,7 @@ export class Signer {
   async stop(): Promise<void> {
     this.context.policies?.history.stop();
     this.#stopping.abort();
+    await this.context.approvedRuns.stop();
     await this.#backfill;
     await this.#anchors?.stop();
     await this.#checkpoints.stop();

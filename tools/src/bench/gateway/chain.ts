@@ -87,8 +87,13 @@ export class TokenChain {
   }
 
   /** Builds an `eth_sendTransaction` request for the same transfer. */
-  unsigned(from: string): string {
-    return callBody('eth_sendTransaction', { from, to: this.contract, data: TRANSFER, gas: toQuantity(GAS) });
+  unsigned(from: string, payee: string = PAYEE): string {
+    return callBody('eth_sendTransaction', {
+      from,
+      to: this.contract,
+      data: transferData(payee, 1n),
+      gas: toQuantity(GAS),
+    });
   }
 
   /** An `eth_call` of `balanceOf`, and its result for a holder that has sent nothing. */

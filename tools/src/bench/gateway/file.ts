@@ -1,11 +1,14 @@
+import { randomBytes } from 'node:crypto';
+import { policy } from '@quorum-operator/common/api/policies.ts';
 import { MAX_FILE_ROWS, type PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Bench } from '../bench.ts';
-import { Connections } from '../connections.ts';
+import { Connections, type Endpoint } from '../connections.ts';
 import { PAYEE } from './chain.ts';
 import { mine, readBlocks, settled } from './mining.ts';
 import { inTurns, medians, pairText } from './rounds.ts';
 import { sustainedRate } from './sustained-rate.ts';
 import { missing, TestBed } from './test-bed.ts';
+import { enrolPayer } from './token-rules.ts';
 
 const ROUNDS = 3;
 const WARM_UP = 2_000;
@@ -40,6 +43,39 @@ export const fileBench: Bench = {
   },
 };
 
+const approved = { rate: 'gateway.approved_file_rate_ratio', perS: 'gateway.approved_file_per_s' };
+
+/** The same for a file that needs approval. On both sides, each transfer goes to an address that holds no tokens yet. */
+export const approvedFileBench: Bench = {
+  figures: Object.values(approved),
+  missing,
+  async run(log) {
+    await using testBed = new TestBed();
+    const approval = { above: '0', roles: ['approver'] };
+    const bed = await testBed.single((address) => [
+      policy.parse({ name: 'approved', roles: ['payer'], tokens: [{ address, approval }] }),
+    ]);
+    const payer = await enrolPayer(bed.gateway, 'payer', ['payer']);
+    const approver = await enrolPayer(bed.gateway, 'approver', ['approver']);
+    const ours: typeof payFile = ({ chain }, count) =>
+      payApproved(payer, approver, fileOf(chain.contract, count, newPayee));
+    const baseline: typeof payFile = (_, count) => sendUnchecked(bed, count, newPayee);
+    for (const pay of [ours, baseline]) await pay(bed, WARM_UP);
+    const sides = { ours: () => measure(bed, ours), baseline: () => measure(bed, baseline) };
+    const rate = medians(
+      await inTurns(ROUNDS, sides, (pair) => log(`approved file/unchecked: ${pairText(pair)}`)),
+      'minedPerS',
+    );
+    return [
+      { name: approved.rate, value: rate.ratio, goal: { comparison: '>=', value: 1 } },
+      { name: approved.perS, value: rate.ours },
+    ];
+  },
+};
+
+const onePayee = (): string => PAYEE;
+const newPayee = (): string => `0x${randomBytes(20).toString('hex')}`;
+
 async function measure(bed: Bed, pay: typeof payFile): Promise<Record<'minedPerS' | 'gasUsed' | 'seconds', number>> {
   const { chain, postgres } = bed;
   const head = async (): Promise<number> => Number(await chain.call('eth_blockNumber'));
@@ -53,18 +89,39 @@ async function measure(bed: Bed, pay: typeof payFile): Promise<Record<'minedPerS
   return { minedPerS: sustainedRate(blocks), gasUsed, seconds };
 }
 
-async function sendUnchecked({ chain, gateway }: Bed, count: number): Promise<void> {
-  await mine(chain, [gateway.endpoint], new Array<string>(count).fill(chain.unsigned(gateway.address)));
+async function sendUnchecked({ chain, gateway }: Bed, count: number, payee = onePayee): Promise<void> {
+  await mine(
+    chain,
+    [gateway.endpoint],
+    Array.from({ length: count }, () => chain.unsigned(gateway.address, payee())),
+  );
+}
+
+function fileOf(token: string, count: number, payee: () => string): object {
+  const rows = Array.from({ length: count }, () => `${payee()},0.01,${crypto.randomUUID()}\n`);
+  return { file: btoa(`recipient,amount,reference\n${rows.join('')}`), token };
+}
+
+async function post(user: Endpoint, body: object, path = '/v1/payment-files'): Promise<PaymentFile> {
+  using connections = await Connections.open({ ...user, path }, 1);
+  return JSON.parse(await connections.post(JSON.stringify({ ...body, wait: 5 })));
+}
+
+async function untilPaid(first: PaymentFile, next: (last: PaymentFile) => Promise<PaymentFile>): Promise<void> {
+  let file = await next(first);
+  while (file.state === 'paying') file = await next(file);
+  if (file.state !== 'paid') throw new Error(`the file was not paid: ${JSON.stringify(file.errors?.[0] ?? file)}`);
 }
 
 /** Sends the requests of `kubectl quorum pay --file`, from the dry run to the result of each row. */
-async function payFile({ chain, gateway }: Bed, count: number): Promise<void> {
-  using connections = await Connections.open({ ...gateway.endpoint, path: '/v1/payment-files' }, 1);
-  const rows = Array.from({ length: count }, () => `${PAYEE},0.01,${crypto.randomUUID()}\n`);
-  const body = { file: btoa(`recipient,amount,reference\n${rows.join('')}`), token: chain.contract, wait: 5 };
-  const post = async (more: object): Promise<PaymentFile> =>
-    JSON.parse(await connections.post(JSON.stringify({ ...body, ...more })));
-  let file = await post({ dryRun: true });
-  while (file.state === 'allowed' || file.state === 'paying') file = await post({ run: file.run });
-  if (file.state !== 'paid') throw new Error(`the file was not paid: ${JSON.stringify(file.errors?.[0] ?? file)}`);
+async function payFile({ chain, gateway: { endpoint } }: Bed, count: number): Promise<void> {
+  const body = fileOf(chain.contract, count, onePayee);
+  await untilPaid(await post(endpoint, { ...body, dryRun: true }), ({ run }) => post(endpoint, { ...body, run }));
+}
+
+/** The approver follows the run, as `kubectl quorum approvals approve` does. */
+async function payApproved(payer: Endpoint, approver: Endpoint, body: object): Promise<void> {
+  await untilPaid(await post(payer, body), ({ approval }) =>
+    post(approver, {}, `/v1/approvals/${approval!.id}/approve`),
+  );
 }

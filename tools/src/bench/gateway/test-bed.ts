@@ -48,10 +48,16 @@ export class TestBed extends AsyncDisposableStack {
   }
 
   /** Direct sends need a separate chain, or they would pay for this gateway's ledger observer. */
-  async single(): Promise<{ chain: TokenChain; gateway: Gateway; postgres: TestPostgres }> {
+  async single(
+    policiesFor?: (contract: string) => GatewayOptions['policies'],
+  ): Promise<{ chain: TokenChain; gateway: Gateway; postgres: TestPostgres }> {
     const token = await this.token();
     const postgres = await this.postgres();
     const chain = await this.chain({ [token.record.keys[0]!.address]: 0 });
-    return { chain, postgres, gateway: await this.gateway(chain, token, postgres) };
+    return {
+      chain,
+      postgres,
+      gateway: await this.gateway(chain, token, postgres, { policies: policiesFor?.(chain.contract) }),
+    };
   }
 }

@@ -60,15 +60,19 @@ export function limitedPolicy(address: string): Policy {
   return policy.parse({ name: 'limited', users: [{ subject: PAYER }], tokens: [rules] });
 }
 
-export async function enrolPayer({ port, pki, bearer, session, endpoint, token }: Gateway): Promise<Endpoint> {
+export async function enrolPayer(
+  { port, pki, bearer, session, endpoint, token }: Gateway,
+  subject: string = PAYER,
+  roles?: string[],
+): Promise<Endpoint> {
   const create = async (path: string, body: object, jwt: string, headers = {}) => {
     const reply = await post(port, pki, body, { path, token: jwt, headers });
     if (reply.status !== 201) throw new Error(`${path} was refused: ${reply.status} ${reply.text}`);
     return reply.body;
   };
-  const jwt = await token(PAYER, 'rpc://eth_* signer:admin', { exp: Math.floor(Date.now() / 1000) + 3_600 });
+  const jwt = await token(subject, 'rpc://eth_* signer:admin', { roles, exp: Math.floor(Date.now() / 1000) + 3_600 });
   const password = crypto.randomUUID();
-  const { code } = await create('/v1/users', { issuer: ISSUER, subject: PAYER }, bearer, { 'quorum-session': session });
+  const { code } = await create('/v1/users', { issuer: ISSUER, subject }, bearer, { 'quorum-session': session });
   await create('/v1/enrolments', { code, password }, jwt);
   const { secret } = await create('/v1/sessions', { password, seconds: 3_600 }, jwt);
   return { ...endpoint, headers: [`authorization: Bearer ${jwt}`, `quorum-session: ${secret}`] };

@@ -173,6 +173,20 @@ export const signerAlerts: readonly Alert[] = [
       'If the payment is still due, ask its requester to send it again with the same reference and a new idempotency key. After a restore, first check on the chain that it was not paid since the backup. If approvers need more time, raise `expiresAfterMinutes` in the [token rule](../../policies.md#token-rules).',
   },
   {
+    name: 'QuorumApprovedFileStopped',
+    severity: 'warning',
+    group: 'signer',
+    expr: 'max by (consortium, organization, account) (quorum_signer_approved_files_stopped) > 0',
+    for: '5m',
+    summary:
+      'Approved files of account {{ $labels.account }} of {{ $labels.organization }} are partly paid or unpaid: {{ $value }}',
+    description:
+      'An approved payment file has unpaid rows, and no gateway is paying it. Its approvers may believe that it is paid.',
+    diagnostics: ['kubectl quorum approvals --all --state any -n {{ namespace }} --token-file admin.jwt'],
+    remediation:
+      'Have the organization run `kubectl quorum approvals show ID`, and follow its `next step`. It shows what was paid, and [why paying stopped](../../rest-api.md#approved-files). [Settle](../../payments.md#settle-an-unconfirmed-payment) a row that stays `unknown`. The alert ends when the rest is paid, or the request is closed or expires.',
+  },
+  {
     name: 'QuorumUnrecordedDebit',
     severity: 'critical',
     group: 'signer',

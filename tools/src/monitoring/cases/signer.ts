@@ -133,6 +133,13 @@ export const signerCases: Readonly<Record<string, Case>> = {
       ...atTwoGateways('quorum_signer_approvals_pending', '2x44'),
     },
   },
+  QuorumApprovedFileStopped: {
+    fires: atTwoGateways('quorum_signer_approved_files_stopped', '0x4 1x40'),
+    at: '11m',
+    labels: { consortium: 'demo', organization: 'alpha', account: '0xab' },
+    summary: 'Approved files of account 0xab of alpha are partly paid or unpaid: 1',
+    quiet: atTwoGateways('quorum_signer_approved_files_stopped', '0x8 1x3 0x32'),
+  },
   QuorumApprovalExpired: {
     fires: atTwoGateways('quorum_signer_approvals_recently_expired', '0x4 2x40'),
     at: '5m',
