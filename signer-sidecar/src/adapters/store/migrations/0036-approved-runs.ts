@@ -12,4 +12,11 @@ CREATE TABLE approval_runs (
 );
 CREATE TRIGGER refuse_if_closed BEFORE INSERT OR UPDATE OR DELETE ON approval_runs
   FOR EACH STATEMENT EXECUTE FUNCTION refuse_if_closed();
+
+-- Each row of an approved file needs its key three times. Folding is slow, and changes no plain ASCII.
+DO $do$ BEGIN
+  EXECUTE format('CREATE OR REPLACE FUNCTION reference_key(text) RETURNS text IMMUTABLE STRICT PARALLEL SAFE LANGUAGE plpgsql AS %L',
+    format($f$BEGIN IF octet_length($1) = length($1) AND strpos($1, '  ') = 0 THEN RETURN btrim($1); END IF; %s; END$f$,
+      (SELECT prosrc FROM pg_proc WHERE oid = 'reference_key(text)'::regprocedure)));
+END $do$;
 `;
