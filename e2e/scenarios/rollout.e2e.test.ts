@@ -266,6 +266,10 @@ describe.skipIf(!runsSlowScenarios())(
         .poll(() => evict(cluster, `demo-${other}`, `${other}-validator-0`), { timeout: 240_000, interval: 1_000 })
         .toBe(true);
       await cluster.kubectl(['uncordon', await kubeNode()]);
+      // The status can still be Ready from before the eviction.
+      await expect
+        .poll(async () => (await validatorPods(cluster)).get(other)?.ready, { timeout: 240_000, interval: 1_000 })
+        .toBe(true);
       await ready();
     }, 600_000);
 
