@@ -1,5 +1,5 @@
 /**
- * 64 users send 5,000 transactions from one SoftHSM account through two gateway processes. One gateway is killed
+ * 64 users send transactions from one SoftHSM account through two gateway processes. One gateway is killed
  * midway, and then either at random. Every transaction must be mined once, with no nonce gap and a valid audit log.
  * crash.integration.test.ts kills at individual steps, with an in-memory HSM that records what it signed.
  */
@@ -32,7 +32,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 const main = fileURLToPath(new URL('../../../signer-sidecar/src/main.ts', import.meta.url));
 const USERS = 64;
-const TRANSACTIONS = 5_000;
+const TRANSACTIONS = process.env.QUORUM_NIGHTLY === '1' ? 5_000 : 1_500;
 const KILLS = process.env.QUORUM_NIGHTLY === '1' ? 12 : 4;
 /** A gateway starts in seconds, but takes longer when both start on a busy host. */
 const TIMEOUT_MS = 90_000;
@@ -46,7 +46,7 @@ interface Sidecar {
   agent: Agent;
 }
 
-describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one account, 5,000 transactions', () => {
+describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one account', () => {
   let pki: TestPki;
   let postgres: TestPostgres;
   let chain: TestChain;
