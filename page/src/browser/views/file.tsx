@@ -87,7 +87,7 @@ export function PayFile(): VNode {
                   required
                   hint="A CSV file with the columns recipient, amount and reference. A token column overrides the token below."
                 />
-                <SourceFields tokens={known} paying />
+                <SourceFields tokens={known} paying fallback="" />
                 <DecimalMarkField />
                 <SendReference />
               </Form>

@@ -17,10 +17,17 @@ export async function knownTokens({ api, can }: App): Promise<KnownToken[]> {
   return [...new Map(found.map((each) => [each.token, each])).values()].filter(({ token }) => token !== undefined);
 }
 
-export function SourceFields({ tokens, paying }: { tokens: readonly KnownToken[]; paying?: boolean }): VNode {
+interface SourceProps {
+  readonly tokens: readonly KnownToken[];
+  readonly paying?: boolean;
+  /** The choice if no token is known. Empty makes the user choose. */
+  readonly fallback?: 'native' | '';
+}
+
+export function SourceFields({ tokens, paying, fallback = 'native' }: SourceProps): VNode {
   const { accounts } = useApp();
   const [account, setAccount] = useState(accounts[0]?.name ?? '');
-  const [token, setToken] = useState(tokens[0]?.token ?? 'native');
+  const [token, setToken] = useState(tokens[0]?.token ?? fallback);
   const options = tokens.map(({ token, symbol = 'Token' }) => [token!, `${printable(symbol)} · ${token}`] as const);
   const isPrivate = tokens.some((each) => each.token === token && each.private);
   return (
