@@ -111,6 +111,9 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     expect(rows).toMatchObject([{ state: 'paid' }]);
     expect((await send('2')).rows).toEqual(rows);
     expect((await send('3')).errors).toMatchObject([{ line: 1, reason: 'reference_conflict' }]);
+    expect((await pay('2000000', { reference: 'ROW 01', dryRun: true })).warnings).toMatchObject([
+      { reason: 'similar_reference' },
+    ]);
     expect(await storedText()).not.toContain(receiver.slice(2));
   });
 
