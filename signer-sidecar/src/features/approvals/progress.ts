@@ -4,6 +4,7 @@ import type { FileOutcome } from '@quorum-operator/common/contracts/payment-file
 import { z } from 'zod';
 import { databaseError, type RpcError, requesterDisabled } from '../../base/errors.ts';
 import { unlockedAccount } from '../nonces/locked.ts';
+import { forFile } from '../payments/file.ts';
 import { checkReference } from './admission.ts';
 import type { ApprovalContext } from './context.ts';
 import { checkFunds } from './file-funds.ts';
@@ -77,7 +78,10 @@ export function progressOf(approval: CurrentApproval, obstacle: RpcError | undef
   const nextStep = nextStepOf(approval, obstacle);
   if (obstacle === undefined) return { nextStep };
   const { reason, policy, rule } = obstacle.data as { reason: string; policy?: string; rule?: string };
-  return { blocked: { reason, message: obstacle.message, policy, rule }, nextStep };
+  return {
+    blocked: { reason, message: approval.file ? forFile(obstacle.message) : obstacle.message, policy, rule },
+    nextStep,
+  };
 }
 
 export function nextStepOf(approval: CurrentApproval, obstacle: RpcError | undefined): string {

@@ -125,8 +125,8 @@ export class ApprovedRun {
     );
     if (refused.length > 0) {
       this.#result = { errors: [], failures: new Map(refused.map(([row, error]) => [row.reference, error])) };
-      const [{ line }, { message }] = refused[0]!;
-      this.stop(causeOf({ line, message }));
+      const [{ line }, error] = refused[0]!;
+      this.stop(causeOf(problemOf(error, line)));
     } else if (failures.size > 0) context.log.warn({ err: [...failures.values()][0], id }, RETRYING);
     return signed === rows.length;
   }
@@ -153,11 +153,9 @@ export class ApprovedRun {
     if (isOutage(error)) this.#context.log.warn({ err: cause, id: this.#request.id }, RETRYING);
     else if (!this.#stopping.signal.aborted) {
       this.#result = { errors: [problemOf(error)] };
-      this.stop(causeOf(error));
+      this.stop(causeOf(problemOf(error)));
     }
   }
 }
 
-/** An error speaks of its own transfer. Of the file, it would be wrong to say that nothing was signed. */
-const causeOf = ({ line, message }: Pick<FileProblem, 'line' | 'message'>): string =>
-  `${line === undefined ? '' : `line ${line}: `}${message.replace('; nothing was signed', '')}`;
+const causeOf = ({ line, message }: FileProblem): string => `${line === undefined ? '' : `line ${line}: `}${message}`;

@@ -2,6 +2,7 @@ import { printable } from '@quorum-operator/common/base/printable.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { fileRefused, RpcError } from '../../base/errors.ts';
 import { shortened } from '../../base/schema-issues.ts';
+import { forFile } from '../payments/file.ts';
 
 export const quoted = (cell: string): string => `"${printable(shortened(cell, 80))}"`;
 
@@ -15,7 +16,7 @@ export function problemOf(
   line?: number,
   column?: string,
 ): FileProblem {
-  return { line, column, reason, message, action };
+  return { line, column, reason, message: forFile(message), action };
 }
 
 export const isOutage = ({ data, httpStatus }: RpcError): boolean => data.retryable || httpStatus >= 500;

@@ -73,3 +73,6 @@ export function rowView(
     reference,
   };
 }
+
+/** Rewords the error of one transfer for a file, of which other rows may be signed. */
+export const forFile = (message: string): string => message.replace('; nothing was signed', '');
