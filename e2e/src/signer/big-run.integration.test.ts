@@ -1,5 +1,5 @@
 /**
- * 64 users send transactions from one SoftHSM account through two gateway processes. One gateway is killed
+ * Many users send transactions from one SoftHSM account through two gateway processes. One gateway is killed
  * midway, and then either at random. Every transaction must be mined once, with no nonce gap and a valid audit log.
  * crash.integration.test.ts kills at individual steps, with an in-memory HSM that records what it signed.
  */
@@ -31,7 +31,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 const main = fileURLToPath(new URL('../../../signer-sidecar/src/main.ts', import.meta.url));
-const USERS = 64;
+const USERS = process.env.QUORUM_NIGHTLY === '1' ? 64 : 16;
 const TRANSACTIONS = process.env.QUORUM_NIGHTLY === '1' ? 5_000 : 1_500;
 const KILLS = process.env.QUORUM_NIGHTLY === '1' ? 12 : 4;
 /** A gateway starts in seconds, but takes longer when both start on a busy host. */
@@ -46,7 +46,7 @@ interface Sidecar {
   agent: Agent;
 }
 
-describe.skipIf(postgresBinaries() === undefined)('64 users, two gateways, one account', () => {
+describe.skipIf(postgresBinaries() === undefined)(`${USERS} users, two gateways, one account`, () => {
   let pki: TestPki;
   let postgres: TestPostgres;
   let chain: TestChain;
