@@ -45,6 +45,8 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
     const development = { 'quorum-operator.io/environment': 'Development' };
     await created(namespace(organization, { ...labels, ...development }));
     await created(namespace(otherNamespace));
+    // Before the chart, whose policies refuse these pods as soon as the API server has loaded them.
+    await createPods();
     manifests = await render({ namespace: system, args: ['--set', 'replicas=2'] });
     for (const manifest of manifests) {
       const reply = await api.apply(manifest);
@@ -64,7 +66,6 @@ describe.skipIf(findHelm() === undefined)('the chart on a real API server, with 
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'quorum-operator-break-glass' },
       subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'Group', name: inEmergency.groups[0] }],
     });
-    await createPods();
     await waitForPolicies();
   });
   afterAll(async () => {
