@@ -3,7 +3,7 @@
 /** Two references are similar if a form of one is a variant of the other. */
 interface Spellings {
   readonly forms: string[];
-  /** What the reference can become, also by losing a part. 4711-1 and 4711-2 share a variant, and are not similar. */
+  /** Altered and shortened spellings. A shared variant is not a match, as with 4711-1 and 4711-2. */
   readonly variants: string[];
 }
 
