@@ -5,7 +5,10 @@ import { isStatePruned, UpstreamRpcError } from './node-errors.ts';
 
 const SELECTOR = {
   balanceOf: '0x70a08231',
-
+  allowance: '0xdd62ed3e',
+  approve: '0x095ea7b3',
+  transferFrom: '0x23b872dd',
+  burnFrom: '0x79cc6790',
   transfer: '0xa9059cbb',
   mint: '0x40c10f19',
 } as const;
@@ -65,6 +68,15 @@ export function isExactTokenCall(data: string): boolean {
   return call !== undefined && tokenCallData(call, referenceIn(data)) === data;
 }
 
+const REVOCATION = new RegExp(`^${SELECTOR.approve}0{24}[0-9a-f]{40}0{64}$`);
+
+/** Whether the calldata is exactly `approve(spender, 0)`. */
+export const isRevocation = (data: string): boolean => REVOCATION.test(data);
+
+/** Whether a call of a token spends the caller's allowance. */
+export const spendsAllowance = (data: string): boolean =>
+  data.startsWith(SELECTOR.transferFrom) || data.startsWith(SELECTOR.burnFrom);
+
 /** Decodes calldata as leniently as a token contract may. */
 export function tokenCall(data: string): TokenCall | undefined {
   const isMint = data.startsWith(SELECTOR.mint);
@@ -82,13 +94,14 @@ export function transferredAmount(data: string): bigint | undefined {
 }
 
 /** The owner makes the call, because some tokens show a balance only to its holder. */
-async function readBalance(
+async function readAmount(
   chain: ChainClient,
   token: string,
   owner: string,
   block?: number,
+  data: string = SELECTOR.balanceOf + word(owner),
 ): Promise<bigint | undefined> {
-  const result = await callContract(chain, { from: owner, to: token, data: SELECTOR.balanceOf + word(owner) }, block);
+  const result = await callContract(chain, { from: owner, to: token, data }, block);
   return /^0x[0-9a-f]{64}/i.test(result) ? BigInt(result.slice(0, 66)) : undefined;
 }
 
@@ -97,7 +110,7 @@ async function readBalance(
  * @throws RpcError when there is no token at that address
  */
 export async function balanceOf(chain: ChainClient, token: string, owner: string, block?: number): Promise<bigint> {
-  const balance = await readBalance(chain, token, owner, block).catch((error: unknown) => {
+  const balance = await readAmount(chain, token, owner, block).catch((error: unknown) => {
     if (!(error instanceof UpstreamRpcError)) throw error;
   });
   if (balance === undefined) throw notAToken(token, 'balanceOf');
@@ -115,8 +128,20 @@ export function balanceAt(
   owner: string,
   block: number,
 ): Promise<bigint | undefined> {
-  return readBalance(chain, token, owner, block).catch((error: unknown) => {
-    if (isTokenFailure(error) || (error instanceof UpstreamRpcError && isStatePruned(error))) return undefined;
-    throw error;
-  });
+  return readAmount(chain, token, owner, block).catch(ignoreLasting);
+}
+
+/** @returns undefined like `balanceAt` */
+export function allowanceAt(
+  chain: ChainClient,
+  token: string,
+  owner: string,
+  spender: string,
+  block: number,
+): Promise<bigint | undefined> {
+  return readAmount(chain, token, owner, block, SELECTOR.allowance + word(owner) + word(spender)).catch(ignoreLasting);
+}
+
+function ignoreLasting(error: unknown): undefined {
+  if (!isTokenFailure(error) && !(error instanceof UpstreamRpcError && isStatePruned(error))) throw error;
 }

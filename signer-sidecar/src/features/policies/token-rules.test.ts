@@ -210,3 +210,16 @@ test('adds no default to a token rule, which would change the hash of released p
   const [{ tokens }] = JSON.parse(engine([payments()]).snapshot()!.document);
   expect(tokens).toEqual([{ address: upper(TOKEN) }]);
 });
+
+const revocation = `0x095ea7b3${transferData(OTHER, 0n).slice(10)}`;
+
+test.each<[string, object, Partial<TransactionIntent>]>([
+  ['allowed', { recipients: [PAYEE], maxPerDay: '1', approval: { roles: ['approver'] } }, {}],
+  ['tokens', {}, { data: `${revocation}00` }],
+  ['tokens', {}, { data: `${revocation.slice(0, -1)}1` }],
+  ['tokens', {}, { to: OTHER }],
+  ['tokens', {}, { value: 1n }],
+  ['privateFor', { privateFor: [`${'A'.repeat(43)}=`] }, {}],
+])('approve(spender, 0) gives %s under %j (case %#)', (expected, rules, changes) => {
+  expect(outcome([payments(rules)], send(0n, { data: revocation, ...changes }))).toBe(expected);
+});

@@ -1,6 +1,6 @@
 import type { CompiledPolicy, TokenRules } from '@quorum-operator/common/policies/compile.ts';
 import { mistakenRecipient, RECIPIENT_NAMES } from '@quorum-operator/common/policies/recipients.ts';
-import { isExactTokenCall, type TokenCall, tokenCall } from '../../adapters/geth/erc20.ts';
+import { isExactTokenCall, isRevocation, type TokenCall, tokenCall } from '../../adapters/geth/erc20.ts';
 import type { ApprovalRule } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 
@@ -48,10 +48,10 @@ export function onlyTransfers({ tokens, primaryTypes }: CompiledPolicy, intent: 
   const mayMint = tokens.get(intent.to)?.mint !== undefined;
   if (transfer?.operation === 'mint' && !mayMint) return denied(`the rule for ${intent.to} does not allow mint`);
   // Contracts differ in how they read extra bytes and a padded address. EIP-2771 takes the sender from the last 20.
-  return isExactTokenCall(intent.data)
+  return isExactTokenCall(intent.data) || isRevocation(intent.data)
     ? undefined
     : denied(
-        `the only allowed call is a well-formed transfer(address,uint256)${mayMint ? ' or mint(address,uint256)' : ''}`,
+        `the only allowed calls are a well-formed transfer(address,uint256)${mayMint ? ' or mint(address,uint256)' : ''}, and approve(spender, 0)`,
       );
 }
 
@@ -73,8 +73,10 @@ export function tokenRecipients(
 }
 
 export function tokenParties(policy: CompiledPolicy, intent: Intent): Denial | undefined {
-  const { privateFor, privateFrom } = ruledTransfer(policy, intent)?.rules ?? {};
   if (intent.kind !== 'transaction') return undefined;
+  // A party that misses a revocation would keep the allowance.
+  const rules = isRevocation(intent.data) ? policy.tokens?.get(intent.to ?? '') : ruledTransfer(policy, intent)?.rules;
+  const { privateFor, privateFrom } = rules ?? {};
   if (privateFor !== undefined) {
     // A signature does not cover the parties. The caller of eth_sendRawPrivateTransaction chooses them.
     if (intent.method === 'eth_signTransaction') {
