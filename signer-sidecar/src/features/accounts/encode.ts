@@ -58,10 +58,14 @@ function envelope(type: TransactionBody['type'], items: RlpItem[]): string {
 /**
  * The minimum gas of a transaction: 21000, or 53000 for a creation, plus 4 per zero byte and 16 per other byte of data
  * (EIP-2028), plus 2400 per address and 1900 per key of an access list (EIP-2930).
+ * @param byteGas 68 before Istanbul
  */
-export function intrinsicGas(body: Pick<TransactionBody, 'to' | 'data'> & { accessList?: AccessListEntry[] }): bigint {
+export function intrinsicGas(
+  body: Pick<TransactionBody, 'to' | 'data'> & { accessList?: AccessListEntry[] },
+  byteGas = 16,
+): bigint {
   let gas = body.to === undefined ? 53_000 : 21_000;
-  for (const byte of bytes(body.data)) gas += byte === 0 ? 4 : 16;
+  for (const byte of bytes(body.data)) gas += byte === 0 ? 4 : byteGas;
   for (const { storageKeys } of body.accessList ?? []) gas += 2_400 + 1_900 * storageKeys.length;
   return BigInt(gas);
 }

@@ -2,7 +2,7 @@
 import { toQuantity, ZeroAddress } from 'ethers';
 import { simulatedTransaction } from '../../adapters/geth/call-params.ts';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
-import { refuseMissingOpcode } from '../../adapters/geth/evm-version.ts';
+import { evmVersionOf, isBefore, refuseMissingOpcode } from '../../adapters/geth/evm-version.ts';
 import type { PayloadStore } from '../../adapters/tessera/client.ts';
 import { privateNotAvailable } from '../../base/errors.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
@@ -57,4 +57,13 @@ export async function privateGas(
   const codeGas = request.to === undefined ? CODE_BYTE_GAS * BigInt(codeBytes) : 0n;
   const gas = intrinsicGas(request) + PRIVATE_GAS + codeGas;
   return gas > blockGasLimit ? blockGasLimit : gas;
+}
+
+/**
+ * Returns the gas that a private transaction pays for, although its receipt says 0 (core/state_transition.go).
+ * @param digest the transaction's public input
+ */
+export async function chargedPrivateGas(chain: ChainClient, to: string | null, digest: string): Promise<number> {
+  const isOld = isBefore((await evmVersionOf(chain)) ?? 'istanbul', 'istanbul');
+  return Number(intrinsicGas({ ...(to !== null && { to }), data: digest }, isOld ? 68 : 16));
 }

@@ -1,9 +1,13 @@
 /** The coin that a mined transaction took from its account besides its payment. */
+
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import { keccak256, Transaction } from 'ethers';
 import { z } from 'zod';
-import { getTransactions } from '../../adapters/geth/chain.ts';
+import { type ChainClient, getTransactions } from '../../adapters/geth/chain.ts';
+import { isPrivateV, type RpcTransaction } from '../../adapters/geth/rpc-types.ts';
 import { PLAIN_GAS } from '../gas/prepare.ts';
+import { chargedPrivateGas } from '../gas/private-gas.ts';
 import type { OutcomeContext } from './context.ts';
 import { signedBytes, type TransactionView } from './history-rows.ts';
 import { textOf } from './readable.ts';
@@ -19,7 +23,7 @@ export const feeFields = {
 type Fees = z.output<z.ZodObject<typeof feeFields>>;
 
 type Mined = Pick<TransactionView, 'id' | 'hash' | 'token' | 'receipt' | 'replacedBy' | 'cancellation'>;
-type Offer = { readonly gasPrice: bigint | string | null; readonly value: bigint | string };
+type Offer = Pick<RpcTransaction, 'gasPrice' | 'value' | 'to' | 'input' | 'v'>;
 
 /**
  * Reads gas prices from the stored bytes, and asks a node only for transactions whose bytes the signer lacks.
@@ -33,19 +37,36 @@ export async function feesOf({ store, chain }: OutcomeContext, views: readonly M
   const offers = new Map<string, Offer | null>();
   const ids = mined.map(({ id }) => id);
   for (const { raw } of (await signedBytes(store, ids)).values()) {
-    if (raw !== undefined) offers.set(keccak256(raw), Transaction.from(raw));
+    if (raw !== undefined) offers.set(keccak256(raw), offerIn(raw));
   }
   const unknown = mined.map(hashOf).flatMap((hash) => ((offers.get(hash)?.gasPrice ?? null) === null ? { hash } : []));
   for (const [at, found] of ((await briefly(getTransactions(chain, unknown))) ?? []).entries()) {
     if (!(found instanceof Error)) offers.set(unknown[at]!.hash, found);
   }
-  return new Map(mined.map((view) => [view.id, feeOf(view, offers.get(hashOf(view)))]));
+  const fees = new Map<string, Fees>();
+  for (const view of mined) fees.set(view.id, await feeOf(chain, view, offers.get(hashOf(view))));
+  return fees;
 }
 
-function feeOf({ receipt, token }: Mined, offer: Offer | null | undefined): Fees {
-  const gasUsed = receipt?.gasUsed ?? PLAIN_GAS;
+function offerIn(raw: string): Offer {
+  const { gasPrice, value, to, data, signature } = Transaction.from(raw);
+  return {
+    gasPrice: gasPrice?.toString() ?? null,
+    value: String(value),
+    to,
+    input: data,
+    v: hex(signature?.networkV ?? 0),
+  };
+}
+
+async function feeOf(chain: ChainClient, { receipt, token }: Mined, offer: Offer | null | undefined): Promise<Fees> {
+  if (!offer || offer.gasPrice === null) return {};
+  const gasUsed =
+    isPrivateV(offer.v) && BigInt(offer.gasPrice) > 0n
+      ? await briefly(chargedPrivateGas(chain, offer.to, offer.input))
+      : (receipt?.gasUsed ?? PLAIN_GAS);
   // The first release did not record the gas used.
-  if (!offer || offer.gasPrice === null || gasUsed === 0) return {};
+  if (!gasUsed) return {};
   const fee = BigInt(gasUsed) * BigInt(offer.gasPrice);
   const value = token !== undefined && receipt?.status === 'success' ? BigInt(offer.value) : 0n;
   return { gasFee: String(fee), gasFeeText: formatAmount(fee, COIN), ...(value > 0n && { value: String(value) }) };
