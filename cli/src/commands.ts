@@ -57,6 +57,11 @@ export const commands: readonly { name: string; summary: string; load(): Promise
       async () => (await import('./statement/command.ts')).statement,
     ],
     [
+      'acknowledge',
+      'Record the reason for a debit that raised an alert',
+      async () => (await import('./statement/acknowledge.ts')).acknowledge,
+    ],
+    [
       'events',
       'Print payment events, or deliver them as webhooks',
       async () => (await import('./events/command.ts')).events,

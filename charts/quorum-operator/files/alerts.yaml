@@ -229,7 +229,7 @@ groups:
           severity: critical
         annotations:
           summary: "The signer has no record of debits from account {{ $labels.account }} of {{ $labels.organization }} in token {{ $labels.token }}: {{ $value }}"
-          description: Funds left an account in a transaction that the signer has no record of. The alert lasts for a day after the debit was found. After an upgrade, or for a new key or token, the debit can be up to 30 days old.
+          description: Funds left an account, and neither a transaction nor an [authorization](../../statements.md#debits-by-others) of the signer covers them. The alert lasts until an administrator acknowledges each debit, or for a day after the last was found. After an upgrade, or for a new key or token, the debit can be up to 30 days old.
           runbook_url: docs/runbooks/alerts/QuorumUnrecordedDebit.md
       - alert: QuorumUnexplainedDebit
         expr: max by (consortium, organization, account, token) (quorum_signer_recent_unexplained_debits) > 0
@@ -237,17 +237,26 @@ groups:
           severity: warning
         annotations:
           summary: The balance of account {{ $labels.account }} of {{ $labels.organization }} in token {{ $labels.token }} fell without a transfer
-          description: An account’s balance on the chain is lower than its transfers explain. The statement shows the amount as its difference. The alert lasts for a day.
+          description: An account’s balance on the chain is lower than its transfers explain. The statement has an `UNEXPLAINED` row. The alert lasts for a day, or until an administrator [acknowledges](../../commands.md#acknowledge) the row.
           runbook_url: docs/runbooks/alerts/QuorumUnexplainedDebit.md
       - alert: QuorumStatementLagging
         expr: max by (consortium, organization) (quorum_signer_statement_lag_seconds) > 300
         for: 5m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: Statements of {{ $labels.organization }} are {{ $value | humanizeDuration }} behind the chain
           description: A statement has not reached the newest block for ten minutes. Until it catches up, received funds have no events, and unrecorded debits fire no alert. Signing continues.
           runbook_url: docs/runbooks/alerts/QuorumStatementLagging.md
+      - alert: QuorumStatementsNearlyFull
+        expr: max by (consortium, organization) (quorum_signer_statement_size_ratio) > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Statements of {{ $labels.organization }} use {{ $value | humanizePercentage }} of their size limit
+          description: At 90%, history is no longer read. At 100%, other senders’ transfers can be [combined](../../limits.md#statements-and-events), and lose their payer and reference for good. Debits are still watched.
+          runbook_url: docs/runbooks/alerts/QuorumStatementsNearlyFull.md
       - alert: QuorumDatabaseDown
         expr: quorum_signer_database_up == 0
         for: 1m

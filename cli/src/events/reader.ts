@@ -84,6 +84,7 @@ function eventLine({ timestamp, type, data }: SignerEvent): string {
     amount && withToken(`${direction === 'debit' ? '-' : ''}${amount}`, token),
     counterparty &&
       `${direction === 'credit' ? 'from' : 'to'} ${withName(counterparty, data.counterpartyName ?? data.recipientName)}`,
+    type === 'funds.unrecorded_debit' && `in ${data.hash}`,
     ...Object.entries({ by: by?.subject, reason, reference }).map(
       ([name, text]) => text && `${name} ${JSON.stringify(text)}`,
     ),

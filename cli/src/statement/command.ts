@@ -19,7 +19,7 @@ export const statement: Runnable = command({
   usage: ['[options]'],
   description: `Show an account's opening balance, credits, debits and closing balance, and whether they match the chain. The reference of a credit is the payer's text, which nothing verifies. The json and csv formats have more fields than the table. See docs/statements.md.
 
-Exit codes: 0 reconciled, 1 failed or cut off, 3 not reconciled (incomplete, unproven or with a difference), 4 has unrecorded debits, whether reconciled or not.
+Exit codes: 0 reconciled, 1 failed or cut off, 3 not reconciled (not ended, incomplete, unproven or with a difference), 4 has unrecorded debits that nobody has acknowledged, whether reconciled or not.
 
 Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scope signer:payments:read.`,
   examples: {
@@ -31,7 +31,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     '--account <ACCOUNT>': "Account, by name or address. Default: the signer's only account",
     '--token <ADDRESS>': ["ERC-20 contract, or native for the chain's coin", 'native'],
     '--since <TIME>': 'Start of the period, as an RFC 3339 time, a date in UTC, or an age such as 90s, 1h30m or 1w',
-    '--until <TIME>': 'End of the period, exclusive, in the same form',
+    '--until <TIME>': 'Start of the next period, in the same form. A date leaves that day out',
     '--zero': 'Include zero-value transfers, which anyone can send from a look-alike address',
     ...listOutputOption,
     ...signerGatewayOptions,

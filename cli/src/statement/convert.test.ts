@@ -35,13 +35,14 @@ test('the table shows gaps, unproven balances, unrecorded debits and the differe
   const summary = { debits: '5', difference: '-123456', reconciled: false, unrecorded: 1, hidden: 2 };
   expect(rendered(format, entries, summary)).toMatchInlineSnapshot(`
     "Account default (0xaa), token 0xcc
+    Period from the genesis up to, but not including, the next block (UTC)
 
-    TIME                  ENTRY                       AMOUNT  COUNTERPARTY                                REFERENCE
-    2026-01-05T10:00:00Z  opening                 10.00 EURT  (block 1, UNPROVEN)
-    2026-01-05T10:00:00Z  credit                  +0.05 EURT  0xbb                                        \\u000aReconciled
-    2026-01-05T10:00:00Z  UNRECORDED              -0.05 EURT  0xbb                                        invoice-1
-                          transfer in transaction 0x01
-    2026-01-05T10:00:00Z  closing                 10.05 EURT  (block 3)
+    TIME                  ENTRY                        AMOUNT                 BALANCE  COUNTERPARTY                                REFERENCE
+    2026-01-05T10:00:00Z  opening                                          10.00 EURT  (block 1, UNPROVEN)
+    2026-01-05T10:00:00Z  credit                   +0.05 EURT              10.05 EURT  0xbb                                        \\u000aReconciled
+    2026-01-05T10:00:00Z  UNRECORDED               -0.05 EURT              10.00 EURT  0xbb                                        invoice-1
+                          transfer in transaction 0x01, log 0
+    2026-01-05T10:00:00Z  closing                                          10.05 EURT  (block 3)
 
     Credits 0.05 EURT, debits 0.05 EURT, difference -1,234.56 EURT.
     Hidden: 2 zero-value transfers. See --zero.

@@ -5,7 +5,7 @@ import type {
   StatementSummary,
 } from '@quorum-operator/common/contracts/statement.ts';
 import { splitLines } from '@quorum-operator/common/formats/logs/read-lines.ts';
-import { changeOf } from '@quorum-operator/common/formats/statement-csv.ts';
+import { changeOf } from '@quorum-operator/common/formats/statement-rows.ts';
 
 const BATCH_CHARACTERS = 32_768;
 

@@ -1,10 +1,12 @@
 import type {
   StatementBalance,
+  StatementEntry,
   StatementFormat,
   StatementHead,
   StatementSummary,
 } from '@quorum-operator/common/contracts/statement.ts';
 import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import { notesOf, runningRows, type StatementRow } from '@quorum-operator/common/formats/statement-rows.ts';
 import { printable } from '../base/printable.ts';
 import { count } from '../base/table.ts';
 
@@ -14,43 +16,76 @@ const SOURCES = { chain: '', derived: ', derived', unproven: ', UNPROVEN' };
 const line = (text: string): string => `${printable(text).trimEnd()}\n`;
 
 /** The widths are fixed, because rows are printed as they arrive. The payer's text is last, so it can shift no column. */
-function row(time: string, entry: string, amount: string, counterparty = '', reference = ''): string {
-  const cells = [time.replace('.000Z', 'Z').padEnd(20), entry.padEnd(10), amount.padStart(22), counterparty.padEnd(42)];
-  return line([...cells, reference].join('  '));
+function row(time: string, entry: string, amount = '', balance = '', counterparty = '', reference = ''): string {
+  const amounts = [amount, balance].map((text) => text.padStart(22));
+  return line([time.padEnd(20), entry.padEnd(11), ...amounts, counterparty.padEnd(42), reference].join('  '));
+}
+
+const utc = (time: string): string => time.replace('.000Z', 'Z');
+
+function linesOf(entry: StatementRow, amountOf: (amount: string) => string): string {
+  const {
+    time,
+    kind,
+    direction,
+    amount,
+    balance,
+    counterparty = '-',
+    counterpartyName,
+    unrecorded,
+    hash,
+    logIndex,
+  } = entry;
+  const name = unrecorded
+    ? 'UNRECORDED'
+    : kind === 'unexplained'
+      ? 'UNEXPLAINED'
+      : kind === 'transfer'
+        ? direction
+        : kind;
+  const source = `${kind} in transaction ${hash}${logIndex === undefined ? '' : `, log ${logIndex}`}`;
+  return [
+    row(utc(time), name, SIGNS[direction] + amountOf(amount), amountOf(balance), counterparty, entry.reference),
+    // Below the address. After it, a payer's reference could pass for a name.
+    counterpartyName === undefined ? '' : row('', '', '', '', counterpartyName),
+    ...[...(unrecorded ? [source] : []), ...notesOf(entry)].map((note) => row('', note)),
+  ].join('');
 }
 
 export function statementText(head: StatementHead): StatementFormat {
   const amountOf = (amount: string): string => formatAmount(BigInt(amount), head.token === undefined ? COIN : head);
   const balanceRow = (name: string, { time, balance, block, source }: StatementBalance): string =>
-    row(time, name, amountOf(balance), `(block ${block}${SOURCES[source]})`);
+    row(utc(time), name, '', amountOf(balance), `(block ${block}${SOURCES[source]})`);
+  const rowsTo = runningRows(head);
+  const linesTo = (entry?: StatementEntry): string =>
+    rowsTo(entry)
+      .map((each) => linesOf(each, amountOf))
+      .join('');
+  const { since = 'the genesis', until = 'the next block' } = head.period ?? head;
   return {
     start: [
       line(`Account ${head.account} (${head.addresses.join(', ')}), token ${head.token ?? 'native'}`),
+      line(`Period from ${utc(since)} up to, but not including, ${utc(until)} (UTC)`),
       '\n',
-      row('TIME', 'ENTRY', 'AMOUNT', 'COUNTERPARTY', 'REFERENCE'),
+      row('TIME', 'ENTRY', 'AMOUNT', 'BALANCE', 'COUNTERPARTY', 'REFERENCE'),
       balanceRow('opening', head.opening),
     ].join(''),
-    entry({ time, kind, direction, amount, counterparty = '-', counterpartyName, reference, unrecorded, hash }) {
-      const name = unrecorded ? 'UNRECORDED' : kind === 'transfer' ? direction : kind;
-      // Below the address. After it, a payer's reference could pass for a name.
-      const payee = counterpartyName === undefined ? '' : row('', '', '', counterpartyName);
-      const entry = row(time, name, SIGNS[direction] + amountOf(amount), counterparty, reference) + payee;
-      return unrecorded ? entry + row('', `${kind} in transaction ${hash}`, '') : entry;
-    },
+    entry: linesTo,
     end(summary) {
       const { closing, credits, debits, difference, hidden } = summary;
       const notes = [
         `Credits ${amountOf(credits)}, debits ${amountOf(debits)}, difference ${amountOf(difference)}.`,
         ...(hidden > 0 ? [`Hidden: ${count(hidden, 'zero-value transfer')}. See --zero.`] : []),
-        ...head.gaps.map(({ message }) => `Incomplete: ${message}`),
+        ...(summary.reconciledUpTo ? [] : head.gaps).map(({ message }) => `Incomplete: ${message}`),
         verdictOf(summary),
       ];
-      return `${balanceRow('closing', closing)}\n${notes.map(line).join('')}`;
+      return `${linesTo()}${balanceRow('closing', closing)}\n${notes.map(line).join('')}`;
     },
   };
 }
 
-export function verdictOf({ reconciled, unrecorded }: StatementSummary): string {
+export function verdictOf({ reconciled, reconciledUpTo, unrecorded }: StatementSummary): string {
   const debits = unrecorded > 0 ? ` The signer has NO RECORD of ${count(unrecorded, 'debit')}.` : '';
+  if (reconciledUpTo) return `Reconciled up to ${utc(reconciledUpTo)}. The period has not ended.${debits}`;
   return `${reconciled ? 'Reconciled' : 'NOT RECONCILED'} with the chain.${debits}`;
 }

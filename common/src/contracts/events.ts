@@ -12,33 +12,38 @@ export const EVENT_TYPES = [
   ...['approval.requested', 'approval.approved', 'approval.revoked', 'approval.changed', 'approval.signed'],
   ...['approval.reopened', 'approval.rejected', 'approval.withdrawn', 'approval.expired', 'approval.partly_paid'],
   ...['funds.received', 'funds.debited', 'funds.unrecorded_debit', 'funds.moved', 'funds.unexplained'],
-  ...['funds.reversed', 'account.frozen', 'account.unfrozen'],
+  ...['funds.reversed', 'account.frozen', 'account.unfrozen', 'account.debit_acknowledged'],
 ] as const;
 export type EventType = (typeof EVENT_TYPES)[number];
 
 const user = z.strictObject({ issuer: z.string(), subject: z.string() });
 
-const eventData = statementEntry.partial().extend({
-  account: z.string().meta({ description: 'The name of the key `address` in spec.keys.' }),
-  address: z.string(),
-  token: z.string().optional().meta({ description: 'Absent for the native coin.' }),
-  amountText: z.string().optional().meta({ description: '`amount` for people.' }),
-  recipient: z.string().optional(),
-  recipientName: payeeNameField,
-  operation: z.literal('mint').optional(),
-  approvalId: z.uuid().optional(),
-  totals: z
-    .array(fileTotal.omit({ amountText: true }))
-    .optional()
-    .meta({ description: 'Set for the approval request of a payment file.' }),
-  ...fileOutcome.partial().shape,
-  expiresAt: z.iso.datetime().optional(),
-  user: user.optional().meta({ description: 'The user who requested the payment.' }),
-  by: user.optional().meta({ description: 'The user who approved, rejected, withdrew, settled or froze.' }),
-  reason: z.string().optional(),
-  outcome: z.enum(['moved', 'not_moved', 'reverted', 'replaced', 'unconfirmed']).optional(),
-  received: z.string().optional().meta({ description: 'Base units that the recipient received.' }),
-});
+const eventData = statementEntry
+  .omit({ balance: true })
+  .partial()
+  .extend({
+    account: z.string().meta({ description: 'The name of the key `address` in spec.keys.' }),
+    address: z.string(),
+    token: z.string().optional().meta({ description: 'Absent for the native coin.' }),
+    amountText: z.string().optional().meta({ description: '`amount` for people.' }),
+    recipient: z.string().optional(),
+    recipientName: payeeNameField,
+    operation: z.literal('mint').optional(),
+    approvalId: z.uuid().optional(),
+    totals: z
+      .array(fileTotal.omit({ amountText: true }))
+      .optional()
+      .meta({ description: 'Set for the approval request of a payment file.' }),
+    ...fileOutcome.partial().shape,
+    expiresAt: z.iso.datetime().optional(),
+    user: user.optional().meta({ description: 'The user who requested the payment.' }),
+    by: user
+      .optional()
+      .meta({ description: 'The user who approved, rejected, withdrew, settled, froze or acknowledged.' }),
+    reason: z.string().optional(),
+    outcome: z.enum(['moved', 'not_moved', 'reverted', 'replaced', 'unconfirmed']).optional(),
+    received: z.string().optional().meta({ description: 'Base units that the recipient received.' }),
+  });
 
 export const signerEvent = z
   .strictObject({

@@ -5,6 +5,25 @@ import { payeeNameField } from './payees.ts';
 
 const described = (description: string): z.ZodString => z.string().meta({ description });
 
+const acknowledgement = z
+  .strictObject({
+    by: z.strictObject({ issuer: z.string(), subject: z.string() }),
+    at: z.iso.datetime(),
+    reason: z.string(),
+  })
+  .meta({ id: 'Acknowledgement', description: "An administrator's explanation of a debit." });
+
+const authorization = z
+  .strictObject({
+    kind: z.enum(['allowance', 'permit', 'transfer']).meta({ description: 'A transaction, EIP-2612 or EIP-3009.' }),
+    spender: described('For a transfer, the recipient.'),
+    amount: described('The base units that were authorized in total.'),
+    hash: described('The transaction that set the allowance.').optional(),
+    transactionId: z.uuid().optional(),
+    digest: described('The digest of the typed data, as in the audit log.').optional(),
+  })
+  .meta({ id: 'DebitAuthorization', description: "The signer's authorization that a debit used." });
+
 export const statementEntry = z
   .strictObject({
     time: z.iso.datetime().meta({ description: 'The time of the block.' }),
@@ -23,10 +42,33 @@ export const statementEntry = z
       "Of a credit, the payer's text, which nothing verifies. Of a debit, the payment's.",
     ).optional(),
     transactionId: z.uuid().optional().meta({ description: "The signer's payment or other transaction." }),
-    unrecorded: z.literal(true).optional().meta({ description: 'The signer has no record of this debit.' }),
+    unrecorded: z
+      .literal(true)
+      .optional()
+      .meta({ description: 'The signer neither made nor authorized this debit, and nobody has acknowledged it.' }),
+    count: z
+      .int()
+      .optional()
+      .meta({ description: 'Set if the entry adds up this many transfers. `hash` is that of one of them.' }),
+    authorization: authorization.optional(),
+    acknowledgement: acknowledgement.optional(),
+    balance: described("The account's base units after the entry and all earlier `differences`.").optional(),
   })
   .meta({ id: 'StatementEntry' });
 export type StatementEntry = z.output<typeof statementEntry>;
+
+const statementDifference = statementEntry
+  .pick({ time: true, block: true, amount: true, acknowledgement: true })
+  .extend({
+    direction: z.enum(['credit', 'debit']),
+    firstBlock: z.int(),
+    lastBlock: z.int().meta({ description: 'The change happened from `firstBlock` to this block.' }),
+  })
+  .meta({
+    id: 'StatementDifference',
+    description: 'A change of the balance without an entry. It follows the entries of `block`.',
+  });
+export type StatementDifference = z.output<typeof statementDifference>;
 
 const statementBalance = z
   .strictObject({
@@ -51,9 +93,19 @@ const statementHead = z.strictObject({
   until: z.string().optional(),
   complete: z.boolean().meta({ description: 'Whether the entries cover the whole period.' }),
   gaps: z
-    .array(z.strictObject({ reason: z.enum(['history_unread', 'recent_unread', 'period_open']), message: z.string() }))
+    .array(
+      z.strictObject({
+        reason: z.enum(['history_unread', 'recent_unread', 'period_open', 'entries_combined']),
+        message: z.string(),
+      }),
+    )
     .meta({ description: 'Why the statement is not complete. It then covers `opening` to `closing`.' }),
   opening: statementBalance,
+  period: z
+    .strictObject({ since: z.iso.datetime(), until: z.iso.datetime() })
+    .optional()
+    .meta({ description: 'The bounds, also where the request left one open. The next period begins with `until`.' }),
+  differences: z.array(statementDifference).optional(),
 });
 export type StatementHead = z.output<typeof statementHead>;
 
@@ -62,9 +114,14 @@ const statementSummary = z.strictObject({
   debits: z.string(),
   closing: statementBalance,
   difference: described('closing - (opening + credits - debits), with a sign.'),
-  reconciled: z
-    .boolean()
-    .meta({ description: 'The statement is complete, the difference is 0, and neither balance is unproven.' }),
+  reconciled: z.boolean().meta({
+    description:
+      'The statement is complete, has no `differences`, its difference is 0, and neither balance is unproven.',
+  }),
+  reconciledUpTo: z.iso
+    .datetime()
+    .optional()
+    .meta({ description: 'Set if the statement would be reconciled, but its period has not ended.' }),
   unrecorded: z.int().meta({ description: 'The number of unrecorded debits.' }),
   hidden: z.int().meta({ description: 'The number of zero-value transfers that were left out.' }),
 });
@@ -74,6 +131,14 @@ export const statement = z
   .strictObject({ ...statementHead.shape, entries: z.array(statementEntry), ...statementSummary.shape })
   .meta({ id: 'Statement' });
 export type Statement = z.output<typeof statement>;
+
+export const acknowledged = z.strictObject({
+  count: z.int().meta({ description: 'The number of debits.' }),
+  amount: described('Their total in base units.'),
+  amountText: z.string(),
+  acknowledgement,
+});
+export type Acknowledged = z.output<typeof acknowledged>;
 
 /** Renders a statement in pieces, so that no writer holds all entries. */
 export interface StatementFormat {

@@ -2,29 +2,28 @@ import { printable } from '../base/printable.ts';
 import type { StatementBalance, StatementEntry, StatementFormat, StatementHead } from '../contracts/statement.ts';
 import { decimalAmount } from '../ethereum/amounts.ts';
 import { csvCell } from './csv.ts';
+import { changeOf, notesOf, runningRows, type StatementRow, zonedTime } from './statement-rows.ts';
 
 /** Scripts read the columns by position, so new columns go last. */
 const COLUMNS = [
   ...['row', 'time', 'status', 'account', 'address', 'token', 'kind', 'direction', 'counterparty', 'reference'],
   ...['amount', 'change', 'balance', 'amount_decimal', 'change_decimal', 'balance_decimal', 'symbol', 'decimals'],
   ...['block', 'hash', 'log_index', 'id', 'note', 'counterparty_name'],
+  ...['period_from', 'period_before', 'time_zone', 'authorization'],
 ] as const;
 
 /** A bigint is an amount in base units, which also fills the matching `_decimal` column. */
 type Row = Partial<Record<(typeof COLUMNS)[number], string | number | bigint | undefined>>;
 
-/** Returns the effect of an entry on the balance, in base units. */
-export function changeOf({ direction, amount }: StatementEntry): bigint {
-  return { credit: 1n, debit: -1n, internal: 0n }[direction] * BigInt(amount);
-}
-
 /**
- * One table whose `row` column is, in this order: gap, opening, entry, closing, difference, result. The opening balance
- * plus the `change` column is the closing balance. A file without the result row was cut off.
+ * One table whose `row` column is, in this order: gap, opening, entry or unexplained, closing, difference, result. The
+ * opening balance plus the `change` column is the closing balance, so unexplained rows leave theirs to the difference
+ * row. A file without the result row was cut off.
  */
-export function statementCsv(head: StatementHead): StatementFormat {
-  const { account, token = 'native', symbol, decimals } = head;
-  const shared: Row = { account, token, symbol, decimals };
+export function statementCsv(head: StatementHead, timeZone = 'UTC'): StatementFormat {
+  const { account, token = 'native', symbol, decimals, period = head } = head;
+  const [period_from, period_before] = [period.since, period.until].map((time) => time && zonedTime(time, timeZone));
+  const shared: Row = { account, token, symbol, decimals, period_from, period_before, time_zone: timeZone };
   const sources = COLUMNS.map((column) => [column, column.replace(/_decimal$/, '') as keyof Row] as const);
   const line = (row: Row): string => {
     const cells = sources.map(([column, source]) => {
@@ -40,26 +39,41 @@ export function statementCsv(head: StatementHead): StatementFormat {
   const balanceLine = (row: string, { time, block, balance, source }: StatementBalance): string =>
     line({ row, time, block, status: source, balance: BigInt(balance) });
   const gaps = head.gaps.map(({ reason, message }) => line({ row: 'gap', status: reason, note: message }));
+  const rowsTo = runningRows(head);
+  const linesTo = (entry?: StatementEntry): string =>
+    rowsTo(entry)
+      .map((row) => line(cellsOf(row)))
+      .join('');
   return {
     start: `${COLUMNS.join(',')}\n${gaps.join('')}${balanceLine('opening', head.opening)}`,
-    entry: (entry) =>
-      line({
-        ...entry,
-        row: 'entry',
-        status: entry.unrecorded && 'unrecorded',
-        amount: BigInt(entry.amount),
-        change: changeOf(entry),
-        log_index: entry.logIndex,
-        id: entry.transactionId,
-        counterparty_name: entry.counterpartyName,
-      }),
-    end: ({ closing, difference, reconciled, unrecorded, hidden }) =>
+    entry: linesTo,
+    end: ({ closing, difference, reconciled, reconciledUpTo, unrecorded, hidden }) =>
+      linesTo() +
       balanceLine('closing', closing) +
       line({ row: 'difference', change: BigInt(difference) }) +
       line({
         row: 'result',
-        status: reconciled ? 'reconciled' : 'not_reconciled',
+        time: reconciledUpTo,
+        status: reconciled ? 'reconciled' : reconciledUpTo ? 'reconciled_up_to' : 'not_reconciled',
         note: `Unrecorded debits: ${unrecorded}. Hidden zero-value transfers: ${hidden}.`,
       }),
+  };
+}
+
+function cellsOf(row: StatementRow): Row {
+  const { authorization, acknowledgement, unrecorded } = row;
+  const isEntry = row.kind !== 'unexplained';
+  return {
+    ...row,
+    row: isEntry ? 'entry' : 'unexplained',
+    status: (unrecorded && 'unrecorded') ?? (acknowledgement && 'acknowledged') ?? (authorization && 'authorized'),
+    amount: BigInt(row.amount),
+    change: isEntry ? changeOf(row) : undefined,
+    balance: BigInt(row.balance),
+    log_index: row.logIndex,
+    id: row.transactionId,
+    note: notesOf(row).join(' '),
+    counterparty_name: row.counterpartyName,
+    authorization: authorization?.digest ?? authorization?.hash,
   };
 }

@@ -16,6 +16,8 @@ export interface RestRequest<Body = unknown> {
   host: string;
   /** Whether the gateway is moving its clients to others. A long poll then responds, so that it delays no restart. */
   isDraining?: () => boolean;
+  /** Whether the client has disconnected. */
+  hasLeft?: () => boolean;
 }
 
 export interface RestResponse {

@@ -21,6 +21,8 @@ export const reasonBody = z
   })
   .prefault({});
 
+export const requiredReason = reasonBody.unwrap().shape.reason.unwrap();
+
 export function pageQuery(items: string) {
   return {
     limit: z.coerce

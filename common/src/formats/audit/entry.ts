@@ -73,6 +73,16 @@ export type Purpose =
     }
   /** No signature: an administrator decided whether the unconfirmed transaction `hash` paid. */
   | { kind: 'settlement'; hash: string; paid: boolean; payment: Payment; reason: string }
+  /** No signature: an administrator explained debits. `token` is absent for the coin, and `hash` for a difference. */
+  | {
+      kind: 'acknowledgement';
+      token?: string | undefined;
+      hash?: string | undefined;
+      block: number;
+      count: number;
+      amount: string;
+      reason: string;
+    }
   /** No signature: an administrator stopped or resumed signing. */
   | { kind: 'freeze'; action: 'freeze' | 'unfreeze'; reason?: string | undefined };
 

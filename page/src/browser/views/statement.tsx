@@ -1,4 +1,5 @@
 import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import { notesOf, runningRows, type StatementRow, zonedTime } from '@quorum-operator/common/formats/statement-rows.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { InputOf, Schemas } from '../api/types.ts';
@@ -16,7 +17,17 @@ interface Shown {
 }
 
 const SIGNS = { credit: '+', debit: '−', internal: '' };
-const KINDS = { transfer: undefined, mint: 'Mint', burn: 'Burn', gas: 'Network fee' };
+const KINDS = { transfer: undefined, mint: 'Mint', burn: 'Burn', gas: 'Network fee', unexplained: undefined };
+
+const BOUND = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
+const { timeZone } = BOUND.resolvedOptions();
+const boundText = (time: string): string => BOUND.format(new Date(time));
+
+/** Without it, Excel reads a CSV file in the system's code page. */
+const BYTE_ORDER_MARK = '\ufeff';
+
+const periodOf = ({ period, since, until, opening, closing }: Schemas['Statement']): { since: string; until: string } =>
+  period ?? { since: since ?? opening.time, until: until ?? closing.time };
 
 /** Returns the start of a day in the browser's time zone. */
 function midnight(date: string, daysLater: number): string {
@@ -59,6 +70,16 @@ export function Statement(): VNode {
 function Report({ query, statement }: Shown): VNode {
   const { account, token, opening, closing, credits, debits, difference, reconciled, unrecorded, gaps, hidden } =
     statement;
+  const { reconciledUpTo, differences = [] } = statement;
+  const { since, until } = periodOf(statement);
+  const rowsTo = runningRows(statement);
+  const problems = [
+    ...gaps.map(({ message }) => message),
+    ...(differences.length > 0
+      ? [`The balance changed without a transfer ${counted(differences.length, 'time')}`]
+      : []),
+    ...([opening.source, closing.source].includes('unproven') ? ['The chain no longer proves a balance'] : []),
+  ];
   const text = (amount: string): string => formatAmount(BigInt(amount), token === undefined ? COIN : statement);
   const figure = (label: string, amount: string, at?: Schemas['StatementBalance']): VNode => (
     <div>
@@ -74,9 +95,9 @@ function Report({ query, statement }: Shown): VNode {
   );
   return (
     <>
-      {!reconciled && (
+      {!reconciled && !reconciledUpTo && (
         <Notice tone="warn" title="Not reconciled with the chain">
-          {sentences(...gaps.map(({ message }) => message), `The difference is ${text(difference)}`)}
+          {sentences(...problems, ...(difference === '0' ? [] : [`The difference is ${text(difference)}`]))}
         </Notice>
       )}
       {unrecorded > 0 && (
@@ -89,6 +110,7 @@ function Report({ query, statement }: Shown): VNode {
           <div>
             <h2>
               <Text of={account} /> {reconciled && <Badge tone="good">Reconciled with the chain</Badge>}
+              {reconciledUpTo && <Badge tone="good">Reconciled up to {boundText(reconciledUpTo)}</Badge>}
             </h2>
             <small>
               {token ? (
@@ -100,7 +122,7 @@ function Report({ query, statement }: Shown): VNode {
               )}
             </small>
             <small>
-              As of <Time of={closing.time} />
+              From {boundText(since)} up to, but not including, {boundText(until)} ({timeZone})
             </small>
           </div>
           <Download query={query} statement={statement} />
@@ -112,7 +134,11 @@ function Report({ query, statement }: Shown): VNode {
           {figure('Closing balance', closing.balance, closing)}
         </div>
       </section>
-      <Table what="entries in this period" columns={entryColumns(text)} rows={statement.entries} />
+      <Table
+        what="entries in this period"
+        columns={entryColumns(text)}
+        rows={[...statement.entries, undefined].flatMap(rowsTo)}
+      />
       <small>
         The reference of a credit is the payer's text, which nothing verifies.
         {hidden > 0 && ` Not shown: ${counted(hidden, 'zero-value transfer')}.`}
@@ -121,38 +147,56 @@ function Report({ query, statement }: Shown): VNode {
   );
 }
 
-function entryColumns(text: (amount: string) => string): Columns<Schemas['StatementEntry']> {
+function entryColumns(text: (amount: string) => string): Columns<StatementRow> {
   return {
     Date: ({ time }) => <Time of={time} />,
     Counterparty: ({ kind, counterparty, counterpartyName }) => (
       <Address of={counterparty} name={KINDS[kind] ?? counterpartyName} />
     ),
-    Reference: ({ reference, transactionId, unrecorded, hash }) => {
-      if (unrecorded)
-        return (
-          <>
-            <Badge tone="bad">Unrecorded</Badge>
-            <Address of={hash} />
-          </>
-        );
-      return transactionId ? (
-        <a href={`#/payments/${transactionId}`}>
-          <Text of={reference ?? 'No reference'} />
-        </a>
-      ) : (
-        <Text of={reference} />
-      );
-    },
+    Reference: (row) => (
+      <>
+        <Reference {...row} />
+        {notesOf(row).map((note) => (
+          <small key={note}>
+            <Text of={note} />
+          </small>
+        ))}
+      </>
+    ),
     Amount: ({ direction, amount }) => <span class={direction}>{SIGNS[direction] + text(amount)}</span>,
+    Balance: ({ balance }) => text(balance),
   };
 }
 
-function Download({ query, statement: { account, closing } }: Shown): VNode {
+function Reference({ kind, reference, transactionId, unrecorded, hash }: StatementRow): VNode {
+  if (kind === 'unexplained') return <Badge tone="warn">Unexplained</Badge>;
+  if (unrecorded)
+    return (
+      <>
+        <Badge tone="bad">Unrecorded</Badge>
+        <Address of={hash} />
+      </>
+    );
+  return transactionId ? (
+    <a href={`#/payments/${transactionId}`}>
+      <Text of={reference ?? 'No reference'} />
+    </a>
+  ) : (
+    <Text of={reference} />
+  );
+}
+
+function Download({ query, statement }: Shown): VNode {
   const { api } = useApp();
   const { busy, error, run } = useAction();
   const save = async (): Promise<void> => {
-    const href = URL.createObjectURL(await api.csv('/v1/statement', { query: { ...query, format: 'csv' } }));
-    const download = `statement-${account}-${closing.time.slice(0, 10)}.csv`;
+    const csv = await api.csv('/v1/statement', { query: { ...query, format: 'csv', timeZone } });
+    const href = URL.createObjectURL(new Blob([BYTE_ORDER_MARK, csv], { type: csv.type }));
+    const { since, until } = periodOf(statement);
+    const days = [since, new Date(Date.parse(until) - 1).toISOString()].map((time) =>
+      zonedTime(time, timeZone).slice(0, 10),
+    );
+    const download = `statement-${statement.account}-${days.join('-to-')}.csv`;
     Object.assign(document.createElement('a'), { href, download }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
   };

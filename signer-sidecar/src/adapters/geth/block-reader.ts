@@ -1,6 +1,6 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { MIN_RECEIPTS_PER_BLOCK } from './block-receipts.ts';
-import { batchWithSplitting, type ChainClient, getBlockNumber, type UpstreamResponse } from './chain.ts';
+import { batchWithSplitting, type ChainClient, getBlockNumber, type UpstreamResponse, WITHOUT_LOGS } from './chain.ts';
 import { isBatchTooLarge } from './node-errors.ts';
 import type { RpcBlock, RpcReceipt } from './rpc-types.ts';
 
@@ -114,6 +114,7 @@ export class BlockReader {
       const responses = await batchWithSplitting(
         this.#chain,
         part.map((hash) => ({ method: 'eth_getTransactionReceipt', params: [hash] })),
+        WITHOUT_LOGS,
       );
       for (const response of responses) all.push(resultOf(response) as RpcReceipt | null);
     }

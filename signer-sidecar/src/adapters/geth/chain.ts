@@ -4,8 +4,8 @@
  */
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { ErrorObject, RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
-import { isBatchTooLarge, isPayloadUnreadable } from './node-errors.ts';
-import type { RpcBlock, RpcHeader, RpcPeer, RpcReceipt, RpcTransaction } from './rpc-types.ts';
+import { ignoreTooLarge, isBatchTooLarge, isPayloadUnreadable } from './node-errors.ts';
+import type { MinedLog, RpcBlock, RpcHeader, RpcPeer, RpcReceipt, RpcTransaction } from './rpc-types.ts';
 
 /**
  * geth's response to one call. An error is `unsure` if an earlier node got the call and did not respond, because that
@@ -13,14 +13,23 @@ import type { RpcBlock, RpcHeader, RpcPeer, RpcReceipt, RpcTransaction } from '.
  */
 export type UpstreamResponse = { result: unknown } | { error: ErrorObject; unsure?: true };
 
+export interface ReadOptions {
+  /** Lowers the size limit of the response, for a caller that can ask for less. */
+  readonly maxBytes?: number;
+  /** Takes logs out of the response while it arrives, so that they count against no limit. A client may leave them in. */
+  readonly onLog?: (log: MinedLog) => void;
+}
+
+/** Size limit for reading several blocks, or their logs, in one response. */
+export const SHARED_BYTES: number = 8 * 2 ** 20;
+
+export const WITHOUT_LOGS: ReadOptions = { onLog: () => undefined };
+
 export interface ChainClient {
-  /**
-   * @param maxBytes lowers the size limit of the response, for a caller that can ask for less
-   * @throws UpstreamRpcError if geth returns an error, RpcError if it does not respond
-   */
-  call(method: string, params: unknown[], maxBytes?: number): Promise<unknown>;
+  /** @throws UpstreamRpcError if geth returns an error, RpcError if it does not respond */
+  call(method: string, params: unknown[], options?: ReadOptions): Promise<unknown>;
   /** Returns a result or error per call, in order. Throws RpcError (see `isBatchTooLarge`). */
-  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]>;
+  batch(calls: { method: string; params: unknown[] }[], options?: ReadOptions): Promise<UpstreamResponse[]>;
   /** See `oneNode`. Absent if there is only one node. */
   pinned?(): ChainClient;
   /** Reads all receipts of the transaction's block. Never rejects: undefined means fetch them one by one. */
@@ -37,15 +46,19 @@ export interface CallForwarder {
 
 type Call = Parameters<ChainClient['batch']>[0][number];
 
-export async function batchWithSplitting(chain: ChainClient, calls: Call[]): Promise<UpstreamResponse[]> {
+export async function batchWithSplitting(
+  chain: ChainClient,
+  calls: Call[],
+  options?: ReadOptions,
+): Promise<UpstreamResponse[]> {
   try {
-    return await chain.batch(calls);
+    return await chain.batch(calls, options);
   } catch (error) {
     if (!isBatchTooLarge(error) || calls.length === 1) throw error;
     const half = calls.length >> 1;
     return [
-      ...(await batchWithSplitting(chain, calls.slice(0, half))),
-      ...(await batchWithSplitting(chain, calls.slice(half))),
+      ...(await batchWithSplitting(chain, calls.slice(0, half), options)),
+      ...(await batchWithSplitting(chain, calls.slice(half), options)),
     ];
   }
 }
@@ -55,11 +68,16 @@ export async function batchOf<Result>(
   chain: ChainClient,
   method: string,
   paramsOfCalls: unknown[][],
+  options?: ReadOptions,
 ): Promise<(Result | Error)[]> {
   const calls = paramsOfCalls.map((params) => ({ method, params }));
-  return (calls.length === 0 ? [] : await batchWithSplitting(chain, calls)).map((response) =>
-    'error' in response ? new Error(`${method}: ${response.error.message}`) : (response.result as Result),
+  return (calls.length === 0 ? [] : await batchWithSplitting(chain, calls, options)).map((response) =>
+    resultOf<Result>(method, response),
   );
+}
+
+function resultOf<Result>(method: string, response: UpstreamResponse): Result | Error {
+  return 'error' in response ? new Error(`${method}: ${response.error.message}`) : (response.result as Result);
 }
 
 export function orThrow<Result>(result: Result | Error): Result {
@@ -95,6 +113,21 @@ export function getBlock(chain: ChainClient, number: number): Promise<RpcBlock> 
 export async function getBlocks(chain: ChainClient, numbers: readonly number[]): Promise<RpcBlock[]> {
   const params = numbers.map((number) => [hex(number), true]);
   return (await batchOf<RpcBlock>(chain, 'eth_getBlockByNumber', params)).map(orThrow);
+}
+
+/** Yields the blocks in order, and holds only one response at a time. A block that is too large to read is undefined. */
+export async function* streamBlocks(
+  chain: ChainClient,
+  numbers: readonly number[],
+): AsyncGenerator<RpcBlock | undefined> {
+  const calls = numbers.map((number) => ({ method: 'eth_getBlockByNumber', params: [hex(number), true] }));
+  const responses = await chain
+    .batch(calls, numbers.length > 1 ? { maxBytes: SHARED_BYTES } : {})
+    .catch(ignoreTooLarge);
+  if (responses !== undefined)
+    yield* responses.map((each) => orThrow(resultOf<RpcBlock>('eth_getBlockByNumber', each)));
+  else if (numbers.length === 1) yield undefined;
+  else for (const number of numbers) yield* streamBlocks(chain, [number]);
 }
 
 /** Searches the blocks and the pool. */

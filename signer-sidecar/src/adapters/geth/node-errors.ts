@@ -18,6 +18,10 @@ export function isBatchTooLarge(error: unknown): boolean {
   return error instanceof RpcError && (error.data.reason === 'too_large' || error.data.reason === 'answer_too_large');
 }
 
+export function ignoreTooLarge(error: unknown): undefined {
+  if (!isBatchTooLarge(error)) throw error;
+}
+
 /** Whether the node failed to respond. An error response from the node does not count. */
 export function isUnavailable(error: unknown): boolean {
   return error instanceof RpcError && error.data.reason === 'node_unavailable';

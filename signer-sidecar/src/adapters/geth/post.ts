@@ -3,6 +3,7 @@ import { StringDecoder } from 'node:string_decoder';
 import type { Dispatcher } from 'undici';
 import type { Meter, MeteredRead } from '../../base/response-budget.ts';
 import { Spool } from '../../base/spool.ts';
+import type { LogSieve } from './log-sieve.ts';
 
 const HEADERS = ['content-type', 'application/json'];
 
@@ -18,6 +19,8 @@ export interface PostOptions {
   readonly headersTimeout?: number;
   /** Receives the body of a 200 response, whose `text` is then empty. Must not keep the bytes. */
   readonly consume?: (body: Buffer) => void;
+  /** Receives the body in place of the meter. */
+  readonly sieve?: LogSieve | undefined;
 }
 
 /** Escapes JSON to ASCII. One other character can make V8 use two bytes per character for the whole response. */
@@ -37,7 +40,7 @@ export function postJson(
   path: string,
   body: Buffer,
   meter: Meter,
-  { signal, headersTimeout, consume }: PostOptions = {},
+  { signal, headersTimeout, consume, sieve }: PostOptions = {},
 ): Promise<PostResponse> {
   return new Promise((resolve, reject) => {
     const spool = new Spool();
@@ -65,6 +68,8 @@ export function postJson(
             decoder ??= new StringDecoder();
             chunk = escaped(decoder.write(chunk));
           }
+          // undici aborts the request with an error that a handler throws.
+          if (sieve !== undefined) return sieve.add(String(chunk));
           reading ??= meter((error) => controller.abort(error));
           const refusal = reading.add(chunk.length);
           if (refusal === undefined) spool.add(chunk);
@@ -73,7 +78,7 @@ export function postJson(
         onResponseEnd: () => {
           reading?.end(true);
           try {
-            resolve({ status, text: spool.take(decode) });
+            resolve({ status, text: sieve?.end() ?? spool.take(decode) });
           } catch (error) {
             reject(error);
           }

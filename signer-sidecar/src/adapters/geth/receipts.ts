@@ -1,7 +1,6 @@
 import { MIN_RECEIPTS_PER_BLOCK } from './block-receipts.ts';
-import { batchOf, type ChainClient, orThrow } from './chain.ts';
-import type { RpcReceipt } from './rpc-types.ts';
-import type { Log } from './transfer-events.ts';
+import { batchOf, type ChainClient, orThrow, type ReadOptions, WITHOUT_LOGS } from './chain.ts';
+import type { Log, RpcReceipt } from './rpc-types.ts';
 
 /** Another gateway accepts 100 calls per batch, unless its node is configured differently. */
 const BATCH_SIZE = 50;
@@ -26,9 +25,13 @@ export interface Receipt {
   revertReason?: string | undefined;
 }
 
-export function getReceipts(chain: ChainClient, hashes: readonly string[]): Promise<(RpcReceipt | null | Error)[]> {
+export function getReceipts(
+  chain: ChainClient,
+  hashes: readonly string[],
+  options: ReadOptions = WITHOUT_LOGS,
+): Promise<(RpcReceipt | null | Error)[]> {
   const params = hashes.map((hash) => [hash]);
-  return batchOf(chain, 'eth_getTransactionReceipt', params);
+  return batchOf(chain, 'eth_getTransactionReceipt', params, options);
 }
 
 /** Fetches each transaction's outcome, or undefined if it has no receipt. Cheapest with transactions in nonce order. */
@@ -93,7 +96,7 @@ export async function fullReceipts(
   transactions: readonly { hash: string }[],
 ): Promise<(Receipt | undefined)[]> {
   const hashes = transactions.map(({ hash }) => hash);
-  const receipts = await getReceipts(chain, hashes).catch(() => []);
+  const receipts = await getReceipts(chain, hashes, {}).catch(() => []);
   return receipts.map((receipt) => (receipt instanceof Error ? undefined : parseReceipt(receipt)));
 }
 

@@ -34,6 +34,19 @@ export interface RpcReceipt {
   isPrivacyMarkerTransaction?: boolean;
 }
 
+export interface Log {
+  address: string;
+  topics: string[];
+  /** Hex with 0x. */
+  data: string;
+}
+
+export interface MinedLog extends Log {
+  blockNumber: string;
+  transactionHash: string;
+  logIndex: string;
+}
+
 export interface RpcTransaction {
   hash: string;
   from: string;

@@ -31,6 +31,12 @@ export async function readUnit(chain: ChainClient, token: string): Promise<Unit>
   };
 }
 
+/** Whether a contract has decimals, and does not declare ERC-721 through ERC-165. Throws RpcError. */
+export async function isFungible(chain: ChainClient, token: string): Promise<boolean> {
+  const isNft = wordAt(await callGetter(chain, token, '0x01ffc9a780ac58cd'.padEnd(74, '0')), 0) === 1n;
+  return !isNft && (await readUnit(chain, token)).decimals !== undefined;
+}
+
 /** Returns the first three words of the result, or no bytes if the contract fails. */
 async function callGetter(chain: ChainClient, to: string, data: string): Promise<Buffer> {
   try {

@@ -14,8 +14,15 @@ import type { RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
 import { charged, MAX_RESPONSE_BYTES, type Meter, ownMeter, ResponseBudget } from '../../base/response-budget.ts';
 import { readBlockReceipts, readUnindexedReceipts } from './block-receipts.ts';
 import { CallSocket } from './call-socket.ts';
-import type { CallForwarder, ChainClient, UpstreamResponse } from './chain.ts';
+import {
+  type CallForwarder,
+  type ChainClient,
+  type ReadOptions,
+  type UpstreamResponse,
+  WITHOUT_LOGS,
+} from './chain.ts';
 import { LOG_SCAN_MS, LogScanner, namingRange, rangeCriteria } from './log-scan.ts';
+import { LogSieve } from './log-sieve.ts';
 import { gethLogSource } from './log-source.ts';
 import { UpstreamRpcError } from './node-errors.ts';
 import { type PostOptions, postJson } from './post.ts';
@@ -89,9 +96,10 @@ export class Upstream implements ChainClient, CallForwarder {
   }
 
   /** A batch has a lower size limit, because the caller can split it. */
-  #ownLane(calls: { method: string }[], maxBytes?: number): Lane {
+  #ownLane(calls: { method: string }[], { maxBytes, onLog }: ReadOptions = {}): Lane {
     const request = calls.every(({ method }) => SIMULATIONS.has(method)) ? ResponseBudget.current() : undefined;
-    return { pool: this.#pool, meter: request ?? ownMeter(calls.length > 1 ? MAX_RESPONSE_BYTES : maxBytes) };
+    const meter = request ?? ownMeter(maxBytes ?? (calls.length > 1 ? MAX_RESPONSE_BYTES : undefined));
+    return { pool: this.#pool, meter, sieve: onLog && new LogSieve(onLog) };
   }
 
   /** Responses to sends are small. They are not charged to the request, whose budget may be spent. */
@@ -100,20 +108,20 @@ export class Upstream implements ChainClient, CallForwarder {
     return { pool: this.#readPool, meter: ResponseBudget.current() ?? ownMeter(MAX_RESPONSE_BYTES) };
   }
 
-  async call(method: string, params: unknown[], maxBytes?: number): Promise<unknown> {
-    const response = await this.#ownCall({ id: 1, method, params }, maxBytes);
+  async call(method: string, params: unknown[], options?: ReadOptions): Promise<unknown> {
+    const response = await this.#ownCall({ id: 1, method, params }, options);
     if ('error' in response) throw new UpstreamRpcError(method, response.error);
     return response.result;
   }
 
-  async #ownCall(call: RpcCall, maxBytes?: number): Promise<UpstreamResponse> {
+  async #ownCall(call: RpcCall, options?: ReadOptions): Promise<UpstreamResponse> {
     const criteria = this.#isGateway ? undefined : rangeCriteria(call);
     if (criteria !== undefined)
-      return parse(await this.#logs.scan(call, criteria, ownMeter(maxBytes))) as UpstreamResponse;
-    return (await this.#post({ jsonrpc: '2.0', ...call }, this.#ownLane([call], maxBytes))) as UpstreamResponse;
+      return parse(await this.#logs.scan(call, criteria, ownMeter(options?.maxBytes))) as UpstreamResponse;
+    return (await this.#post({ jsonrpc: '2.0', ...call }, this.#ownLane([call], options))) as UpstreamResponse;
   }
 
-  async batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
+  async batch(calls: { method: string; params: unknown[] }[], options?: ReadOptions): Promise<UpstreamResponse[]> {
     if (calls.length === 0) return [];
     if (calls.some(rangeCriteria)) {
       const responses: UpstreamResponse[] = [];
@@ -122,7 +130,7 @@ export class Upstream implements ChainClient, CallForwarder {
       return responses;
     }
     const requests = calls.map(({ method, params }, id) => ({ jsonrpc: '2.0', id, method, params }));
-    const responses = await this.#post(requests, this.#ownLane(calls));
+    const responses = await this.#post(requests, this.#ownLane(calls, options));
     if (!Array.isArray(responses)) throw upstreamUnavailable(new Error('geth returned an invalid response to a batch'));
     const byId = new Map(
       responses.map((response: { id: number }) => [response.id, response as unknown as UpstreamResponse]),
@@ -134,7 +142,7 @@ export class Upstream implements ChainClient, CallForwarder {
   async blockReceipts(transactionHash: string): Promise<RpcReceipt[] | undefined> {
     // A gateway does not serve its node's GraphQL.
     if (this.#isGateway) return undefined;
-    return this.call('eth_getTransactionReceipt', [transactionHash])
+    return this.call('eth_getTransactionReceipt', [transactionHash], WITHOUT_LOGS)
       .then((receipt) => readBlockReceipts(receipt as RpcReceipt | null, this.#graphql))
       .catch(() => undefined);
   }

@@ -32,6 +32,7 @@ import { sql as amountTotals } from './migrations/0033-amount-totals.ts';
 import { sql as paymentFiles } from './migrations/0034-payment-files.ts';
 import { sql as approvalWarnings, digitsOf } from './migrations/0035-approval-warnings.ts';
 import { sql as approvedRuns } from './migrations/0036-approved-runs.ts';
+import { sql as debitReview } from './migrations/0037-debit-review.ts';
 import type { Exec, Queries } from './store.ts';
 
 /** In order. Never change a released migration: add a new one instead. */
@@ -69,6 +70,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 34, name: 'payment-files', sql: paymentFiles },
   { version: 35, name: 'approval-warnings', sql: approvalWarnings },
   { version: 36, name: 'approved-runs', sql: approvedRuns },
+  { version: 37, name: 'debit-review', sql: debitReview },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;
@@ -91,6 +93,9 @@ const indexes: Record<string, string> = {
   payments_reference_key: `payments (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
   payments_terms: `payments (coalesce(recipient, ''), coalesce(amount, 0), ${digitsOf('reference')}) WHERE reference IS NOT NULL`,
   approvals_reference_key: `approvals (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
+  statement_alerts: 'statement_entries (alerted_at) WHERE alerted_at IS NOT NULL',
+  statement_minor: 'statement_entries (time) WHERE quota IS NOT NULL',
+  statement_unexplained: "statement_entries (address, token, block) WHERE kind = 'difference'",
 };
 
 /** Arbitrary advisory lock IDs, so that only one gateway at a time migrates or builds indexes. */
@@ -146,7 +151,7 @@ export async function mayBuildIndexes(queries: Queries): Promise<boolean> {
   const [lock] = await queries.query<{ ours: boolean }>('SELECT pg_try_advisory_xact_lock($1) AS ours', [INDEX_LOCK]);
   // The server continues a build after its gateway is killed.
   const building =
-    "SELECT pid FROM pg_stat_progress_create_index WHERE relid = ANY ('{transactions,payments,approvals}'::regclass[])";
+    "SELECT pid FROM pg_stat_progress_create_index WHERE relid = ANY ('{transactions,payments,approvals,statement_entries}'::regclass[])";
   return lock!.ours && (await queries.query(building)).length === 0;
 }
 

@@ -6,7 +6,11 @@ const CATCH_UP =
   'Read again without a cursor, and skip the event ids that you have. Then compare your records with GET /v1/statement, /v1/transactions and /v1/approvals, from the time of your last event.';
 
 export const cursorExpired = (days: number): RpcError =>
-  gone('cursor_expired', `events after this cursor were deleted, because they are older than ${days} days`, CATCH_UP);
+  gone(
+    'cursor_expired',
+    `events after this cursor were deleted, because they are older than ${days} days or exceeded the size limit`,
+    CATCH_UP,
+  );
 
 export const cursorLost = (): RpcError =>
   gone(
@@ -20,4 +24,11 @@ export const tokenNotFollowed = (token: string): RpcError =>
     'token_not_followed',
     `the signer keeps no statement of ${token}`,
     'Add the token to spec.statements.tokens of the HsmSigner, and try again in a minute. The token must be deployed, and a private token also needs recordPrivateTransfers.',
+  );
+
+export const noSuchDebit = (): RpcError =>
+  notFound(
+    'no_such_debit',
+    'the statement of this account and token has no such unrecorded or unexplained debit',
+    "Name the statement's account and token, and the hash of an unrecorded debit or the block of an unexplained one.",
   );

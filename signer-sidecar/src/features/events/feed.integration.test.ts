@@ -16,6 +16,7 @@ import { markInDoubt } from '../replacements/rows.ts';
 import { insertTransactions, markMined } from '../transactions/rows.ts';
 import { checkPayments } from './checks.ts';
 import { type FeedQuery, readFeed } from './feed.ts';
+import { eventRoutes } from './routes.ts';
 import { insertEvents, pruneEvents, publishEvents } from './rows.ts';
 
 const log = pino({ level: 'silent' });
@@ -120,13 +121,28 @@ describe.skipIf(!postgresBinaries())('the event feed (Postgres)', { timeout: 120
     await receive(store, 'a', 'b', 'c');
     await publishEvents(store);
     await store.query('UPDATE events SET published = published - 29 * 86400e6');
-    expect(await pruneEvents(store)).toBe(false);
+    expect(await pruneEvents(store, 2 ** 30)).toBe(false);
     await store.query('UPDATE events SET published = published - 2 * 86400e6');
     const { events, next } = await read();
-    await pruneEvents(store);
+    await pruneEvents(store, 2 ** 30);
     await receive(store, 'd');
     expect([await refusal(start.next), await refusal(events[0]!.cursor)]).toEqual(['cursor_expired', 'cursor_expired']);
     expect((await read(next)).names).toEqual(['d']);
+  });
+
+  test('deletes the oldest events beyond the size limit, and refuses their cursors', async () => {
+    await receive(store, ...'abcdef');
+    const { events } = await read();
+    await pruneEvents(store, 1_200);
+    expect((await read()).names).toEqual(['d', 'e', 'f']);
+    expect(await refusal(events[1]!.cursor)).toBe('cursor_expired');
+  });
+
+  test('ends a long poll when its client has left', async () => {
+    let reads = 0;
+    const request = { query: new URLSearchParams('wait=60'), hasLeft: () => ++reads === 2 };
+    await eventRoutes({ store } as never)[0]!.handle(request as never);
+    expect(reads).toBe(2);
   });
 
   test('refuses a cursor whose position a failover lost, also once it is given out again', async () => {

@@ -43,14 +43,14 @@ export function eventRoutes(context: FeedContext): RestRoute[] {
   // Waiting readers get their events in batches. Otherwise each would send a request per payment.
   const publishInTurn = cached(publishNow, POLL_MS);
 
-  async function awaitEvents({ query, isDraining }: RestRequest): Promise<EventPage> {
+  async function awaitEvents({ query, isDraining, hasLeft }: RestRequest): Promise<EventPage> {
     const { after, wait, limit, types } = parseQuery(eventsQuery, query);
     const deadline = performance.now() + wait * 1_000;
     const read = { after, limit, types: types?.split(',').flatMap(typesOf) };
     for (;;) {
       const hasBacklog = await (wait === 0 || read.after === 'now' ? publishNow() : publishInTurn());
       const page = await readFeed(context, read);
-      if (page.events.length > 0 || performance.now() >= deadline || isDraining?.())
+      if (page.events.length > 0 || performance.now() >= deadline || isDraining?.() || hasLeft?.())
         return { ...page, more: page.more || hasBacklog };
       read.after = page.next;
       await sleep(page.more ? 0 : POLL_MS);

@@ -8,6 +8,8 @@ import { FILE, MINT } from '../upgrades/older-rows.ts';
 
 export const RETENTION_DAYS = 30;
 const AT_ONCE = 5_000;
+/** The size of a large event with its index entry. The table's own size does not fall when rows are deleted. */
+const EVENT_BYTES = 600;
 
 export interface NewEvent {
   readonly type: EventType;
@@ -33,12 +35,17 @@ export async function publishEvents(queries: Queries): Promise<boolean> {
   return row!.count === AT_ONCE;
 }
 
-/** Deletes expired events but the newest, at which an idle reader's cursor may point. Returns whether it deleted any. */
-export async function pruneEvents(queries: Queries): Promise<boolean> {
+/**
+ * Deletes the events that have expired or exceed the size limit, except the newest, at which an idle reader's cursor
+ * may point. Returns whether it deleted any.
+ */
+export async function pruneEvents(queries: Queries, maxBytes: number): Promise<boolean> {
   const deleted = await queries.query(
     `DELETE FROM events WHERE position < (
        SELECT max(position) FROM (SELECT position, published FROM events ORDER BY position LIMIT ${AT_ONCE}) AS oldest
-       WHERE published < (extract(epoch FROM now() - interval '${RETENTION_DAYS} days') * 1e6)::bigint) RETURNING 1`,
+       WHERE published < (extract(epoch FROM now() - interval '${RETENTION_DAYS} days') * 1e6)::bigint
+         OR position <= (SELECT max(position) FROM events) - $1::bigint) RETURNING 1`,
+    [Math.floor(maxBytes / EVENT_BYTES)],
   );
   return deleted.length > 0;
 }

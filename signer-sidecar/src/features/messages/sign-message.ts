@@ -1,6 +1,9 @@
 import type { Purpose } from '@quorum-operator/common/formats/audit/entry.ts';
+import { hexlify } from 'ethers';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
+import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
+import { throwDatabaseError } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
 import { signatureHex, signDigest } from '../accounts/sign.ts';
@@ -8,11 +11,14 @@ import { auditEntry, typedDataPurpose } from '../audit/entry.ts';
 import { approved } from '../policies/authorizer.ts';
 import type { Authorization } from '../signing/authorization.ts';
 import type { Signatures } from '../signing/signatures.ts';
+import { insertSignedAuthorization } from '../statements/authorization-rows.ts';
 import { typedDataDigest } from './eip712.ts';
 import { parseMessage, parseTypedData, personalDigest } from './messages.ts';
+import { authorizationIn } from './token-authorization.ts';
 
 export interface MessageContext {
   readonly chainConfig: { chainId: number };
+  readonly store: Queries;
   readonly accounts: Accounts;
   readonly authorization: Authorization;
   readonly signatures: Signatures;
@@ -44,7 +50,13 @@ export async function signTypedData(context: MessageContext, params: unknown, ca
     primaryType,
     ...(typeof verifyingContract === 'string' ? { verifyingContract: verifyingContract.toLowerCase() } : {}),
   };
-  return signed(context, caller, account, intent, typedDataPurpose(primaryType, domain), () => typedDataDigest(typed));
+  const digestOf = (): Uint8Array => typedDataDigest(typed);
+  const signature = await signed(context, caller, account, intent, typedDataPurpose(primaryType, domain), digestOf);
+  const authorized = authorizationIn(typed, account.address);
+  // The signature leaves the gateway only once statements can explain its debit.
+  if (authorized)
+    await insertSignedAuthorization(context.store, authorized, hexlify(digestOf())).catch(throwDatabaseError);
+  return signature;
 }
 
 /** @param digestOf called only for an authorized request, because hashing typed data can be expensive */

@@ -75,8 +75,9 @@ async function mayBePaid(queries: Queries, address: string, rows: readonly FileR
 /** Returns the hashes of recent debits that the chain has and the database lacks, by `termsKey`. */
 async function unrecordedDebits(queries: Queries, address: string): Promise<Map<string, string>> {
   const rows = await queries.query<{ terms: string; hash: string }>(
-    `SELECT concat(data ->> 'token', ' ', data ->> 'counterparty', ' ', data ->> 'amount') AS terms, data ->> 'hash' AS hash
-     FROM events WHERE type = 'funds.unrecorded_debit' AND ${inLineage('address', '$1')} ORDER BY at DESC LIMIT 20000`,
+    `SELECT concat(token, ' ', counterparty, ' ', amount) AS terms, hash FROM statement_entries
+     WHERE alerted_at > now() - interval '30 days' AND ${inLineage('address', '$1')} AND counterparty IS NOT NULL
+     ORDER BY alerted_at DESC LIMIT 20000`,
     [address],
   );
   return new Map(rows.map(({ terms, hash }) => [terms, hash]));

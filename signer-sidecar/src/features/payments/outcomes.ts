@@ -1,8 +1,11 @@
 /** Gathers the evidence for proof.ts. Responses, lists, references and settlements all get a payment's outcome here. */
 import { ZeroAddress } from 'ethers';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
+import { oneNode } from '../../adapters/geth/chain.ts';
 import { fullReceipts, type Receipt } from '../../adapters/geth/receipts.ts';
-import { getTransferLogs } from '../../adapters/geth/transfer-events.ts';
+import type { Log, MinedLog } from '../../adapters/geth/rpc-types.ts';
+import { streamBlockLogs } from '../../adapters/geth/token-logs.ts';
+import { TRANSFER_TOPIC } from '../../adapters/geth/transfer-events.ts';
 import { decodePayment } from '../upgrades/older-rows.ts';
 import { readBlockEvidence } from './block-evidence.ts';
 import type { OutcomeContext } from './context.ts';
@@ -102,11 +105,10 @@ async function provenByBlocks(
   const mined = views.filter((view) => !view.private && view.token !== undefined && view.receipt?.status === 'success');
   for (const [block, own] of Map.groupBy(mined, ({ receipt }) => receipt!.blockNumber)) {
     if (own.length < MIN_PAYMENTS_PER_BLOCK) continue;
-    const all = await getTransferLogs(chain, [...new Set(own.map(({ token }) => token!))], block, block).catch(
-      () => undefined,
-    );
-    if (all === undefined) break;
-    const logs = Map.groupBy(all, ({ transactionHash, address }) => transactionHash + address);
+    const logs = new Map(own.map(({ hash, token }) => [hash + token, [] as Log[]]));
+    const filter = { address: [...new Set(own.map(({ token }) => token!))], topics: [[TRANSFER_TOPIC]] };
+    const keep = (log: MinedLog): unknown => logs.get(log.transactionHash + log.address)?.push(log);
+    if (!(await streamBlockLogs(oneNode(chain), filter, block, keep).catch(() => false))) break;
     for (const view of own) {
       const payment = paymentOf(view, { raw: undefined, privateSend: undefined })!;
       const result = { ok: true, logs: logs.get(view.hash + view.token) ?? [] };

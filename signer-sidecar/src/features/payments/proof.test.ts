@@ -2,7 +2,8 @@ import { toBeHex, ZeroAddress } from 'ethers';
 import { expect, test } from 'vitest';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
-import { type Log, TRANSFER_TOPIC } from '../../adapters/geth/transfer-events.ts';
+import type { Log } from '../../adapters/geth/rpc-types.ts';
+import { TRANSFER_TOPIC } from '../../adapters/geth/transfer-events.ts';
 import { readBlockEvidence } from './block-evidence.ts';
 import { type BlockEvidence, type Claim, provenByBalances, provenByReceipt } from './proof.ts';
 

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { throwDatabaseError } from '../../base/errors.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
-import { reasonBody, userSchema } from '../../base/rest-shared.ts';
+import { requiredReason, userSchema } from '../../base/rest-shared.ts';
 import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import { type SettlementContext, settlePayment } from './settle.ts';
 
@@ -11,10 +11,7 @@ export const settlementSchema = z
 
 const settleBody = z.strictObject({
   paid: z.boolean().meta({ description: 'Whether the recipient was paid. False frees the reference.' }),
-  reason: reasonBody
-    .unwrap()
-    .shape.reason.unwrap()
-    .meta({ description: 'The evidence, for the record and the audit log.' }),
+  reason: requiredReason.meta({ description: 'The evidence, for the record and the audit log.' }),
 });
 
 const settled = z.strictObject({

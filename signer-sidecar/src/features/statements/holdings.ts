@@ -54,7 +54,9 @@ async function startScan(context: StatementContext, holding: Holding): Promise<v
       const held = await (token === NATIVE ? getBalance(node, address, block) : balanceAt(node, token, address, block));
       if (held === undefined) return undefined;
       const from = { block, balance: String(held), nonce: await getNonce(node, address, block) };
-      return { from, to: { ...head, balance: from.balance }, anchor: block, checked: block };
+      // A key that has sent nothing has given no allowance.
+      const reviewed = token === NATIVE || from.nonce === 0 ? block : 0;
+      return { from, to: { ...head, balance: from.balance }, anchor: block, checked: block, reviewed };
     });
     if (range !== undefined) return putScan(context.store, { ...holding, tessera, followed: true, range });
   }

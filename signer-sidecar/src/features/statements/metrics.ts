@@ -1,5 +1,6 @@
 import { Gauge, type Registry } from 'prom-client';
 import { Repeater } from '../../base/repeater.ts';
+import { entryBytes } from './entry-rows.ts';
 import type { StatementContext } from './holdings.ts';
 import { readHealth, type ScanHealth } from './rows.ts';
 import { type Holding, isSameHolding } from './scan.ts';
@@ -7,21 +8,27 @@ import { type Holding, isSameHolding } from './scan.ts';
 const GAUGES = {
   unrecorded: [
     'quorum_signer_recent_unrecorded_debits',
-    'Debits found in the last day that the signer has no record of.',
+    'Debits found in the last day that the signer has no record of, and that nobody has acknowledged.',
   ],
   unexplained: [
     'quorum_signer_recent_unexplained_debits',
-    'Times in the last day that the balance fell without a transfer.',
+    'Times in the last day that the balance fell without a transfer, and that nobody has acknowledged.',
   ],
   lagSeconds: ['quorum_signer_statement_lag_seconds', 'Seconds since the statement last reached the newest block.'],
 } as const;
 
 /** All gateways report the shared database's values. A gateway that cannot read them reports none. */
-export function exportHealth({ store, accounts, policies }: StatementContext, registry: Registry): Repeater {
+export function exportHealth(
+  { store, accounts, policies }: StatementContext,
+  maxBytes: number,
+  registry: Registry,
+): Repeater {
   const gauges = Object.entries(GAUGES).map(([field, [name, help]]) => ({
     field: field as keyof typeof GAUGES,
     gauge: new Gauge({ name, help, labelNames: ['account', 'token'], registers: [registry] }),
   }));
+  const help = "Size of the statements' entries, divided by their limit.";
+  const size = new Gauge({ name: 'quorum_signer_statement_size_ratio', help, registers: [registry] });
   const repeater = new Repeater();
   const missingSince = new Map<string, number>();
   repeater.start(async () => {
@@ -29,6 +36,7 @@ export function exportHealth({ store, accounts, policies }: StatementContext, re
     const listed = policies?.engine.snapshot()?.statementTokens ?? [];
     const wanted = addresses.flatMap((address) => listed.map((token) => ({ address, token })));
     const read = await readHealth(store, addresses).catch(() => undefined);
+    size.set((await entryBytes(store).catch(() => 0)) / maxBytes);
     const scans = read === undefined ? [] : [...read, ...notStarted(wanted, read, missingSince, performance.now())];
     for (const { field, gauge } of gauges) {
       gauge.reset();

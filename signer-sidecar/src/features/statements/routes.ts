@@ -1,14 +1,14 @@
-import { statement, statementJson } from '@quorum-operator/common/contracts/statement.ts';
+import { acknowledged, statement, statementJson } from '@quorum-operator/common/contracts/statement.ts';
 import { statementCsv } from '@quorum-operator/common/formats/statement-csv.ts';
 import { z } from 'zod';
-import { invalidParams, throwDatabaseError } from '../../base/errors.ts';
+import { databaseError, invalidParams, throwDatabaseError } from '../../base/errors.ts';
 import { parseQuery, timeParameter } from '../../base/rest-input.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
-import { address } from '../../base/rest-shared.ts';
+import { address, requiredReason } from '../../base/rest-shared.ts';
 import { ADMIN_SCOPE, PAYMENTS_SCOPE } from '../../base/scopes.ts';
-import type { Stream } from '../../base/streamed-response.ts';
+import { ReaderGoneError, type Stream } from '../../base/streamed-response.ts';
 import { type Account, type Accounts, namedAccount } from '../accounts/accounts.ts';
-import type { StatementContext } from './holdings.ts';
+import { type AcknowledgeContext, acknowledgeDebits } from './acknowledge.ts';
 import { NATIVE } from './scan.ts';
 import { writeStatement } from './statement.ts';
 
@@ -32,9 +32,34 @@ const statementQuery = z.strictObject({
     .default('false')
     .meta({ description: "Include other senders' zero-value transfers." }),
   format: z.enum(['json', 'csv']).default('json').meta({ description: 'The format of the response.' }),
+  timeZone: z
+    .string()
+    .max(64)
+    .refine(isTimeZone, 'must be a time zone such as Europe/Berlin')
+    .default('UTC')
+    .meta({ description: "The time zone in which CSV names the period's bounds." }),
 });
 
-export function statementRoutes(context: StatementContext): RestRoute[] {
+const acknowledgeBody = statementQuery
+  .pick({ account: true, token: true })
+  .extend({
+    hash: z
+      .string()
+      .regex(/^0x[0-9a-fA-F]{64}$/, 'must be 0x and 64 hex digits')
+      .optional()
+      .meta({ description: 'The transaction of an unrecorded debit.' }),
+    logIndex: z.int32().min(0).optional().meta({ description: "Selects one of the transaction's debits." }),
+    all: z.boolean().optional().meta({ description: "Selects all of the transaction's debits in this token." }),
+    block: z.int().min(0).optional().meta({ description: 'Instead of `hash`, the block of a difference.' }),
+    reason: requiredReason
+      .regex(/\S/, 'must not be blank')
+      .meta({ description: 'The explanation, for the statement and the audit log.' }),
+  })
+  .refine(({ hash, block }) => (hash === undefined) !== (block === undefined), 'must have either hash or block');
+
+const tokenOf = (name: string): string => (name === 'native' ? NATIVE : name.toLowerCase());
+
+export function statementRoutes(context: AcknowledgeContext): RestRoute[] {
   return [
     route({
       method: 'GET',
@@ -45,16 +70,35 @@ export function statementRoutes(context: StatementContext): RestRoute[] {
       query: statementQuery,
       responses: { 200: { description: 'The statement. A failure aborts the connection.', body: statement } },
       async handle(request) {
-        const { account, token, since, until, zero, format } = parseQuery(statementQuery, request.query);
+        const { account, token, since, until, zero, format, timeZone } = parseQuery(statementQuery, request.query);
         if (since !== undefined && until !== undefined && Date.parse(since) >= Date.parse(until))
           throw invalidParams('until: must be later than since', { field: 'until', action: 'Correct the period.' });
         const query = {
           ...{ account: accountOf(context.accounts, account), since, until, withDecoys: zero === 'true' },
-          token: token === 'native' ? NATIVE : token.toLowerCase(),
+          token: tokenOf(token),
+          hasLeft: request.hasLeft,
         };
         const { render, mediaType } = FORMATS[format];
-        const stream: Stream = (write) => writeStatement(context, query, render, write).catch(throwDatabaseError);
+        const stream: Stream = (write) =>
+          writeStatement(context, query, (head) => render(head, timeZone), write).catch((error: unknown) => {
+            throw error instanceof ReaderGoneError ? error : databaseError(error);
+          });
         return { status: 200, stream, headers: { 'content-type': mediaType } };
+      },
+    }),
+    route({
+      method: 'POST',
+      path: '/v1/statement/acknowledge',
+      scope: ADMIN_SCOPE,
+      summary: 'Records the reason for an unrecorded or unexplained debit, which ends its alert.',
+      note: "Also requires the administrator's session or password.",
+      credentials: ['session', 'password'],
+      body: acknowledgeBody,
+      responses: { 200: { description: 'The acknowledged debits.', body: acknowledged } },
+      async handle({ body, caller }) {
+        const account = accountOf(context.accounts, body.account);
+        const request = { ...body, account, token: tokenOf(body.token), hash: body.hash?.toLowerCase() };
+        return { status: 200, body: await acknowledgeDebits(context, caller, request).catch(throwDatabaseError) };
       },
     }),
   ];
@@ -64,4 +108,12 @@ function accountOf(accounts: Accounts, name: string | undefined): Account {
   const known = accounts.known();
   const current = accounts.list().at(-1) ?? known[0]!;
   return name === undefined && accounts.lineage(current).length === known.length ? current : namedAccount(known, name);
+}
+
+function isTimeZone(timeZone: string): boolean {
+  try {
+    return Boolean(new Intl.DateTimeFormat('en', { timeZone }));
+  } catch {
+    return false;
+  }
 }

@@ -8,15 +8,20 @@ import { Repeater } from '../../base/repeater.ts';
 import { checkApprovals, checkFiles, checkPayments } from '../events/checks.ts';
 import { pruneEvents, publishEvents } from '../events/rows.ts';
 import type { OutcomeContext } from '../payments/context.ts';
+import { combineOldPostings } from './entry-rows.ts';
 import { followHoldings, type StatementContext } from './holdings.ts';
 import { exportHealth } from './metrics.ts';
 import { Scanner } from './scanner.ts';
 
-/** Statements get a share of the ledger's size limit in addition, so that a flood of transfers cannot fill the volume. */
+/** Statements and events each get this share of the ledger's size limit in addition. */
 const LEDGER_SHARE = 0.25;
 const MIN_BYTES = 64 * 2 ** 20;
+/** The limit where the ledger has none. */
+const DEFAULT_BYTES = 16 * 2 ** 30;
 /** Time for history between two reads of new blocks. */
 const BACKFILL_MS = 500;
+/** Time for a review, or for new blocks, before the other gets its turn. */
+const TURN_MS = 10_000;
 
 export interface StatementParts {
   readonly context: StatementContext & OutcomeContext;
@@ -30,24 +35,25 @@ export function startStatements({ context, isLeader, ledgerBytes, registry }: St
   stop(): Promise<unknown>;
 } {
   const { store, log } = context;
-  const scanner = new Scanner(context, Math.max(ledgerBytes * LEDGER_SHARE, MIN_BYTES));
+  const maxBytes = Number.isFinite(ledgerBytes) ? Math.max(ledgerBytes * LEDGER_SHARE, MIN_BYTES) : DEFAULT_BYTES;
+  const scanner = new Scanner(context, maxBytes);
   const repeaters: Repeater[] = [];
   const failures = new Map<string, string>();
 
-  /** Each step is repeated while it returns true, for at most `ms`. A failure is logged once. */
+  /** Each step is repeated while it returns true, for at most its time in `ms`. A failure is logged once. */
   function every(
     pauseMs: number,
     mayRun: () => boolean,
     steps: Record<string, () => Promise<unknown>>,
-    ms = Infinity,
+    ms: readonly number[] = [],
   ): void {
     const repeater = new Repeater();
     const isOn = (): boolean => !repeater.stopped && store.ready() && mayRun();
     repeaters.push(repeater);
     repeater.start(async () => {
-      for (const [name, step] of Object.entries(steps)) {
+      for (const [at, [name, step]] of Object.entries(steps).entries()) {
         try {
-          const deadline = performance.now() + ms;
+          const deadline = performance.now() + (ms[at] ?? Infinity);
           while (isOn() && performance.now() < deadline && (await step()) === true) await sleep(0);
           failures.delete(name);
         } catch (error) {
@@ -61,23 +67,31 @@ export function startStatements({ context, isLeader, ledgerBytes, registry }: St
 
   every(3_000, () => true, { 'starting statements': () => followHoldings(context) });
   const scanning = {
+    'reading allowances': () => scanner.review(),
     'reading statements': () => scanner.forwards(),
     'reading old statements': () => scanner.backwards(),
   };
-  every(1_000, isLeader, scanning, BACKFILL_MS);
+  every(1_000, isLeader, scanning, [TURN_MS, TURN_MS, BACKFILL_MS]);
   every(1_000, isLeader, { "checking payments' outcomes": () => checkPayments(context) });
   every(1_000, isLeader, {
     'checking approvals': () => checkApprovals(store),
     'publishing events': () => publishEvents(store),
   });
   every(1_000, isLeader, { 'checking approved files': () => checkFiles(context) });
-  every(60_000, isLeader, { 'deleting old events': () => pruneEvents(store), 'vacuuming events': () => vacuum(store) });
-  repeaters.push(exportHealth(context, registry));
+  every(60_000, isLeader, {
+    'deleting old events': () => pruneEvents(store, maxBytes),
+    'combining entries': () => combineOldPostings(store),
+    'vacuuming events': () => vacuum(store),
+  });
+  repeaters.push(exportHealth(context, maxBytes, registry));
   // A node that hangs must not delay the exit. An interrupted step stores nothing.
   return { stop: () => waitAtMost(Promise.all(repeaters.map((repeater) => repeater.stop())), 1_000) };
 }
 
 /** The embedded database has no autovacuum. */
 async function vacuum(store: Store): Promise<void> {
-  if (store.kind === 'embedded') await store.query('VACUUM event_outbox, event_checks, events, statement_scans');
+  if (store.kind === 'embedded')
+    await store.query(
+      'VACUUM event_outbox, event_checks, events, statement_scans, statement_entries, debit_authorizations',
+    );
 }

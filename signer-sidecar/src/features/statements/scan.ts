@@ -1,5 +1,8 @@
 /** The arithmetic of a scan, which reads one key's balance changes in one token, forwards and backwards from where it began. */
-import type { RpcHeader } from '../../adapters/geth/rpc-types.ts';
+
+import type { StatementEntry } from '@quorum-operator/common/contracts/statement.ts';
+import { changeOf } from '@quorum-operator/common/formats/statement-rows.ts';
+import type { RpcHeader, RpcTransaction } from '../../adapters/geth/rpc-types.ts';
 
 /** The coin's `token`. */
 export const NATIVE = '';
@@ -12,6 +15,10 @@ export interface ScanRange {
   /** The first and the last block whose balance a node reported. */
   readonly anchor: number;
   readonly checked: number;
+  /** Allowances are known, and entries are attributed, up to this block. Older gateways leave it behind. */
+  readonly reviewed?: number;
+  /** A transaction after `checked` could not be read. */
+  readonly unread?: true | undefined;
 }
 
 export interface BlockId {
@@ -33,7 +40,17 @@ export interface Scan extends Holding {
   readonly range: ScanRange;
 }
 
-/** One side of a transfer, or a difference. */
+/** A transaction, with the payload of a private one as its input. */
+export type Call = Pick<RpcTransaction, 'from' | 'to' | 'input'>;
+
+/** The signer's record of a transaction. */
+export interface SignerRecord {
+  readonly id: string | null;
+  /** Null for a call that is no payment. `token` is null for the coin, and private terms may be null. */
+  readonly payment: Record<'token' | 'recipient' | 'amount' | 'reference' | 'operation', string | null> | null;
+}
+
+/** One side of a transfer, or a difference. Later steps add to it in place, because a block can have tens of thousands. */
 export interface Posting extends Holding, BlockId {
   /** The order within the block, which is the same at every node. */
   readonly ordinal: number;
@@ -45,19 +62,34 @@ export interface Posting extends Holding, BlockId {
   readonly logIndex?: number | undefined;
   readonly counterparty?: string | undefined;
   readonly reference?: string | undefined;
-  readonly transactionId?: string | undefined;
-  /** Whether the signer signed the transaction. */
-  readonly recorded?: boolean;
-  /** Postgres range of the blocks with uncertain balances. Set only for a difference. */
-  readonly span?: string;
-}
+  /** The number of postings that this one combines. It has the position of the last. */
+  readonly count?: number | undefined;
+  /** The blocks in which a difference or a combined amount lies. Stored balances are uncertain before the last. */
+  readonly firstBlock?: number | undefined;
+  readonly lastBlock?: number | undefined;
+  /** Marks a difference that may be a transfer in a transaction that could not be read. */
+  readonly unread?: true | undefined;
+  /** The key's balance after the posting. */
+  balance?: string;
+  /** The posting is not what the signer's transaction asked for. */
+  unrelated?: true | undefined;
+  authorizedBy?: string | undefined;
+  /** See `quotaOf`. */
+  quota?: number | undefined;
+  /** When a debit without an explanation was found. RFC 3339. */
+  alertedAt?: string | undefined;
+  readonly acknowledgement?: StatementEntry['acknowledgement'];
 
-export type Booked = Posting & { readonly balance: string };
+  // The remaining fields are not stored.
+  call?: Call | undefined;
+  record?: SignerRecord | undefined;
+  authorization?: StatementEntry['authorization'];
+}
 
 export interface Progress {
   readonly scan: Scan;
   readonly range: ScanRange;
-  readonly postings: readonly Booked[];
+  readonly postings: readonly Posting[];
 }
 
 export const LAST_ORDINAL: number = 2 ** 31 - 1;
@@ -71,45 +103,58 @@ export const blockIdOf = ({ number, hash, timestamp }: RpcHeader): BlockId => ({
 export const isSameHolding = (one: Holding, other: Holding): boolean =>
   one.address === other.address && one.token === other.token;
 
-const changeOf = ({ direction, amount }: Posting): bigint => (direction === 'credit' ? 1n : -1n) * BigInt(amount);
+export const totalOf = (postings: readonly Posting[]): bigint =>
+  postings.reduce((sum, each) => sum + changeOf(each), 0n);
 
-const totalOf = (postings: readonly Posting[]): bigint => postings.reduce((sum, each) => sum + changeOf(each), 0n);
+export const inChainOrder = (one: Posting, other: Posting): number =>
+  one.block - other.block || one.ordinal - other.ordinal;
 
-function booked(opening: bigint, postings: readonly Posting[]): Booked[] {
+export const sideOf = (change: bigint): Pick<Posting, 'direction' | 'amount'> =>
+  change > 0n ? { direction: 'credit', amount: String(change) } : { direction: 'debit', amount: String(-change) };
+
+function booked(opening: bigint, postings: Posting[]): Posting[] {
   let balance = opening;
-  return postings.map((posting) => {
+  for (const posting of postings.sort(inChainOrder)) {
     balance += changeOf(posting);
-    return { ...posting, balance: String(balance) };
-  });
+    posting.balance = String(balance);
+  }
+  return postings;
 }
 
-function difference(
-  { address, token }: Holding,
-  at: BlockId,
-  ordinal: number,
-  change: bigint,
-  span: string,
-): Posting[] {
-  const [direction, amount] = change > 0n ? (['credit', change] as const) : (['debit', -change] as const);
-  if (amount === 0n) return [];
-  return [{ address, token, ...at, ordinal, kind: 'difference', direction, amount: String(amount), span }];
+type Place = BlockId & Pick<Posting, 'ordinal' | 'firstBlock' | 'lastBlock' | 'unread'>;
+
+const difference = ({ address, token }: Holding, at: Place, change: bigint): Posting[] =>
+  change === 0n ? [] : [{ address, token, ...at, kind: 'difference', ...sideOf(change) }];
+
+/** The chain's balance less the one that the postings give, which arose from `firstBlock` to `at`. */
+export interface Comparison {
+  readonly change: bigint;
+  readonly firstBlock: number;
+  readonly at: BlockId;
 }
 
 /**
- * @param postings of the blocks up to `end`, in order
- * @param reported the chain's balance after `end`, if it was read
+ * @param postings of the blocks up to `end`
+ * @param compared undefined unless the chain's balance after `end` was read
  */
-export function extendForwards(scan: Scan, postings: readonly Posting[], end: BlockId, reported?: bigint): Progress {
-  const { to, checked } = scan.range;
-  const expected = BigInt(to.balance) + totalOf(postings);
-  const balance = reported ?? expected;
-  const rest = difference(scan, end, LAST_ORDINAL, balance - expected, `(${checked},${end.block})`);
-  const range = { ...scan.range, to: { ...end, balance: String(balance) } };
-  return {
-    scan,
-    range: reported === undefined ? range : { ...range, checked: end.block },
-    postings: booked(BigInt(to.balance), [...postings, ...rest]),
+export function extendForwards(
+  scan: Scan,
+  { postings, isWhole }: { postings: readonly Posting[]; isWhole: boolean },
+  end: BlockId,
+  compared?: Comparison,
+): Progress {
+  const { to, reviewed } = scan.range;
+  const unread = isWhole ? scan.range.unread : true;
+  const { change = 0n, firstBlock, at = end } = compared ?? {};
+  const rest = difference(scan, { ...at, ordinal: LAST_ORDINAL, firstBlock, lastBlock: at.block, unread }, change);
+  const all = booked(BigInt(to.balance), [...postings, ...rest]);
+  const range = {
+    ...scan.range,
+    to: { ...end, balance: all.at(-1)?.balance ?? to.balance },
+    ...(reviewed === to.block && { reviewed: end.block }),
+    ...(compared === undefined ? { unread } : { unread: undefined, checked: end.block }),
   };
+  return { scan, range, postings: all };
 }
 
 /**
@@ -128,7 +173,7 @@ export function extendBackwards(
   // Before a key's first transaction its coin can only grow, so the balance of the genesis rules out earlier entries.
   const isDone = block === 0 || (scan.token === NATIVE && nonce === 0 && derived === genesis.balance);
   const balance = isDone ? genesis.balance : derived;
-  const rest = difference(scan, genesis.next, -1, derived - balance, `(0,${anchor})`);
+  const rest = difference(scan, { ...genesis.next, ordinal: -1, firstBlock: 1, lastBlock: anchor }, derived - balance);
   const range = { ...scan.range, from: { block: isDone ? 0 : block, balance: String(balance), nonce } };
   return { scan, range, postings: booked(balance, [...rest, ...postings]) };
 }

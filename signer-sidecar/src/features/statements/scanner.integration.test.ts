@@ -1,104 +1,35 @@
-/** Scans on anvil, which can lose blocks and set balances, with the embedded database. */
-import { type Statement, statementJson } from '@quorum-operator/common/contracts/statement.ts';
-import { getCreateAddress, toQuantity, Wallet } from 'ethers';
-import { pino } from 'pino';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { tokenCreation } from '../../../test/erc20/token.ts';
-import { TestChain } from '../../../test/gateway/gateway-fixture.ts';
-import { type ChainClient, getHead, getNonce } from '../../adapters/geth/chain.ts';
-import { transferData } from '../../adapters/geth/erc20.ts';
-import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
-import { TokenUnits } from '../../adapters/geth/token-units.ts';
-import { Upstream } from '../../adapters/geth/upstream.ts';
-import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { Accounts, bindAccounts } from '../accounts/accounts.ts';
-import { readFeed } from '../events/feed.ts';
-import { publishEvents } from '../events/rows.ts';
-import { followHoldings, type StatementContext } from './holdings.ts';
+import { toQuantity } from 'ethers';
+import { describe, expect, test } from 'vitest';
+import { marketCall } from '../../../test/erc20/market.ts';
+import {
+  anvil,
+  catchUp,
+  context,
+  events,
+  mine,
+  newToken,
+  node,
+  own,
+  payer,
+  prune,
+  send,
+  setUpScans,
+  statement,
+  store,
+  token,
+} from '../../../test/statements/scan-fixture.ts';
+import { ReaderGoneError } from '../../base/streamed-response.ts';
+import { followHoldings } from './holdings.ts';
 import { readScans } from './rows.ts';
-import { blockIdOf, NATIVE } from './scan.ts';
+import { NATIVE } from './scan.ts';
 import { Scanner } from './scanner.ts';
-import { type StatementQuery, writeStatement } from './statement.ts';
 
-const payer = `0x${'cd'.repeat(20)}`;
+const move = (asset: string, amount: number, from = payer, to = own) =>
+  send(asset === NATIVE ? { from, to, value: toQuantity(amount) } : { from, data: marketCall('transfer', to, amount) });
+const setBalance = (amount: number) => send({ data: marketCall('setBalance', own, amount) });
 
 describe('statements', { timeout: 120_000 }, () => {
-  let anvil: TestChain;
-  let node: Upstream;
-  let store: EmbeddedStore;
-  let context: StatementContext;
-  let own: string;
-  let token: string;
-  /** The node has no state between the genesis and this block. */
-  let prunedBelow: number;
-
-  const chain: ChainClient = {
-    batch: (calls) => node.batch(calls),
-    async call(method, params) {
-      const block = /call|Balance|Code|Count/.test(method) ? Number(params[1]) : 0;
-      if (block > 0 && block < prunedBelow)
-        throw new UpstreamRpcError(method, { code: -32000, message: 'missing trie node' });
-      return node.call(method, params);
-    },
-  };
-
-  beforeAll(async () => {
-    store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
-    anvil = await TestChain.start('istanbul', ['--no-mining', '--auto-impersonate']);
-    node = new Upstream(anvil.url);
-    await anvil.rpc('anvil_setBlockTimestampInterval', [10]);
-    await anvil.rpc('anvil_setBalance', [payer, '0xffffff']);
-    await store.whenReady();
-  }, 120_000);
-  afterAll(() => Promise.all([node.close(), anvil.stop(), store.close()]));
-
-  beforeEach(async () => {
-    await store.query('TRUNCATE statement_scans, statement_entries, events, event_outbox');
-    prunedBelow = 0;
-    own = Wallet.createRandom().address.toLowerCase();
-    token = getCreateAddress({ from: payer, nonce: await getNonce(node, payer) }).toLowerCase();
-    await send({ from: payer, data: tokenCreation(payer, 1_000n) });
-    const accounts = new Accounts([{ name: 'default', address: own, keyId: '01' }]);
-    await bindAccounts(store, accounts, { chainId: 1, genesisSha256: 'a', configHash: 'b' });
-    const policies = {
-      engine: { snapshot: () => ({ policies: [], settings: {}, statementTokens: [token] }) },
-    } as never;
-    context = { store, chain, state: undefined, accounts, policies, units: new TokenUnits(node) };
-  });
-
-  /** Returns the time of the last block. */
-  async function mine(blocks = 1) {
-    await anvil.rpc('anvil_mine', [toQuantity(blocks)]);
-    return blockIdOf(await getHead(node)).time;
-  }
-  async function send(fields: object) {
-    await anvil.rpc('eth_sendTransaction', [{ gas: '0x100000', gasPrice: '0x0', ...fields }]);
-    return mine();
-  }
-  const move = (asset: string, amount: number, from = payer, to = own) =>
-    send(
-      asset === NATIVE
-        ? { from, to, value: toQuantity(amount) }
-        : { from, to: asset, data: transferData(to, BigInt(amount)) },
-    );
-  const prune = async () => (prunedBelow = Number((await getHead(node)).number));
-
-  async function catchUp() {
-    const scanner = () => new Scanner(context, Infinity);
-    do await followHoldings(context);
-    while ((await scanner().forwards()) || (await scanner().backwards()));
-  }
-  async function statement(asset: string, period: Partial<StatementQuery> = {}): Promise<Statement> {
-    const parts: string[] = [];
-    const query = { account: context.accounts.all()[0]!, token: asset, withDecoys: false, ...period };
-    await writeStatement(context, query, statementJson, async (text) => void parts.push(text));
-    return JSON.parse(parts.join(''));
-  }
-  async function events() {
-    await publishEvents(store);
-    const page = await readFeed({ ...context, log: pino({ level: 'silent' }) }, { after: undefined, limit: 100 });
-    return page.events.map(({ type, data }) => `${type} ${data.direction} ${data.amount}`);
-  }
+  setUpScans();
 
   test.each(['token', 'coin'])('reads the history of a %s in pieces at a node without old state', async (kind) => {
     const asset = kind === 'coin' ? NATIVE : token;
@@ -128,8 +59,7 @@ describe('statements', { timeout: 120_000 }, () => {
 
   test('reads no history of the coin for a new key', async () => {
     await mine(200);
-    token = NATIVE;
-    await followHoldings(context);
+    await followHoldings(context, [NATIVE]);
     await new Scanner(context, Infinity).backwards();
     expect(await readScans(store)).toMatchObject([{ range: { from: { block: 0 } } }]);
   });
@@ -140,6 +70,7 @@ describe('statements', { timeout: 120_000 }, () => {
     await anvil.rpc('anvil_setBalance', [own, '0x11']);
     const inside = await mine(2);
     await mine(2);
+    await prune();
     await catchUp();
     const after = await move(NATIVE, 1);
     await catchUp();
@@ -181,14 +112,81 @@ describe('statements', { timeout: 120_000 }, () => {
     ]);
   });
 
-  test('says that a period is unread at the size limit, or has not ended, and goes on without a gap', async () => {
+  test('lists changes that cancel out on their own dates, also after their events are gone', async () => {
     await catchUp();
-    await move(token, 9);
-    await expect(new Scanner(context, 1).forwards()).rejects.toThrow('spec.ledger.maxSize');
-    const { gaps } = await statement(token, { until: '2999-01-01T00:00:00Z' });
-    expect(gaps.map(({ reason }) => reason)).toEqual(['recent_unread', 'period_open']);
+    const times = [];
+    for (const amount of [5, 0]) {
+      await mine(3);
+      times.push(await setBalance(amount));
+      await mine(4);
+      await catchUp();
+    }
+    await store.query('TRUNCATE events, event_outbox');
+    const differences = [
+      { time: times[0], direction: 'credit', amount: '5' },
+      { time: times[1], direction: 'debit', amount: '5' },
+    ];
+    expect(await statement(token)).toMatchObject({ differences, entries: [], difference: '0', reconciled: false });
+    expect(await statement(token, { since: times[1] })).toMatchObject({
+      differences: [differences[1]],
+      difference: '-5',
+    });
+    expect((await statement(token, { until: times[0] })).reconciled).toBe(true);
+  });
+
+  test('has the right running balance in a period that begins within a difference', async () => {
     await catchUp();
-    expect(await statement(token)).toMatchObject({ credits: '9', reconciled: true });
-    expect((await statement(token, { since: '2999-01-01T00:00:00Z' })).reconciled).toBe(false);
+    await setBalance(5);
+    const since = await setBalance(7);
+    await catchUp();
+    await move(token, 10);
+    await catchUp();
+    expect(await statement(token, { since })).toMatchObject({
+      opening: { balance: '5' },
+      differences: [{ amount: '2' }],
+      entries: [{ balance: '17' }],
+    });
+  });
+
+  test.each([
+    ['hybrid', { entries: [{ amount: '1' }], reconciled: true }],
+    ['nft', { entries: [], differences: [{ amount: '1' }], reconciled: false }],
+  ] as const)('books no token ID of the kind %s as an amount', async (kind, expected) => {
+    await newToken(kind);
+    await move(token, 1);
+    await catchUp();
+    expect(await statement(token)).toMatchObject(expected);
+  });
+
+  test.each([1, 20])('finds a private credit in a head without its bloom, %i blocks after the scan', async (blocks) => {
+    await catchUp();
+    await store.query("UPDATE statement_scans SET tessera = 't' WHERE token = $1", [token]);
+    await mine(blocks);
+    await move(token, 3);
+    node.alter = (method, [filter], result) =>
+      method === 'eth_getLogs' && 'address' in (filter as object) ? [] : result;
+    while (await new Scanner(context, Infinity).forwards());
+    expect(await events()).toEqual(['funds.received credit 3']);
+  });
+
+  test('reconciles a running period up to the newest block, and lets the next period meet an open one', async () => {
+    const time = await move(token, 9);
+    await catchUp();
+    const future = '2999-01-01T00:00:00Z';
+    expect(await statement(token, { until: future })).toMatchObject({ reconciled: false, reconciledUpTo: time });
+    expect(await statement(token, { since: future })).not.toHaveProperty('reconciledUpTo');
+    const { period, closing } = await statement(token);
+    await move(token, 1);
+    const unread = await statement(token, { until: future });
+    expect([unread.gaps.map(({ reason }) => reason), unread.reconciledUpTo]).toEqual([
+      ['recent_unread', 'period_open'],
+      undefined,
+    ]);
+    await expect(statement(token, { hasLeft: () => true })).rejects.toThrow(ReaderGoneError);
+    await catchUp();
+    expect(await statement(token, { since: period!.until })).toMatchObject({
+      opening: closing,
+      entries: [{ balance: '10' }],
+    });
   });
 });

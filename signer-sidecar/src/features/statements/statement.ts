@@ -1,19 +1,27 @@
 /** Writes a statement: finds the period's blocks, reads both balances, and adds up the entries between them. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StatementBalance, StatementFormat, StatementHead } from '@quorum-operator/common/contracts/statement.ts';
+import type {
+  StatementBalance,
+  StatementDifference,
+  StatementFormat,
+  StatementHead,
+} from '@quorum-operator/common/contracts/statement.ts';
+import { changeOf, runningRows } from '@quorum-operator/common/formats/statement-rows.ts';
 import { type ChainClient, getHead, getHeader } from '../../adapters/geth/chain.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import { tokenNotFollowed } from '../../base/errors.ts';
+import { ReaderGoneError } from '../../base/streamed-response.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { withPayeeNames } from '../payments/payees.ts';
 import { unitView } from '../payments/readable.ts';
+import { entryOf, isDecoy } from './entries.ts';
+import { addRecords, differencesIn, kindsAcross, lastPosting, postingsAfter } from './entry-rows.ts';
 import { followHoldings, type StatementContext } from './holdings.ts';
-import { entryOf, isDecoy } from './postings.ts';
 import { atNode, heldAt, isLost } from './read.ts';
-import { isInDifference, lastPosting, postingsAfter, readScans, withRecords } from './rows.ts';
+import { readScans } from './rows.ts';
 import type { Scan } from './scan.ts';
-import { type BlockId, blockIdOf, isSameHolding, LAST_ORDINAL, type Posting } from './scan.ts';
+import { type BlockId, blockIdOf, isSameHolding, LAST_ORDINAL, type Posting, sideOf } from './scan.ts';
 
 const PAGE = 500;
 /** Time to wait for the scans, so that a payment that was just mined is included. */
@@ -26,9 +34,11 @@ export interface StatementQuery {
   readonly since?: string | undefined;
   readonly until?: string | undefined;
   readonly withDecoys: boolean;
+  readonly hasLeft?: (() => boolean) | undefined;
 }
 
-interface Period extends Pick<StatementHead, 'gaps' | 'opening'> {
+interface Period extends Pick<StatementHead, 'gaps' | 'opening' | 'period'> {
+  readonly differences: StatementDifference[];
   readonly closing: StatementBalance;
 }
 
@@ -44,26 +54,30 @@ export async function writeStatement(
   await accounts.readLineages(store);
   await followHoldings(context, [query.token]);
   const scans = await scansOf(context, query);
-  const { gaps, opening, closing } = await atNode(context, scans[0]!.tessera, (node) => periodOf(context, node, query));
+  const { closing, ...period } = await atNode(context, scans[0]!.tessera, (node) => periodOf(context, node, query));
+  const { gaps, opening, differences } = period;
   const addresses = scans.map(({ address }) => address);
   const token = query.token || undefined;
   const unit = unitView(token, await units.read(token));
   const complete = gaps.length === 0;
-  const format = formatOf({ account: account.name, addresses, token, ...unit, since, until, complete, gaps, opening });
+  const format = formatOf({ account: account.name, addresses, token, ...unit, since, until, complete, ...period });
   await write(format.start);
 
+  const rowsTo = runningRows(period);
   const totals = { credit: 0n, debit: 0n, internal: 0n };
   const counts = { unrecorded: 0, hidden: 0 };
   let after: Pick<Posting, 'block' | 'ordinal'> | undefined = { block: opening.block, ordinal: LAST_ORDINAL };
   while (after !== undefined) {
     const postings = await postingsAfter(store, scans, after, closing.block, PAGE);
     let text = '';
-    for (const posting of await withRecords(store, postings)) {
+    await addRecords(store, postings);
+    for (const posting of postings) {
       const entry = entryOf(posting, addresses);
       if (entry === undefined) continue;
       totals[entry.direction] += BigInt(entry.amount);
-      if (entry.unrecorded) counts.unrecorded += 1;
-      if (isDecoy(posting) && !query.withDecoys) counts.hidden += 1;
+      if (entry.unrecorded) counts.unrecorded += entry.count ?? 1;
+      entry.balance = rowsTo(entry).at(-1)!.balance;
+      if (isDecoy(posting) && !query.withDecoys) counts.hidden += entry.count ?? 1;
       else text += format.entry(withPayeeNames(context, entry));
     }
     await write(text);
@@ -73,9 +87,13 @@ export async function writeStatement(
   }
 
   const difference = BigInt(closing.balance) - (BigInt(opening.balance) + totals.credit - totals.debit);
-  const reconciled = complete && difference === 0n && opening.source !== 'unproven' && closing.source !== 'unproven';
+  const addsUp =
+    difference === 0n && differences.length === 0 && ![opening.source, closing.source].includes('unproven');
+  const isRunning =
+    gaps.length === 1 && gaps[0]!.reason === 'period_open' && !(Date.parse(since ?? '') > Date.parse(closing.time));
+  const verdict = { reconciled: addsUp && complete, reconciledUpTo: addsUp && isRunning ? closing.time : undefined };
   const sums = { credits: String(totals.credit), debits: String(totals.debit) };
-  await write(format.end({ ...sums, closing, difference: String(difference), reconciled, ...counts }));
+  await write(format.end({ ...sums, closing, difference: String(difference), ...verdict, ...counts }));
 }
 
 /** Returns one scan for each key of the account. A public token that is no longer listed keeps its history. */
@@ -97,6 +115,7 @@ async function periodOf(context: StatementContext, node: ChainClient, query: Sta
   let scans = await scansOf(context, query);
   for (const deadline = performance.now() + CATCH_UP_MS; !scans.every(covers) && performance.now() < deadline; ) {
     await sleep(200);
+    if (query.hasLeft?.()) throw new ReaderGoneError();
     scans = await scansOf(context, query);
   }
 
@@ -116,8 +135,41 @@ async function periodOf(context: StatementContext, node: ChainClient, query: Sta
 
   const first = Math.min(Math.max(start, from), end);
   const last = Math.max(Math.min(end, to), first);
-  const balance = (block: number): Promise<StatementBalance> => balanceAfter(context.store, node, scans, block);
-  return { gaps, opening: await balance(first), closing: await balance(last) };
+  const { store } = context;
+  if ([...(await kindsAcross(store, scans, first)), ...(await kindsAcross(store, scans, last))].includes('transfer')) {
+    const message =
+      'A combined entry lies partly outside the period. Begin and end the period on a quarter of an hour.';
+    gaps.push({ reason: 'entries_combined', message });
+  }
+  const [opening, closing] = [
+    await balanceAfter(store, node, scans, first),
+    await balanceAfter(store, node, scans, last),
+  ];
+  const since = new Date(query.since ?? blockIdOf(await getHeader(node, 0)).time);
+  // The next block is at least a second later.
+  const until = new Date(query.until ?? Math.max(Date.parse(head.time) + 1_000, since.getTime()));
+  const period = { since: since.toISOString(), until: until.toISOString() };
+  return { gaps, opening, period, differences: await differencesAfter(store, scans, opening, last), closing };
+}
+
+/** Leaves out the part of a difference that the chain's opening balance already contains. */
+async function differencesAfter(
+  store: Store,
+  scans: readonly Scan[],
+  opening: StatementBalance,
+  last: number,
+): Promise<StatementDifference[]> {
+  const differences = await differencesIn(store, scans, opening.block, last);
+  const cut = differences.find(({ firstBlock }) => firstBlock <= opening.block);
+  if (cut === undefined || opening.source !== 'chain') return differences;
+  let change = changeOf(cut) - BigInt(opening.balance);
+  for (const scan of scans) change += await storedBalance(store, scan, opening.block);
+  Object.assign(cut, sideOf(change), { firstBlock: opening.block + 1 });
+  return differences.filter(({ amount }) => amount !== '0');
+}
+
+async function storedBalance(store: Store, scan: Scan, block: number): Promise<bigint> {
+  return BigInt((await lastPosting(store, scan, block))?.balance ?? scan.range.from.balance);
 }
 
 /** Returns 0 for a time before the genesis. */
@@ -143,10 +195,10 @@ async function balanceAfter(
   for (const scan of scans) {
     const reported = await heldAt(node, scan, block);
     const { from, anchor, checked } = scan.range;
-    total += reported ?? BigInt(((await lastPosting(store, scan, block)) ?? from).balance);
+    total += reported ?? (await storedBalance(store, scan, block));
     if (reported !== undefined || source === 'unproven') continue;
     const isBetween = (from.block === 0 || block >= anchor) && block <= checked;
-    source = isBetween && !(await isInDifference(store, scan, block)) ? 'derived' : 'unproven';
+    source = isBetween && (await kindsAcross(store, [scan], block)).length === 0 ? 'derived' : 'unproven';
   }
   return { block, time: blockIdOf(await getHeader(node, block)).time, balance: String(total), source };
 }

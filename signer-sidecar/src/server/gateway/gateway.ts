@@ -252,6 +252,7 @@ export class Gateway {
           remoteAddress: client.address,
           host: client.host,
           isDraining: () => this.#drain.isDraining,
+          hasLeft: () => request.socket.destroyed,
         }),
       );
       if (stream !== undefined) {

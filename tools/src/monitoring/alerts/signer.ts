@@ -194,8 +194,10 @@ export const signerAlerts: readonly Alert[] = [
     for: '0s',
     summary: `The signer has no record of debits from ${holding}: {{ $value }}`,
     description:
-      'Funds left an account in a transaction that the signer has no record of. The alert lasts for a day after the debit was found. After an upgrade, or for a new key or token, the debit can be up to 30 days old.',
-    diagnostics: ['kubectl quorum events --types funds.unrecorded_debit -n {{ namespace }} --token-file admin.jwt'],
+      'Funds left an account, and neither a transaction nor an [authorization](../../statements.md#debits-by-others) of the signer covers them. The alert lasts until an administrator acknowledges each debit, or for a day after the last was found. After an upgrade, or for a new key or token, the debit can be up to 30 days old.',
+    diagnostics: [
+      'kubectl quorum statement --account {{ account }} --token {{ token }} --since 31d -n {{ namespace }} --token-file admin.jwt',
+    ],
     remediation: [
       '**A freeze stops neither a copied key nor an allowance.** It stops only this signer, including the transactions below. Read the debit’s transaction with `eth_getTransactionByHash`:',
       '',
@@ -203,8 +205,26 @@ export const signerAlerts: readonly Alert[] = [
       '|---|---|---|',
       '| The account, before a restore or failover | The database may have lost the record. | [Reconcile](../../database.md#reconcile-after-a-restore) it, because its reference can be paid again. |',
       '| The account, before the signer kept statements | It may come from `eth_signTransaction`. | Look for its nonce in the [audit log](../../audit.md#export-the-log). |',
+      '| The account, in a payment or call that the signer lists | The called contract took more than was signed. | As for another address. |',
       '| The account, otherwise | The key was used outside this signer. | Unless that was intended, as before an import, [rotate the account](../../hsm.md#rotate-an-account) and move its funds now. |',
-      '| Another address | A spender used an allowance, or the issuer moved the funds. | Revoke an unwanted allowance with `approve(spender, 0)`, which needs a policy without `tokens`. Otherwise ask the issuer. |',
+      '| Another address | A spender took more than this signer allowed, or the issuer moved the funds. | Revoke the allowance, as below. If nobody can explain it, rotate the account too. Otherwise ask the issuer. |',
+      '',
+      'If the statement has only an `UNEXPLAINED` row, a transaction of that block was [too large to read](../../limits.md#statements-and-events).',
+      '',
+      'Every token rule allows `approve(spender, 0)`. As a payer, start `kubectl quorum proxy`, and send it to the URL that the proxy prints. For a private token, add `privateFor`.',
+      '',
+      '```sh',
+      'DATA=$(printf 0x095ea7b3%024d%s%064d 0 "$(echo "$SPENDER" | cut -c3-)" 0)',
+      'curl "$URL" -H content-type:application/json -d @- <<EOF',
+      '{"jsonrpc":"2.0","id":1,"method":"eth_sendTransaction","params":[{"from":"$ACCOUNT","to":"$TOKEN","data":"$DATA"}]}',
+      'EOF',
+      '```',
+      '',
+      'Once a debit is explained, an administrator of the signer acknowledges it:',
+      '',
+      '```sh',
+      'kubectl quorum acknowledge "$HASH" --account "$ACCOUNT" --token "$TOKEN" --reason "court order 17" -n "$NAMESPACE" --token-file admin.jwt',
+      '```',
     ].join('\n'),
   },
   {
@@ -215,7 +235,7 @@ export const signerAlerts: readonly Alert[] = [
     for: '0s',
     summary: `The balance of ${holding} fell without a transfer`,
     description:
-      'An account’s balance on the chain is lower than its transfers explain. The statement shows the amount as its difference. The alert lasts for a day.',
+      'An account’s balance on the chain is lower than its transfers explain. The statement has an `UNEXPLAINED` row. The alert lasts for a day, or until an administrator [acknowledges](../../commands.md#acknowledge) the row.',
     diagnostics: [
       'kubectl quorum events --types funds.unexplained -n {{ namespace }} --token-file admin.jwt',
       'kubectl quorum statement --account {{ account }} --token {{ token }} --since 2d -n {{ namespace }} --token-file admin.jwt',
@@ -225,7 +245,7 @@ export const signerAlerts: readonly Alert[] = [
   },
   {
     name: 'QuorumStatementLagging',
-    severity: 'warning',
+    severity: 'critical',
     group: 'signer',
     expr: 'max by (consortium, organization) (quorum_signer_statement_lag_seconds) > 300',
     for: '5m',
@@ -242,8 +262,20 @@ export const signerAlerts: readonly Alert[] = [
       '| No gateway leads. | See [QuorumLedgerNotObserved](QuorumLedgerNotObserved.md). |',
       '| The leader is an older gateway. | Finish the upgrade. |',
       '| No node answers, or for a private token, no node of its party. | Check the QuorumNodes and their Tesseras. |',
-      '| The entries reached their size limit: a quarter of the ledger’s, and at least 64 MiB. | Make room in the database, and raise `spec.ledger.maxSize` of the HsmSigner. |',
     ].join('\n'),
+  },
+  {
+    name: 'QuorumStatementsNearlyFull',
+    severity: 'warning',
+    group: 'signer',
+    expr: 'max by (consortium, organization) (quorum_signer_statement_size_ratio) > 0.8',
+    for: '5m',
+    summary: 'Statements of {{ $labels.organization }} use {{ $value | humanizePercentage }} of their size limit',
+    description:
+      'At 90%, history is no longer read. At 100%, other senders’ transfers can be [combined](../../limits.md#statements-and-events), and lose their payer and reference for good. Debits are still watched.',
+    diagnostics: ['quorum_signer_statement_size_ratio'],
+    remediation:
+      'Make room in the database, and raise `spec.ledger.maxSize` of the HsmSigner. Statements get a quarter of it.',
   },
   {
     name: 'QuorumDatabaseDown',

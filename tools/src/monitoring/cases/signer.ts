@@ -167,6 +167,13 @@ export const signerCases: Readonly<Record<string, Case>> = {
     summary: 'The balance of account 0xab of alpha in token 0xc0 fell without a transfer',
     quiet: inToken('quorum_signer_recent_unexplained_debits', '0x44'),
   },
+  QuorumStatementsNearlyFull: {
+    fires: atTwoGateways('quorum_signer_statement_size_ratio', '0.85x44'),
+    at: '7m',
+    labels: { consortium: 'demo', organization: 'alpha' },
+    summary: 'Statements of alpha use 85% of their size limit',
+    quiet: atTwoGateways('quorum_signer_statement_size_ratio', '0.6x44'),
+  },
   QuorumStatementLagging: {
     fires: {
       ...inToken('quorum_signer_statement_lag_seconds', '0+15x60'),

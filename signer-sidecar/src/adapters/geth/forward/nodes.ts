@@ -12,7 +12,14 @@ import { InFlightMap } from '../../../base/in-flight-map.ts';
 import { type RpcCall, type RpcResponse, success } from '../../../base/jsonrpc.ts';
 import { MAX_RESPONSE_BYTES } from '../../../base/response-budget.ts';
 import type { TlsFiles } from '../../../base/tls-files.ts';
-import { type CallForwarder, type ChainClient, getHead, getTransaction, type UpstreamResponse } from '../chain.ts';
+import {
+  type CallForwarder,
+  type ChainClient,
+  getHead,
+  getTransaction,
+  type ReadOptions,
+  type UpstreamResponse,
+} from '../chain.ts';
 import { isUnavailable } from '../node-errors.ts';
 import { Upstream, unsure } from '../upstream.ts';
 import { bestHead, type Head, inOrder, isBehind, type NodeView } from './order.ts';
@@ -197,9 +204,9 @@ export class Nodes implements ChainClient, CallForwarder {
     return this.#requestInOrder((upstream) => upstream.call(method, params));
   }
 
-  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
+  batch(calls: { method: string; params: unknown[] }[], options?: ReadOptions): Promise<UpstreamResponse[]> {
     return this.#requestInOrder(async (upstream, isFirst) => {
-      const responses = await upstream.batch(calls);
+      const responses = await upstream.batch(calls, options);
       return isFirst ? responses : responses.map(unsure);
     });
   }
@@ -232,7 +239,7 @@ export class Nodes implements ChainClient, CallForwarder {
       call: (...call) => this.#requestInOrder((upstream) => upstream.call(...call), first),
       unindexedReceipts: (block) =>
         this.#requestInOrder((upstream) => upstream.unindexedReceipts(block), first).catch(() => undefined),
-      batch: (calls) => this.#requestInOrder((upstream) => upstream.batch(calls), first),
+      batch: (...batch) => this.#requestInOrder((upstream) => upstream.batch(...batch), first),
       blockReceipts: (hash) =>
         this.#requestInOrder((upstream) => upstream.blockReceipts(hash), first).catch(() => undefined),
     };

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { codes, payloadUnreadable, toRpcError } from '../../../base/errors.ts';
 import type { RpcCall, RpcResponse } from '../../../base/jsonrpc.ts';
 import type { TesseraClient } from '../../tessera/client.ts';
-import type { UpstreamResponse } from '../chain.ts';
+import type { ReadOptions, UpstreamResponse } from '../chain.ts';
 import { UpstreamRpcError } from '../node-errors.ts';
 import { publicCallOf } from '../private-guard.ts';
 import { isPrivateV, PRIVACY_MARKER } from '../rpc-types.ts';
@@ -38,9 +38,9 @@ export class PayloadGuard extends Upstream {
     this.#tessera = tessera;
   }
 
-  override async call(method: string, params: unknown[], maxBytes?: number): Promise<unknown> {
+  override async call(method: string, params: unknown[], options?: ReadOptions): Promise<unknown> {
     const response = await this.#intercept({ method, params });
-    if (response === undefined) return super.call(method, params, maxBytes);
+    if (response === undefined) return super.call(method, params, options);
     if ('error' in response) throw new UpstreamRpcError(method, response.error);
     return response.result;
   }
@@ -50,10 +50,10 @@ export class PayloadGuard extends Upstream {
     return response === undefined ? super.pass(call) : JSON.stringify({ jsonrpc: '2.0', id: call.id, ...response });
   }
 
-  override batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
+  override batch(calls: { method: string; params: unknown[] }[], options?: ReadOptions): Promise<UpstreamResponse[]> {
     return this.#split(
       calls,
-      (rest) => super.batch(rest),
+      (rest) => super.batch(rest, options),
       (_, response) => response,
     );
   }

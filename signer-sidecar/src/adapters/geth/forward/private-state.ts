@@ -5,7 +5,7 @@
  */
 import { privateRefused, privateStatesDiffer, type RpcError } from '../../../base/errors.ts';
 import { failure, type RpcCall, type RpcResponse, success } from '../../../base/jsonrpc.ts';
-import type { CallForwarder, ChainClient, UpstreamResponse } from '../chain.ts';
+import type { CallForwarder, ChainClient, ReadOptions, UpstreamResponse } from '../chain.ts';
 import { UpstreamRpcError } from '../node-errors.ts';
 import { isPrivateV } from '../rpc-types.ts';
 import { type AddressKind, addressKind } from './address-kind.ts';
@@ -125,9 +125,9 @@ export class PrivateState implements ChainClient, CallForwarder {
   }
 
   /** Returns an error per call on which the Tesseras disagree. Throws RpcError if a private state is unavailable. */
-  batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
+  batch(calls: { method: string; params: unknown[] }[], options?: ReadOptions): Promise<UpstreamResponse[]> {
     return this.#route<(typeof calls)[number], UpstreamResponse>(calls, {
-      send: (node, some) => node.batch(some),
+      send: (node, some) => node.batch(some, options),
       none: () => ({ result: null }),
       fail: (_, error) => (isPrivateStateUnavailable(error) ? rethrow(error) : { error }),
     });
