@@ -294,11 +294,19 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.sees('19.90 EURT Paid');
     await tab.audit('payments');
     await tab.press('Statement');
+    await tab.page.getByLabel('Last day (optional)').fill('2999-11-30');
     await tab.press('Show statement');
-    await tab.sees('Reconciled with the chain', `${ACME} ${addressOf(ACME)} acme/4730 −19.90 EURT`);
+    await tab.sees(
+      'Reconciled up to',
+      'not including, 1 Dec 2999, 00:00:00 (UTC)',
+      `${ACME} ${addressOf(ACME)} acme/4730 −19.90 EURT`,
+    );
     await tab.audit('statement');
     const [download] = await Promise.all([tab.page.waitForEvent('download'), tab.press('Download CSV')]);
-    expect(readFileSync(await download.path(), 'utf8')).toMatch(/acme\/4730,19900000000000000000,.*\nresult,/s);
+    expect(readFileSync(await download.path(), 'utf8')).toMatch(
+      /^\ufeffrow,.*acme\/4730,19900000000000000000,.*\nresult,.*,2999-12-01T00:00:00Z,UTC,/s,
+    );
+    expect(download.suggestedFilename()).toMatch(/-01-to-2999-11-30.csv$/);
   });
 
   test('approves through kubectl quorum proxy without a sign-in, and offers no link with its secret', async () => {

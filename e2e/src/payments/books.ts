@@ -1,9 +1,12 @@
 /** Compares events and statements with the chain. */
 import type { EventPage, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
+import { ZeroAddress } from 'ethers';
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import { FeedReader } from './feed.ts';
 import { erc20, type Treasury } from './treasury.ts';
+
+export const THIEF = `0x${'7e'.repeat(20)}`;
 
 const PERIODS = 12;
 const SIGNS = { credit: 1n, debit: -1n, internal: 0n };
@@ -24,14 +27,16 @@ export async function readAllEvents(treasury: Treasury): Promise<SignerEvent[]> 
   return events;
 }
 
-/** Expects the funds events of each token and of the coin to add up to the keys' balance, with no unrecorded debit. */
+/** Expects the funds events of each token and of the coin to add up to the keys' balance, with no unrecorded debit but the theft. */
 export async function expectTotals(
   treasury: Treasury,
   events: readonly SignerEvent[],
   tokens: readonly string[],
 ): Promise<void> {
   const { chain, store } = treasury;
-  expect(events.filter(({ type }) => type === 'funds.unrecorded_debit')).toEqual([]);
+  expect(events.filter(({ type, data }) => type === 'funds.unrecorded_debit' && data.counterparty !== THIEF)).toEqual(
+    [],
+  );
   const keys = await store.query<{ address: string }>('SELECT address FROM accounts');
   for (const token of [...tokens, undefined]) {
     let balance = 0n;
@@ -58,26 +63,32 @@ export async function expectStatements(treasury: Treasury, token: string, seed: 
       since === 0 ? {} : { since: new Date(since).toISOString(), until: new Date(until).toISOString() };
     const [statement, coin] = [await reader.statement(token, query), await reader.statement('native', query)];
     const about = JSON.stringify(query);
+    const within = logs.filter(({ ms }) => ms >= since && ms < until);
+    const listed = within.filter(({ amount }) => amount !== '0');
     expect(statement, about).toMatchObject({
       opening: { balance: String(sumOf(logs.filter(({ ms }) => ms < since))) },
-      entries: logs.filter(({ ms }) => ms >= since && ms < until).map(({ ms: _, ...entry }) => entry),
+      entries: listed.map(({ ms: _, ...entry }) => entry),
+      hidden: within.length - listed.length,
       closing: { balance: String(sumOf(logs.filter(({ ms }) => ms < until))) },
     });
     for (const { opening, entries, closing, credits, debits, ...summary } of [statement, coin]) {
       const change = BigInt(closing.balance) - BigInt(opening.balance);
       expect([sumOf(entries), BigInt(credits) - BigInt(debits)], about).toEqual([change, change]);
-      expect(summary, about).toMatchObject({ difference: '0', reconciled: true, unrecorded: 0 });
+      const thefts = entries.filter(({ counterparty }) => counterparty === THIEF);
+      expect(summary, about).toMatchObject({ difference: '0', reconciled: true, unrecorded: thefts.length });
+      expect((entries.at(-1) ?? opening).balance, about).toBe(closing.balance);
+      const paid = entries.filter(({ direction, kind }) => direction === 'debit' && kind !== 'gas');
       expect(
-        entries.filter((entry) => entry.direction === 'debit' && entry.kind !== 'gas' && !entry.transactionId),
+        paid.filter((entry) => !entry.transactionId && !entry.authorization),
         about,
-      ).toEqual([]);
+      ).toEqual(thefts);
     }
   }
 }
 
 async function transferLogs({ chain, account }: Treasury, token: string) {
   const times = new Map<number, number>();
-  const logs = await chain.getLogs({ address: token, fromBlock: 0 });
+  const logs = await chain.getLogs({ address: token, topics: erc20.encodeFilterTopics('Transfer', []), fromBlock: 0 });
   for (const block of new Set(logs.map(({ blockNumber }) => blockNumber)))
     times.set(block, 1_000 * (await chain.getBlock(block))!.timestamp);
   return logs.flatMap((log) => {
@@ -85,6 +96,25 @@ async function transferLogs({ chain, account }: Treasury, token: string) {
     if (from !== account && to !== account) return [];
     const [direction, counterparty] = to === account ? (['credit', from] as const) : (['debit', to] as const);
     const { blockNumber: block, transactionHash: hash, index: logIndex } = log;
-    return { ms: times.get(block)!, block, hash, logIndex, direction, counterparty, amount };
+    return {
+      ms: times.get(block)!,
+      block,
+      hash,
+      logIndex,
+      direction,
+      ...(from !== ZeroAddress && { counterparty }),
+      amount,
+    };
   });
+}
+
+/** Returns each gateway's value of the metric that a token's alert uses. */
+export function alertsOf(treasury: Treasury, token: string, kind = 'unrecorded'): Promise<number[]> {
+  const sample = new RegExp(
+    `^quorum_signer_recent_${kind}_debits{account="${treasury.account}",token="${token}"} (.*)`,
+    'm',
+  );
+  return Promise.all(
+    [0, 1].map(async (gateway) => Number(sample.exec((await treasury.ops(gateway, '/metrics')).text)?.[1])),
+  );
 }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { expectStatements, expectTotals, readAllEvents } from './books.ts';
+import { alertsOf, expectStatements, expectTotals, readAllEvents, THIEF } from './books.ts';
 import { type Invoice, Invoices, SILENT } from './invoices.ts';
 import { payDuringKills } from './kills.ts';
 import { PricedChain } from './priced-chain.ts';
@@ -179,7 +179,7 @@ function concurrentPayments(treasury: Treasury) {
     expect(seen).not.toContain('internal');
   }, 900_000);
 
-  test(`reports each transfer once while gateways and the reader are killed (seed ${SEED})`, async () => {
+  test(`reports each transfer once, and alerts only for the theft, while gateways and the reader are killed (seed ${SEED})`, async () => {
     const reader = new ReaderProcess(treasury);
     onTestFinished(async () => {
       await reader.kill();
@@ -189,7 +189,12 @@ function concurrentPayments(treasury: Treasury) {
     treasury.spawns = true;
     await treasury.restartGateways();
     const { token, accepted } = await payDuringKills(treasury, reader, SEED, KILLS);
-    const onChain = (await treasury.transfersOnChain(token)).map(({ to, amount }) => `${to} ${amount}`).sort();
+    const debits = await treasury.transfersOnChain(token);
+    expect(debits.filter(({ to }) => to === treasury.outsider).length).toBeGreaterThan(1);
+    const onChain = debits
+      .filter(({ to }) => to !== THIEF && to !== treasury.outsider)
+      .map(({ to, amount }) => `${to} ${amount}`)
+      .sort();
     expect(onChain).toEqual(accepted.sort());
 
     const events = await vi.waitFor(async () => {
@@ -198,11 +203,15 @@ function concurrentPayments(treasury: Treasury) {
       expect(paid.map(({ data }) => `${data.recipient} ${data.received}`).sort()).toEqual(onChain);
       await expectTotals(treasury, read, [token]);
       expect(read).toEqual(await readAllEvents(treasury));
+      expect(await alertsOf(treasury, token)).toEqual([1, 1]);
       return read;
     }, CATCH_UP);
     const types = new Set(events.filter(({ data }) => (data.token ?? token) === token).map(({ type }) => type));
     expect([...types]).toEqual(expect.arrayContaining(['approval.signed', 'approval.rejected', 'funds.received']));
     expect(types).not.toContain('funds.unexplained');
+    expect(events.filter(({ type }) => type === 'funds.unrecorded_debit')).toMatchObject([
+      { data: { counterparty: THIEF } },
+    ]);
     await expectStatements(treasury, token, SEED);
   }, 900_000);
 

@@ -234,12 +234,11 @@ describe.skipIf(!postgresBinaries())(`payment files on ${CHAIN} (Postgres)`, { t
 
   test('warns of a row whose payment the chain has and the record lacks', async () => {
     await declare({});
-    const data = { token, counterparty: payee(1), amount: units(2), hash: toBeHex(1, 32) };
     await treasury.store.query(
-      "INSERT INTO event_outbox (type, address, data) VALUES ('funds.unrecorded_debit', $1, $2)",
-      [treasury.account, data],
+      `INSERT INTO statement_entries (address, token, counterparty, amount, block, ordinal, block_hash, time, kind, direction, balance, hash, alerted_at)
+       VALUES ($1, $2, $3, $4, 1, 0, '0x', now(), 'transfer', 'debit', 0, '0x01', now())`,
+      [treasury.account, token, payee(1), units(2)],
     );
-    await treasury.store.query('SELECT publish_events(100000)');
 
     expect((await send(rowsOf([2, 2]), { dryRun: true })).warnings).toMatchObject([
       { line: 2, reason: 'unrecorded_debit' },

@@ -1,10 +1,11 @@
-/** Payments, approvals and incoming transfers, while gateways and the reader of their events get SIGKILL. */
+/** Payments, approvals, credits, settlements, a flood and one theft, while gateways and the reader of their events get SIGKILL. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@quorum-operator/common/test/until.ts';
-import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
-import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
-import { toBeHex } from 'ethers';
+import { AGENT_CREATION, marketCall, marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
+import { type Reply, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { toBeHex, ZeroAddress } from 'ethers';
 import fc from 'fast-check';
+import { THIEF } from './books.ts';
 import type { ReaderProcess } from './reader-process.ts';
 import { erc20, type Treasury } from './treasury.ts';
 
@@ -31,7 +32,8 @@ export async function payDuringKills(
   seed: number,
   kills: number,
 ): Promise<{ token: string; accepted: string[] }> {
-  const token = await treasury.sendFromOutside(null, tokenCreation(treasury.outsider, 10n ** 9n));
+  const token = await treasury.sendFromOutside(null, marketTokenCreation());
+  await treasury.sendFromOutside(token, marketCall('move', ZeroAddress, treasury.outsider, 10n ** 9n, 1));
   const receive = (amount: number): Promise<unknown> =>
     Promise.all([
       treasury.sendFromOutside(token, erc20.encodeFunctionData('transfer', [treasury.account, amount])),
@@ -39,7 +41,10 @@ export async function payDuringKills(
     ]);
   await receive(1_000_000);
   const approval = { above: String(APPROVAL_ABOVE), count: 1, roles: ['approver'] };
-  await treasury.declare([{ name: 'kills', roles: ['payer'], tokens: [{ address: token, approval }] }]);
+  await treasury.declare([
+    { name: 'kills', roles: ['payer'], tokens: [{ address: token, approval }] },
+    { name: 'trade', users: [{ subject: 'dave' }] },
+  ]);
 
   const accepted: string[] = [];
   let payees = 0x10_000;
@@ -49,7 +54,11 @@ export async function payDuringKills(
   };
   const restartReader = ({ gateway }: Step): Promise<void> =>
     reader.restartAt(gateway).then(() => reader.untilReading());
-  const traffic = [({ amount }: Step) => receive(amount), ...Array.from({ length: PAYERS }, () => payNext)];
+  const traffic = [
+    ({ amount }: Step) => receive(amount),
+    ...(await otherMembers(treasury, token)),
+    ...Array.from({ length: PAYERS }, () => payNext),
+  ];
   // The traffic ends last, because a restarted reader waits for an event.
   const killing = killGateways(treasury, stepsOf(seed, kills));
   const reading = repeatDuring(killing, seed + 1, restartReader);
@@ -59,6 +68,31 @@ export async function payDuringKills(
   await Promise.all(lanes);
   await reader.restartAt(0);
   return { token, accepted };
+}
+
+/** Returns a counterparty's and a flooding member's step. The theft accompanies a settlement, and has its amount. */
+async function otherMembers(treasury: Treasury, token: string): Promise<((next: Step) => Promise<unknown>)[]> {
+  const { account, outsider } = treasury;
+  const exchange = await treasury.sendFromOutside(null, AGENT_CREATION);
+  const move = (...values: unknown[]): Promise<string> =>
+    treasury.sendFromOutside(token, marketCall('move', ...values));
+  let trades = 0;
+  const trade = async ({ amount, gateway }: Step): Promise<unknown> => {
+    const approval = rpc('eth_sendTransaction', [
+      { from: account, to: token, data: marketCall('approve', exchange, 3 * amount), gas: '0x20000' },
+    ]);
+    const options = { gateway, key: `${token}/${++trades}` };
+    const hash = await until(
+      async () => (await answered(() => treasury.call('dave', '/', approval, options))).body.result,
+    );
+    await treasury.chain.waitForTransaction(hash);
+    const settlement = marketCall('run', token, marketCall('transferFrom', account, outsider, amount), false);
+    return Promise.all([
+      trades === 2 && move(account, THIEF, amount, 1),
+      treasury.sendFromOutside(exchange, settlement),
+    ]);
+  };
+  return [trade, ({ gateway }) => (gateway === 0 ? move(THIEF, account, 0, 150) : move(account, THIEF, 0, 150))];
 }
 
 async function repeatDuring(other: Promise<void>, seed: number, act: (next: Step) => Promise<unknown>): Promise<void> {

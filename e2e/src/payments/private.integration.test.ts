@@ -8,7 +8,7 @@ import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd
 import { post, rpc, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { noonZone } from '@quorum-operator/signer-sidecar/test/gateway/noon-zone.ts';
 import { hashMessage, hexlify } from 'ethers';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { PrivateOrganization } from '../signer/private-organization.ts';
 import { erc20 } from './treasury.ts';
 
@@ -239,3 +239,44 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     expect(body.error.data.reason).toBe('account_frozen');
   });
 });
+
+test.skipIf(!binary)(
+  "books a private transaction's fee where gas has a price (GOQUORUM_BIN)",
+  async () => {
+    const organization = await PrivateOrganization.start(binary, true);
+    onTestFinished(() => organization.remove(), 60_000);
+    organization.listNodes(['member']);
+    for (const name of ['member', 'validator'] as const) await organization.startGateway(name);
+    const bearer = await organization.issuer.token('payer', 'rpc://eth_* signer:payments:read');
+    const call = async (path: string, body?: object) =>
+      (
+        await post(organization.ports.member, organization.pki, body ?? '', {
+          path,
+          method: body ? 'POST' : 'GET',
+          token: bearer,
+        })
+      ).body;
+    const result = (method: string, ...params: unknown[]) =>
+      until(async () => (await call('/', rpc(method, params))).result);
+    const from = organization.hsm.account.address;
+    const hash = await result('eth_sendTransaction', {
+      from,
+      data: oddTokenCreation('standard', from, 9n),
+      privateFor: [],
+    });
+    const { contractAddress: token } = await result('eth_getTransactionReceipt', hash);
+    const before = BigInt(await result('eth_getBalance', from, 'latest'));
+    const paid = await call('/v1/transfers', { token, receiver, amount: '1', privateFor: [], wait: 60 });
+    const gasFee = String(before - BigInt(await result('eth_getBalance', from, 'latest')));
+    expect([paid, await call(`/v1/transactions/${paid.id}`)]).toMatchObject([{ gasFee }, { gasFee }]);
+    await until(async () => (await call('/v1/statement')).complete);
+    expect(await call('/v1/statement')).toMatchObject({
+      entries: [
+        { kind: 'gas', hash },
+        { kind: 'gas', amount: gasFee, transactionId: paid.id },
+      ],
+      reconciled: true,
+    });
+  },
+  240_000,
+);

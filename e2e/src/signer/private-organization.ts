@@ -27,8 +27,13 @@ interface Network {
   remove(): Promise<void>;
 }
 
-async function realNetwork(binary: string, memberTesseras: LocalTessera[]): Promise<Network> {
-  const network = await LocalNetwork.start(binary, { validators: 1, members: 2, memberTesseras });
+async function realNetwork(binary: string, memberTesseras: LocalTessera[], funded?: string): Promise<Network> {
+  const priced = funded && {
+    gasHasPrice: true,
+    extraArgs: ['--miner.gasprice=1000'],
+    alloc: { [funded]: { balance: String(10n ** 20n) } },
+  };
+  const network = await LocalNetwork.start(binary, { validators: 1, members: 2, memberTesseras, ...priced });
   for (const node of network.nodes)
     await network.until('block 1', 90, async () => (await network.blockNumber(node)) >= 1);
   const node = (index: number) => network.nodes[index]!;
@@ -74,13 +79,13 @@ export class PrivateOrganization {
   #network!: Network;
   readonly #gateways = new Map<GatewayName, RunningGateway>();
 
-  /** Without `binary`, the path of real GoQuorum, the stand-in runs. */
-  static async start(binary: string | undefined): Promise<PrivateOrganization> {
+  /** Without `binary`, the path of real GoQuorum, the stand-in runs, on which gas is free. */
+  static async start(binary: string | undefined, gasHasPrice = false): Promise<PrivateOrganization> {
     const organization = new PrivateOrganization();
     organization.tesseras = await LocalTessera.pair(['alpha-tessera', 'second-tessera']);
     organization.#network = await (binary === undefined
       ? standInNetwork(organization.tesseras)
-      : realNetwork(binary, organization.tesseras));
+      : realNetwork(binary, organization.tesseras, gasHasPrice ? organization.hsm.account.address : undefined));
     [organization.pki, organization.issuer] = await Promise.all([
       TestPki.create(),
       makeIssuer(),

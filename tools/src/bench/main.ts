@@ -11,6 +11,7 @@ import { type Figure, figureLine, summaryLines } from './figures.ts';
 import { callBench } from './gateway/call.ts';
 import { approvedFileBench, fileBench } from './gateway/file.ts';
 import { followingBench } from './gateway/following.ts';
+import { fullBlockBench } from './gateway/full-block.ts';
 import { historyBench } from './gateway/history.ts';
 import { minedBench } from './gateway/mined.ts';
 import { quotaBenches } from './gateway/quota.ts';
@@ -43,6 +44,7 @@ const benches: readonly Bench[] = [
   tokenRulesBench,
   followingBench,
   statementBench,
+  fullBlockBench,
   ledgerBench,
   bringUpBench,
   steadyBench,

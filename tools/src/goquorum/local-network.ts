@@ -34,6 +34,8 @@ export interface LocalNetworkOptions {
   readonly alloc?: Parameters<typeof createGenesis>[0]['alloc'];
   /** Enables gas prices from block 0, as an imported genesis can. */
   readonly gasHasPrice?: boolean;
+  /** The block gas limit. Defaults to the value for new networks. */
+  readonly gasLimit?: string;
   /** Default Archive. */
   readonly gcMode?: 'Archive' | 'Full';
   /** `spec.rpc.tracing.enabled` of every node. */
@@ -122,7 +124,7 @@ export class LocalNetwork {
       blockPeriodSeconds: options.blockPeriodSeconds ?? consensusDefaults.blockPeriodSeconds,
       epochLength: options.epochLength ?? consensusDefaults.epochLength,
       ...(typeof maxRequestTimeoutSeconds === 'number' && { maxRequestTimeoutSeconds }),
-      gasLimit: '60000000',
+      gasLimit: options.gasLimit ?? '60000000',
       alloc: options.alloc ?? {},
       privacy: options.privacy ?? true,
       privacyEnhancements: options.privacyEnhancements,
@@ -252,7 +254,17 @@ export class LocalNetwork {
 /** Returns the operator's geth flags, with ports and paths that are unique on this host. */
 async function localFlags(
   node: LocalNode,
-  { transactionManager, unlocked, recommit, gcMode, raftPort, tracing, graphql, extraArgs = [] }: LocalNetworkOptions,
+  {
+    transactionManager,
+    unlocked,
+    recommit,
+    gasLimit = '60000000',
+    gcMode,
+    raftPort,
+    tracing,
+    graphql,
+    extraArgs = [],
+  }: LocalNetworkOptions,
 ): Promise<string[]> {
   const replaced: Record<string, string> = {
     '--datadir': node.folder,
@@ -273,7 +285,7 @@ async function localFlags(
   };
   const flags = gethFlags({
     chainId: CHAIN_ID,
-    gasLimit: '60000000',
+    gasLimit,
     verbosity: 3,
     gcMode,
     tracing,

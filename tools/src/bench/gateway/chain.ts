@@ -2,7 +2,7 @@ import { signTransaction } from '@quorum-operator/signer-sidecar/features/accoun
 import { MemoryHsm } from '@quorum-operator/signer-sidecar/test/accounts/memory-hsm-fixture.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import { getCreateAddress, toBeHex, toQuantity } from 'ethers';
-import { CHAIN_ID, LocalNetwork, type LocalNode } from '../../goquorum/local-network.ts';
+import { CHAIN_ID, LocalNetwork, type LocalNetworkOptions, type LocalNode } from '../../goquorum/local-network.ts';
 import { callBody, type Endpoint } from '../connections.ts';
 
 const GAS = 60_000n;
@@ -12,6 +12,8 @@ export const PAYEE = `0x${'44'.repeat(20)}`;
 const word = (value: string | bigint): string => toBeHex(value, 32).slice(2);
 const transferData = (to: string, amount: bigint): string => `0xa9059cbb${word(to)}${word(amount)}`;
 const TRANSFER = transferData(PAYEE, 1n);
+
+export type Genesis = Pick<LocalNetworkOptions, 'gasLimit' | 'blockPeriodSeconds'>;
 
 export interface Receipt {
   readonly blockNumber: string;
@@ -34,11 +36,16 @@ export class TokenChain {
   }
 
   /** @param holders accounts that receive tokens, each with its nonce in the genesis */
-  static async start(binary: string, holders: Readonly<Record<string, number>>, graphql = true): Promise<TokenChain> {
+  static async start(
+    binary: string,
+    holders: Readonly<Record<string, number>>,
+    graphql = true,
+    genesis?: Genesis,
+  ): Promise<TokenChain> {
     const alloc = Object.fromEntries(
       Object.entries(holders).map(([address, nonce]) => [address, { balance: '0', nonce }]),
     );
-    const chain = new TokenChain(await LocalNetwork.start(binary, { validators: 1, graphql, alloc }));
+    const chain = new TokenChain(await LocalNetwork.start(binary, { validators: 1, graphql, alloc, ...genesis }));
     try {
       await chain.#deploy(Object.keys(holders));
       return chain;
@@ -63,6 +70,13 @@ export class TokenChain {
   async #sign(fields: { to?: string; data: string; gas: bigint }): Promise<string> {
     const body = { type: 0 as const, chainId: CHAIN_ID, gasPrice: 0n, value: 0n, ...fields };
     return (await signTransaction(this.#key, this.#key.account, body, this.#nonce++)).raw;
+  }
+
+  /** Sends a transaction directly to the node, waits for it, and returns the address of a contract that it creates. */
+  async send(fields: { to?: string; data: string; gas: bigint }): Promise<string> {
+    const created = getCreateAddress({ from: this.#key.account.address, nonce: this.#nonce }).toLowerCase();
+    await this.mined(await this.call('eth_sendRawTransaction', await this.#sign(fields)));
+    return created;
   }
 
   get pid(): number {

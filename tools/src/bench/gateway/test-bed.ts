@@ -4,7 +4,7 @@ import { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgre
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { type Gateway, type GatewayOptions, startGateway } from '../gateway-process.ts';
 import { missingForSigner } from '../signer/prerequisites.ts';
-import { TokenChain } from './chain.ts';
+import { type Genesis, TokenChain } from './chain.ts';
 
 /** Concurrent requests when a server is driven at full speed. */
 export const IN_FLIGHT = 64;
@@ -25,8 +25,10 @@ export class TestBed extends AsyncDisposableStack {
     return this.adopt(await TestPostgres.start({ fsync: true }), (postgres) => postgres.stop());
   }
 
-  async chain(holders: Readonly<Record<string, number>>, graphql?: boolean): Promise<TokenChain> {
-    return this.adopt(await TokenChain.start(process.env.GOQUORUM_BIN!, holders, graphql), (chain) => chain.stop());
+  async chain(holders: Readonly<Record<string, number>>, graphql?: boolean, genesis?: Genesis): Promise<TokenChain> {
+    return this.adopt(await TokenChain.start(process.env.GOQUORUM_BIN!, holders, graphql, genesis), (chain) =>
+      chain.stop(),
+    );
   }
 
   async gateway(
