@@ -809,6 +809,14 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r'^https://([A-Za-z0-9-]+\.)*[A-Za-z][A-Za-z0-9-]*(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?$')
                           message: must be an https origin with a host name and no path, such as https://auth.example
+                    logoutUrl:
+                      description: URL that ends the provider's session, with all parameters, as Cognito needs. Defaults to the provider's RP-initiated logout.
+                      type: string
+                      minLength: 1
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https://([A-Za-z0-9-]+\.)*[A-Za-z][A-Za-z0-9-]*(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?/[^# ]*$')
+                          message: must be an https URL with a host name and a path, such as https://auth.example/logout
                 policyDefault:
                   description: Applies to an account that no policy names. With Allow, every user of the organization may use it. With Deny, it signs nothing for users.
                   type: string

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { EventPage, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
+import { personText } from '@quorum-operator/common/formats/person.ts';
 import { writeOutput } from '../base/output.ts';
 import { printable } from '../base/printable.ts';
 import { amountOf } from '../payments/amounts.ts';
@@ -85,7 +86,7 @@ function eventLine({ timestamp, type, data }: SignerEvent): string {
     counterparty &&
       `${direction === 'credit' ? 'from' : 'to'} ${withName(counterparty, data.counterpartyName ?? data.recipientName)}`,
     type === 'funds.unrecorded_debit' && `in ${data.hash}`,
-    ...Object.entries({ by: by?.subject, reason, reference }).map(
+    ...Object.entries({ by: by && personText(by), reason, reference }).map(
       ([name, text]) => text && `${name} ${JSON.stringify(text)}`,
     ),
   ];

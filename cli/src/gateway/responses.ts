@@ -4,6 +4,7 @@ import type { RequestedFile } from '@quorum-operator/common/contracts/payment-fi
 export interface User {
   readonly issuer: string;
   readonly subject: string;
+  readonly name?: string;
 }
 
 /** Gateways of release 0.3.0 send only `token` and `amount`. */

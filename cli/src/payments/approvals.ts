@@ -1,4 +1,5 @@
 import { paidText } from '@quorum-operator/common/formats/file-outcome.ts';
+import { personText } from '@quorum-operator/common/formats/person.ts';
 import { command, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
@@ -11,6 +12,7 @@ import { confirm } from './confirm.ts';
 import { FILE_EXIT_HELP, followFile, postFile, reportFile } from './file-run.ts';
 import { renderRequestedFile, rowsText } from './file-text.ts';
 import { partiesOf, withName } from './parties.ts';
+import { nameColumns, peopleText } from './people.ts';
 import { cellsOf, type Listing, listOutputOption, renderList } from './rows.ts';
 import { EXIT_HELP, reportOutcome, untilSettled, waitOf, waitOption } from './send.ts';
 
@@ -164,8 +166,13 @@ const approvalListing: Listing<Approval> = {
     file: ({ file }) => file && `${rowsText(file.count)}, ${file.signed} signed`,
     progress: ({ file }) => file?.progress,
     paid: ({ file }) => file && paidText(file),
+    ...nameColumns,
+    closed_by_name: ({ closedBy }) => closedBy?.name,
+    file_name: ({ file }) => file?.name,
   },
   text: {
+    ...peopleText,
+    closed_by: ({ closedBy }) => closedBy && personText(closedBy),
     state: ({ state, file }) => (file?.progress ? `${state}, ${file.progress.replace('_', ' ')}` : state),
     amount: amountOf,
     recipient: ({ recipient, recipientName }) => withName(recipient, recipientName),
@@ -195,7 +202,9 @@ function renderApproval(approval: Approval | RestrictedApproval): string {
     amount: () => `${operation === 'mint' ? 'mint of ' : ''}${amountOf(approval)}${signed}`,
   };
   const names = Object.keys(columns).filter(
-    (name) => !(name in amountColumns) && !['warnings', 'recipient_name', 'progress'].includes(name),
+    (name) =>
+      !(name in amountColumns || name in nameColumns) &&
+      !['warnings', 'recipient_name', 'closed_by_name', 'progress'].includes(name),
   );
   const cells = cellsOf<Approval>(columns, approval, names);
   const rows = names.map((name, index) => [`${name.replaceAll('_', ' ')}:`, cells[index]!]);

@@ -1,3 +1,4 @@
+import { personText } from '@quorum-operator/common/formats/person.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
@@ -125,7 +126,7 @@ function renderAccount({ name, address, frozen }: Account): string {
   const state =
     frozen === undefined
       ? 'is unfrozen, and can sign again.'
-      : `was frozen by ${frozen.by.subject} at ${frozen.since}.${reason}`;
+      : `was frozen by ${personText(frozen.by)} at ${frozen.since}.${reason}`;
   return `${printable(`Account ${name} (${address}) ${state}`)}\n${missingHint({ name, frozen })}`;
 }
 

@@ -1,5 +1,6 @@
 import { statusOf } from '@quorum-operator/common/contracts/payment-status.ts';
 import { COIN } from '@quorum-operator/common/ethereum/amounts.ts';
+import { personText } from '@quorum-operator/common/formats/person.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { timeRange } from '../base/durations.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
@@ -7,6 +8,7 @@ import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
 import type { Payment } from '../gateway/responses.ts';
 import { amountColumns, amountOf, gasFeeOf, inTokenUnits } from './amounts.ts';
 import { partiesOf, withName } from './parties.ts';
+import { nameColumns, peopleText } from './people.ts';
 import { type Listing, listOutputOption, renderList } from './rows.ts';
 
 export const payments: Runnable = command({
@@ -112,8 +114,12 @@ export const paymentListing: Listing<Payment> = {
     value: ({ value }) => value,
     replaced_by: ({ replacedBy }) => replacedBy,
     recipient_name: ({ recipientName }) => recipientName,
+    ...nameColumns,
+    settled_by_name: ({ settlement }) => settlement?.by.name,
   },
   text: {
+    ...peopleText,
+    settled_by: ({ settlement }) => settlement && personText(settlement.by),
     amount: amountOf,
     recipient: ({ recipient, recipientName }) => withName(recipient, recipientName),
     received: ({ token, amount, received, receivedText }) =>

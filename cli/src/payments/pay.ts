@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { basename } from 'node:path';
 import { IDEMPOTENCY_KEY } from '@quorum-operator/common/contracts/payment-status.ts';
 import {
   DECIMAL_MARKS,
@@ -83,6 +84,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
         ...sharedFields(values),
         decimalMark: decimalMarkOf(values),
         file: await readPaymentFile(values.file),
+        fileName: values.file === '-' ? undefined : printable(basename(values.file)),
       };
       return withGateway(values, (gateway) => payFile(gateway, body, values));
     }

@@ -1,3 +1,4 @@
+import { personText } from '@quorum-operator/common/formats/person.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
@@ -42,7 +43,7 @@ Permissions: access to the gateway (docs/gateway-access.md), and the JWT of an a
       ),
     );
     const { by, at } = settled.settlement;
-    const text = `Payment ${settled.id} was settled as ${body.paid ? 'paid' : 'not paid'} by ${by.subject} at ${at}.`;
+    const text = `Payment ${settled.id} was settled as ${body.paid ? 'paid' : 'not paid'} by ${personText(by)} at ${at}.`;
     process.stdout.write(values.output === 'json' ? printableJson(settled) : `${printable(text)}\n`);
     process.stderr.write(renderWarnings(settled.warnings));
     return 0;

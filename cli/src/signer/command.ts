@@ -1,9 +1,10 @@
 import { chmod, writeFile } from 'node:fs/promises';
+import { personText } from '@quorum-operator/common/formats/person.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { wholeSeconds } from '../base/durations.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { readNewSecret, readSecret } from '../base/secrets.ts';
-import type { GatewayClient } from '../gateway/client.ts';
+import { explainMissingRoute, type GatewayClient } from '../gateway/client.ts';
 import { withGateway } from '../gateway/options.ts';
 import { passwordOf, withPassword, withProof } from '../gateway/proof.ts';
 import { claimsOf } from '../login/token.ts';
@@ -15,6 +16,7 @@ interface User {
   id: string;
   issuer: string;
   subject: string;
+  name?: string;
   role: string;
   state: string;
   enrolled: boolean;
@@ -24,6 +26,7 @@ interface Session {
   id: string;
   issuer: string;
   subject: string;
+  name?: string;
   node: string;
   expiresAt: string;
 }
@@ -45,6 +48,8 @@ const commands: Record<string, (run: Run) => Promise<void>> = {
   password,
   pin,
   users,
+  whoami,
+  rename,
   disable: (run) => changeUser(run, 'disable'),
   enable: (run) => changeUser(run, 'enable'),
   delete: (run) => changeUser(run, 'delete'),
@@ -59,14 +64,16 @@ Administrative actions need the JWT of an active administrator, with the scope s
 Permissions: access to the gateway (docs/gateway-access.md). init also needs get on hsmsigners and secrets, unless you pass --pin-file. check needs no JWT, but needs get on hsmsigners, get on ConfigMap NAME.check, and get, create and patch on ConfigMap NAME.check-request.`,
   examples: {
     'Test the connection to the HSM': 'check --signer alpha-signer -n demo-alpha',
-    'Invite the user whose JWTs have the subject alice': 'invite alice -n demo-alpha --token-file token.jwt',
+    'Invite a user by the ID that they sent you':
+      'invite "$SUBJECT" --name "$NAME" -n demo-alpha --token-file token.jwt',
     'Open a session and save its secret': 'session -n demo-alpha --token-file token.jwt --secret-file session.txt',
   },
   arguments: '<action...>',
   actions: {
     check: 'Test the PKCS#11 module in a Job and suggest fixes. Exits with 1 if a step fails.',
     init: "Become the first administrator, using the account token's PIN and a new password.",
-    'invite SUBJECT': 'Invite a user, or reset a lost password. Prints a single-use code.',
+    whoami: 'Show your user ID, which an administrator needs to invite you.',
+    'invite SUBJECT': 'Invite the user with this user ID, or reset a lost password. Prints a single-use code.',
     enrol: 'Redeem your invitation code and choose a password.',
     session: 'Open a session with your password. Prints the secret for the Quorum-Session header.',
     'session close': 'Close the session in --session-file.',
@@ -74,6 +81,7 @@ Permissions: access to the gateway (docs/gateway-access.md). init also needs get
     password: 'Change your password.',
     'pin rotate': "Change the account token's PIN. Passwords and sessions remain valid.",
     users: "List the organization's users.",
+    'rename SUBJECT|ID': "Set a user's name to --name.",
     'disable SUBJECT|ID': 'Disable a user. They can no longer sign, send or read private data.',
     'enable SUBJECT|ID': 'Enable a user.',
     'delete SUBJECT|ID': 'Delete a user. They can no longer sign, send or read private data.',
@@ -123,11 +131,21 @@ async function invite(run: Run): Promise<void> {
   const { values, rest, gateway, token, print } = run;
   const [subject] = rest;
   if (subject === undefined)
-    throw new Error('usage: kubectl quorum signer invite SUBJECT, where SUBJECT is the "sub" claim of the user’s JWTs');
-  const body = { issuer: values.issuer ?? issuerOf(token), subject, role: values.role, ...seconds(values) };
+    throw new Error(
+      'usage: kubectl quorum signer invite SUBJECT, where SUBJECT is the user ID that the payments page or signer whoami shows the user',
+    );
+  const body = {
+    issuer: values.issuer ?? issuerOf(token),
+    subject,
+    name: values.name,
+    role: values.role,
+    ...seconds(values),
+  };
   const invitation = await withProof(values, (proof) =>
     gateway.call<{ code: string; expiresAt: string; user: User }>('POST', '/v1/users', body, proof),
   );
+  const warning = values.issuer === undefined && (await invitationWarning(gateway, invitation.user));
+  if (warning) process.stderr.write(`Warning: ${printable(warning)}\n`);
   const file = values['code-file'];
   if (file === undefined)
     return print(
@@ -141,6 +159,27 @@ async function invite(run: Run): Promise<void> {
     { user: invitation.user, expiresAt: invitation.expiresAt },
     `Wrote the invitation code for ${subject} to ${file}. It expires at ${invitation.expiresAt}.`,
   );
+}
+
+const isUuid = (text: string): boolean => /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/i.test(text);
+
+async function invitationWarning(gateway: GatewayClient, { subject, name, enrolled }: User): Promise<string | false> {
+  if (isUuid(subject))
+    return name === undefined && `approvers will see only this ID. Run signer rename ${subject} --name NAME`;
+  const own = enrolled ? undefined : await gateway.call<User>('GET', '/v1/me').catch(() => undefined);
+  const advice = `Ask the user for the ID that the payments page or signer whoami shows, and run signer delete ${subject}`;
+  return (
+    isUuid(own?.subject ?? '') &&
+    `your own user ID is a UUID, so probably nobody can redeem an invitation for ${subject}. ${advice}`
+  );
+}
+
+async function whoami({ gateway, print }: Run): Promise<void> {
+  const me = await gateway.call<User>('GET', '/v1/me').catch(explainMissingRoute('your profile'));
+  const next = me.enrolled
+    ? `${personText(me)} is enrolled.`
+    : 'To get an invitation, send this ID to your administrator.';
+  print(me, `Your user ID at ${me.issuer} is ${me.subject}`, next);
 }
 
 /** Reads the `iss` claim without verifying the token, which the gateway does. */
@@ -159,7 +198,7 @@ async function enrol({ values, gateway, print }: Run): Promise<void> {
   const code = (await readSecret(sourceOf(values, 'code-file', 'Invitation code'))).trim();
   const chosen = await newPasswordOf(values);
   const user = await gateway.call<User>('POST', '/v1/enrolments', { code, password: chosen });
-  print(user, `${user.subject} is enrolled as ${user.role}. To open a session, run kubectl quorum signer session.`);
+  print(user, `${personText(user)} is enrolled as ${user.role}. To open a session, run kubectl quorum signer session.`);
 }
 
 async function session(run: Run): Promise<void> {
@@ -187,7 +226,7 @@ async function session(run: Run): Promise<void> {
 async function sessions({ values, gateway, print }: Run): Promise<void> {
   const found = await gateway.call<{ sessions: Session[] }>('GET', `/v1/sessions${values.all ? '?all=true' : ''}`);
   const rows = found.sessions.map(
-    ({ id, subject, node, expiresAt }) => `${id}  ${subject}  ${node}  until ${expiresAt}`,
+    ({ id, node, expiresAt, ...user }) => `${id}  ${personText(user)}  ${node}  until ${expiresAt}`,
   );
   print(found, ...(rows.length > 0 ? rows : ['No open sessions.']));
 }
@@ -221,17 +260,14 @@ const listUsers = (gateway: GatewayClient) => gateway.call<{ users: User[] }>('G
 
 async function users({ gateway, print }: Run): Promise<void> {
   const found = await listUsers(gateway);
-  const rows = found.users.map(({ id, subject, role, state }) => `${id}  ${role}  ${state}  ${subject}`);
+  const rows = found.users.map(({ id, role, state, ...user }) => `${id}  ${role}  ${state}  ${personText(user)}`);
   print(
     found,
     ...(rows.length > 0 ? rows : ['No users found. Create the first administrator with kubectl quorum signer init.']),
   );
 }
 
-async function changeUser(
-  { values, rest, gateway, print }: Run,
-  action: 'disable' | 'enable' | 'delete',
-): Promise<void> {
+async function namedUser({ values, rest, gateway }: Run, action: string): Promise<User> {
   const [subjectOrId] = rest;
   if (subjectOrId === undefined) throw new Error(`usage: kubectl quorum signer ${action} SUBJECT|ID`);
   const found = (await listUsers(gateway)).users.filter(
@@ -243,9 +279,25 @@ async function changeUser(
     throw new Error(`user ${subjectOrId} does not exist. List users with kubectl quorum signer users`);
   if (others.length > 0)
     throw new Error(`${found.length} users have the subject ${subjectOrId}. Pass --issuer URL, or use the user's ID`);
+  return user;
+}
+
+async function rename(run: Run): Promise<void> {
+  const { values, gateway, print } = run;
+  if (values.name === undefined) throw new Error('usage: kubectl quorum signer rename SUBJECT|ID --name NAME');
+  const path = `/v1/users/${(await namedUser(run, 'rename')).id}/rename`;
+  const user = await withProof(values, (proof) => gateway.call<User>('POST', path, { name: values.name }, proof)).catch(
+    explainMissingRoute('names'),
+  );
+  print(user, `${user.subject} is named ${values.name}.`);
+}
+
+async function changeUser(run: Run, action: 'disable' | 'enable' | 'delete'): Promise<void> {
+  const { values, gateway, print } = run;
+  const user = await namedUser(run, action);
   const force = values.force ? '?force=true' : '';
   if (action === 'delete') await gateway.call('DELETE', `/v1/users/${user.id}${force}`);
   else await gateway.call('POST', `/v1/users/${user.id}/${action}${force}`);
   const done = { disable: 'disabled, and their sessions are closed', enable: 'enabled', delete: 'deleted' }[action];
-  print({ id: user.id, action }, `${user.subject} is ${done}.`);
+  print({ id: user.id, action }, `${personText(user)} is ${done}.`);
 }

@@ -17,6 +17,7 @@ export const signerOptions = {
   '--code-file <FILE>': 'For enrol: file that contains the invitation code. For invite: file to write the code to',
   '--secret-file <FILE>': 'For session: file to write the session secret to, with mode 0600',
   '--issuer <URL>': "For invite: issuer of the user's JWTs. Default: the issuer of your JWT",
+  '--name <NAME>': 'For invite and rename: the name that colleagues see beside the subject',
   '--role <ROLE>': ['For invite: role of the user, either user or administrator', 'user'],
   '--seconds <DURATION>': `For invite and session: lifetime of the invitation or session, ${IN_SECONDS}`,
   '--all': 'For sessions: list the sessions of all users',

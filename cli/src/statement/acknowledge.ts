@@ -1,4 +1,5 @@
 import type { Acknowledged } from '@quorum-operator/common/contracts/statement.ts';
+import { personText } from '@quorum-operator/common/formats/person.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
@@ -44,7 +45,7 @@ Permissions: access to the gateway (docs/gateway-access.md), and the JWT of an a
       ),
     );
     const { by, at, reason: stored } = done.acknowledgement;
-    const text = `${by.subject} acknowledged ${count(done.count, 'debit')} of ${done.amountText} at ${at}: ${stored}`;
+    const text = `${personText(by)} acknowledged ${count(done.count, 'debit')} of ${done.amountText} at ${at}: ${stored}`;
     process.stdout.write(values.output === 'json' ? printableJson(done) : `${printable(text)}\n`);
     return 0;
   },

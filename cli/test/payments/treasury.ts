@@ -88,7 +88,7 @@ export async function startTreasury(stack: AsyncDisposableStack, { statements = 
 }
 
 export async function deployToken(
-  chain: TestChain,
+  chain: Pick<TestChain, 'rpc'>,
   holder: string,
   data = tokenCreation(holder, 10n ** 9n),
 ): Promise<string> {

@@ -30,6 +30,14 @@ export const page = z
     )
       .optional()
       .describe("Origin of the provider's token endpoint, if it is not the issuer's, as with Cognito."),
+    logoutUrl: matching(
+      `^${ORIGIN}/[^# ]*$`,
+      'must be an https URL with a host name and a path, such as https://auth.example/logout',
+    )
+      .optional()
+      .describe(
+        "URL that ends the provider's session, with all parameters, as Cognito needs. Defaults to the provider's RP-initiated logout.",
+      ),
   })
   .optional()
   .describe(

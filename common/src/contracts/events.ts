@@ -1,6 +1,7 @@
 /** The response of GET /v1/events. Amounts are decimal strings in base units, and addresses are in lower case. */
 
 import { z } from 'zod';
+import { actor } from './actor.ts';
 import { payeeNameField } from './payees.ts';
 import { fileOutcome, fileTotal } from './payment-file.ts';
 import { statementEntry } from './statement.ts';
@@ -15,8 +16,6 @@ export const EVENT_TYPES = [
   ...['funds.reversed', 'account.frozen', 'account.unfrozen', 'account.debit_acknowledged'],
 ] as const;
 export type EventType = (typeof EVENT_TYPES)[number];
-
-const user = z.strictObject({ issuer: z.string(), subject: z.string() });
 
 const eventData = statementEntry
   .omit({ balance: true })
@@ -36,8 +35,8 @@ const eventData = statementEntry
       .meta({ description: 'Set for the approval request of a payment file.' }),
     ...fileOutcome.partial().shape,
     expiresAt: z.iso.datetime().optional(),
-    user: user.optional().meta({ description: 'The user who requested the payment.' }),
-    by: user
+    user: actor.optional().meta({ description: 'The user who requested the payment.' }),
+    by: actor
       .optional()
       .meta({ description: 'The user who approved, rejected, withdrew, settled, froze or acknowledged.' }),
     reason: z.string().optional(),

@@ -12,6 +12,8 @@ export const pageSignIn = z.strictObject({
   audience: z.string().min(1).optional(),
   /** Origin of the token endpoint, if it is not the issuer's, as with Cognito. The page may connect to no other. */
   tokenOrigin: httpsUrl.optional(),
+  /** Replaces RP-initiated logout, for a provider with its own parameters, such as Cognito. */
+  logoutUrl: httpsUrl.optional(),
 });
 export type PageSignIn = z.output<typeof pageSignIn>;
 

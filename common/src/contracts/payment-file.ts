@@ -61,6 +61,7 @@ export type FileOutcome = z.output<typeof fileOutcome>;
 
 export const requestedFile = z
   .strictObject({
+    name: z.string().optional().meta({ description: "The requester's name for the file, which nothing verifies." }),
     ...summary,
     ...fileOutcome.partial().shape,
     rows: z.array(rowResult.omit({ hash: true, received: true }).partial({ state: true })).optional(),

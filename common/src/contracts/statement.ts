@@ -1,13 +1,14 @@
 /** The response of GET /v1/statement. Amounts are decimal strings in base units, and addresses are in lower case. */
 
 import { z } from 'zod';
+import { actor } from './actor.ts';
 import { payeeNameField } from './payees.ts';
 
 const described = (description: string): z.ZodString => z.string().meta({ description });
 
 const acknowledgement = z
   .strictObject({
-    by: z.strictObject({ issuer: z.string(), subject: z.string() }),
+    by: actor,
     at: z.iso.datetime(),
     reason: z.string(),
   })

@@ -1,5 +1,6 @@
 /** The rules that all views of a statement share. */
 import type { StatementDifference, StatementEntry, StatementHead } from '../contracts/statement.ts';
+import { personText } from './person.ts';
 
 /** Returns the effect on the balance, in base units. */
 export function changeOf({ direction, amount }: Pick<StatementEntry, 'direction' | 'amount'>): bigint {
@@ -52,7 +53,7 @@ export function notesOf({
   if (authorization) notes.push(`Covered by the signer's ${authorization.kind} for ${authorization.spender}.`);
   if (acknowledgement) {
     const { by, at, reason } = acknowledgement;
-    notes.push(`Acknowledged by ${by.subject} at ${zonedTime(at, 'UTC')}: ${reason}`);
+    notes.push(`Acknowledged by ${personText(by)} at ${zonedTime(at, 'UTC')}: ${reason}`);
   }
   return notes;
 }

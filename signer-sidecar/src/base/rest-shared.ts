@@ -1,3 +1,4 @@
+import { actor } from '@quorum-operator/common/contracts/actor.ts';
 import { z } from 'zod';
 import type { Caller } from './caller.ts';
 import { invalidParams, type RpcError } from './errors.ts';
@@ -49,6 +50,6 @@ export function nextPage(items: readonly { id: string }[], limit: number): strin
   return items.length > limit ? items[limit - 1]!.id : undefined;
 }
 
-export const userSchema = z.strictObject({ issuer: z.string(), subject: z.string() }).meta({ id: 'Actor' });
+export const userSchema = actor;
 
 export const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'must be an address: 0x and 40 hex digits');

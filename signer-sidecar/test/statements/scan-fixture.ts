@@ -37,8 +37,11 @@ const chain: ChainClient = {
   batch: (...batch) => upstream.batch(...batch),
   async call(method, params, options) {
     const block = /call|Balance|Code|Count/.test(method) ? Number(params[1]) : 0;
-    if (block > 0 && block < prunedBelow) throw new UpstreamRpcError(method, { code: -32000, message: 'missing trie node' });
-    return node.alter ? node.alter(method, params, await upstream.call(method, params)) : upstream.call(method, params, options);
+    if (block > 0 && block < prunedBelow)
+      throw new UpstreamRpcError(method, { code: -32000, message: 'missing trie node' });
+    return node.alter
+      ? node.alter(method, params, await upstream.call(method, params))
+      : upstream.call(method, params, options);
   },
 };
 
@@ -60,8 +63,13 @@ export function setUpScans(): void {
     await newToken();
     const accounts = new Accounts([{ name: 'default', address: own, keyId: '01' }]);
     await bindAccounts(store, accounts, { chainId: 1, genesisSha256: 'a', configHash: 'b' });
-    const policies = { engine: { snapshot: () => ({ policies: [], settings: {}, statementTokens: [token] }) } } as never;
-    const state = { tesseras: () => [], atParty: (_: string, work: (party: ChainClient) => unknown) => work(chain) } as never;
+    const policies = {
+      engine: { snapshot: () => ({ policies: [], settings: {}, statementTokens: [token] }) },
+    } as never;
+    const state = {
+      tesseras: () => [],
+      atParty: (_: string, work: (party: ChainClient) => unknown) => work(chain),
+    } as never;
     context = { store, chain, state, accounts, policies, units: new TokenUnits(upstream) };
   });
 }
@@ -74,7 +82,9 @@ export async function mine(blocks = 1): Promise<string> {
 
 /** Adds a transaction to the next block, and returns its hash. By default, the payer calls the token. */
 export function submit(fields: object): Promise<string> {
-  return anvil.rpc('eth_sendTransaction', [{ from: payer, to: token, gas: '0x400000', gasPrice: '0x0', ...fields }]) as Promise<string>;
+  return anvil.rpc('eth_sendTransaction', [
+    { from: payer, to: token, gas: '0x400000', gasPrice: '0x0', ...fields },
+  ]) as Promise<string>;
 }
 
 export const send = (fields: object): Promise<string> => submit(fields).then(() => mine());

@@ -35,6 +35,8 @@ export type Purpose =
       /** The affected user, if different from the caller. */
       user?: AuditActor;
       role?: string;
+      /** The name that an administrator gave the user. */
+      name?: string | undefined;
       /** UUID of the session. */
       session?: string;
       /** Version of the sealed credential. */
@@ -90,6 +92,8 @@ export type Purpose =
 export interface FileSummary {
   /** SHA-256 of the JSON array of each row's [token, recipient, amount, reference]. The coin's token is null. */
   sha256: string;
+  /** The file's name, as its requester gave it. */
+  name?: string | undefined;
   /** In base units. `token` is absent for the native coin. */
   totals: { token?: string | undefined; count: number; amount: string }[];
 }
@@ -138,6 +142,7 @@ export type CredentialAction =
   | 'bootstrap'
   | 'invite'
   | 'enrol'
+  | 'rename'
   | 'disable'
   | 'enable'
   | 'delete'

@@ -33,6 +33,7 @@ import { sql as paymentFiles } from './migrations/0034-payment-files.ts';
 import { sql as approvalWarnings, digitsOf } from './migrations/0035-approval-warnings.ts';
 import { sql as approvedRuns } from './migrations/0036-approved-runs.ts';
 import { sql as debitReview } from './migrations/0037-debit-review.ts';
+import { sql as userNames } from './migrations/0038-user-names.ts';
 import type { Exec, Queries } from './store.ts';
 
 /** In order. Never change a released migration: add a new one instead. */
@@ -71,6 +72,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 35, name: 'approval-warnings', sql: approvalWarnings },
   { version: 36, name: 'approved-runs', sql: approvedRuns },
   { version: 37, name: 'debit-review', sql: debitReview },
+  { version: 38, name: 'user-names', sql: userNames },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

@@ -11,11 +11,13 @@ import { approve, close } from './approvals.ts';
 import type { ApprovalContext } from './context.ts';
 import { participantOf } from './request.ts';
 import { APPROVAL_STATES, approvalById } from './rows.ts';
-import { type CurrentApproval, findApproval, mayView, visibleApprovals } from './state.ts';
+import { type CurrentApproval, findApproval, mayView, visibleApprovals, waitsFor } from './state.ts';
 import { approvalSchema, approvalView, approvalViews, transferResponses, transferResult } from './views.ts';
 
 const READ_SCOPE = 'rpc://eth_getTransactionByHash';
 const WRITE_SCOPE = 'rpc://eth_sendTransaction';
+
+const MAX_COUNTED = 2_000;
 
 const params = z.object({ id: z.uuid().meta({ description: 'The id of the approval request.' }) });
 const listQuery = z.strictObject({
@@ -68,6 +70,20 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
             next: nextPage(approvals, limit),
           },
         };
+      },
+    }),
+    route({
+      method: 'GET',
+      path: '/v1/me/approvals',
+      scope: READ_SCOPE,
+      enrolledOnly: true,
+      summary: `Counts the requests that wait for the caller's approval, among their newest ${MAX_COUNTED} pending ones.`,
+      responses: { 200: { description: 'The number of requests.', body: z.strictObject({ waiting: z.int() }) } },
+      async handle({ caller }) {
+        const [viewer, addresses] = [participantOf(caller), context.accounts.known().map(({ address }) => address)];
+        const page = { addresses, viewer, state: 'pending', before: undefined, limit: MAX_COUNTED } as const;
+        const pending = await visibleApprovals(context, page).catch(throwDatabaseError);
+        return { status: 200, body: { waiting: pending.filter((each) => waitsFor(each, viewer)).length } };
       },
     }),
     route({

@@ -41,6 +41,13 @@ export function countedVotes({ state, votes, required }: Approval): Approval['vo
 export const isFullyApproved = (approval: Approval): boolean =>
   countedVotes(approval).length >= approval.required.count;
 
+/** Whether a pending request lacks an approval that the user can give, or has stopped and needs one again. */
+export function waitsFor(approval: CurrentApproval, user: Participant): boolean {
+  if (isSameUser(approval.requester, user) || !hasAnyRole(user, approval.required.roles) || approval.isPaying)
+    return false;
+  return isFullyApproved(approval) || !countedVotes(approval).some((vote) => isSameUser(vote, user));
+}
+
 export function mayView(approval: CurrentApproval, viewer: Participant): boolean {
   const isInvolved = [approval.requester, ...countedVotes(approval)].some((user) => isSameUser(user, viewer));
   return isInvolved || hasAnyRole(viewer, approval.approverRoles);

@@ -124,7 +124,7 @@ async function reviewed(
     amountText: totals.map((total) => total.amountText).join(' + '),
     warnings: [],
     nextStep: fileNextStep(approval, details?.progress, view.nextStep),
-    file: { count, signed, totals, ...details },
+    file: { name: file.name, count, signed, totals, ...details },
   };
 }
 

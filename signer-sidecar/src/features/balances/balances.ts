@@ -62,6 +62,15 @@ export function policyTokens({ policies }: Pick<BalanceContext, 'policies'>): st
   return [...new Set(snapshot.policies.flatMap(({ tokens }) => [...(tokens?.keys() ?? [])]))];
 }
 
+/** Like `policyTokens`, with the tokens of spec.statements. */
+export function listedTokens(context: Pick<BalanceContext, 'policies'>): string[] {
+  return [...new Set([...policyTokens(context), ...(context.policies?.engine.snapshot()?.statementTokens ?? [])])];
+}
+
+export async function isPrivateToken({ state }: Pick<BalanceContext, 'state'>, token: string): Promise<boolean> {
+  return state !== undefined && state.tesseras().length > 0 && (await state.kindOf(token)) !== 'public';
+}
+
 /**
  * @param tokens lowercase addresses, and undefined for the native coin
  * @throws if the database is unavailable. A failure of a node or a contract becomes that balance's `error`.
@@ -94,8 +103,7 @@ async function fundsOf(
     const { balance, pending } = await funds.position(state ?? chain, token ?? '');
     const unit = await units.read(token);
     const held = { balance: String(balance), balanceText: formatAmount(balance, unit) };
-    const mayBePrivate = token !== undefined && state !== undefined && state.tesseras().length > 0;
-    return mayBePrivate && (await state.kindOf(token)) !== 'public'
+    return token !== undefined && (await isPrivateToken({ state }, token))
       ? { private: true, ...held }
       : { ...held, pending: String(pending), pendingText: formatAmount(pending, unit) };
   } catch (error) {

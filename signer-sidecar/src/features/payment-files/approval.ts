@@ -42,7 +42,7 @@ export async function requestApproval(
     id: randomUUID(),
     requester: participantOf(payer),
     required,
-    file: { sha256: digestOf(rows), totals },
+    file: { sha256: digestOf(rows), totals, name: file.name },
   };
   const rules = await context.authorization.authenticate(payer, account, transferIntent(rows[0]!));
   await requireUpgraded(context.store, 'paymentFile');

@@ -6,7 +6,7 @@ import { MaxUint256 } from 'ethers';
 import { z } from 'zod';
 import { invalidParams, RpcError } from '../../base/errors.ts';
 import { newReference } from '../../base/reference.ts';
-import { address } from '../../base/rest-shared.ts';
+import { address, requiredReason } from '../../base/rest-shared.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { parseAmount } from '../payments/amount.ts';
 import { type FileRow, sumOf } from '../payments/file.ts';
@@ -64,6 +64,7 @@ export const fileBody = transferBody
       .regex(/^[A-Za-z0-9+/=\s]*$/, 'must be base64')
       .optional()
       .meta({ description: 'The bytes of a CSV file, in base64. Amounts are in token units.' }),
+    fileName: requiredReason.optional().meta({ description: 'The name of the file, for its approvers.' }),
     rows: z
       .preprocess(refuseTooMany, z.array(jsonRow).max(MAX_FILE_ROWS))
       .optional()
@@ -92,6 +93,7 @@ export type FileBody = z.output<typeof fileBody>;
 
 export interface ParsedFile extends Omit<Sheet, 'rows'> {
   readonly account: Account;
+  readonly name?: string | undefined;
   /** The rows without errors. */
   readonly rows: readonly FileRow[];
 }
@@ -151,6 +153,7 @@ export async function parseFile(context: TransferContext, body: FileBody, sheet:
   const compared = compareAssets(assets);
   return {
     account,
+    name: body.fileName,
     rows,
     errors: errors.concat(compared.errors, await duplicates(context, references)),
     warnings: sheet.warnings.concat(compared.warnings),

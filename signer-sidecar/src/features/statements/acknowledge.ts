@@ -7,11 +7,13 @@ import { type AuditedStore, auditedChange } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { insertEvents } from '../events/rows.ts';
 import type { Authorization } from '../signing/authorization.ts';
+import { withNames } from '../users/names.ts';
 import { type DebitName, lockAlerted, storeAcknowledgement } from './entry-rows.ts';
 import type { StatementContext } from './holdings.ts';
 import { totalOf } from './scan.ts';
 
 export interface AcknowledgeContext extends StatementContext, AuditedStore {
+  readonly organization: string;
   readonly authorization: Pick<Authorization, 'authenticate'>;
 }
 
@@ -38,6 +40,7 @@ export async function acknowledgeDebits(
   const keys = context.accounts.lineage(account).map(({ address }) => ({ address, token: request.token }));
   const token = request.token || undefined;
   const unit = await context.units.read(token);
+  const by = await withNames(context, { issuer: caller.identity.issuer, subject: caller.identity.subject });
   return auditedChange(context, async (queries, record) => {
     const found = await lockAlerted(queries, keys, request);
     if (found.length === 0) throw noSuchDebit();
@@ -49,7 +52,6 @@ export async function acknowledgeDebits(
     const open = found.filter(({ acknowledgement }) => !acknowledgement);
     const debits = open.length > 0 ? open : found;
     const total = { count: debits.reduce((sum, { count = 1 }) => sum + count, 0), amount: String(-totalOf(debits)) };
-    const by = { issuer: caller.identity.issuer, subject: caller.identity.subject };
     const { address, hash, block, acknowledgement = { by, at: new Date().toISOString(), reason } } = debits[0]!;
     if (open.length > 0) {
       const facts = { token, hash, block, ...total, reason };

@@ -2,7 +2,7 @@
 import { getBalance, getHead, getNonce } from '../../adapters/geth/chain.ts';
 import { balanceAt } from '../../adapters/geth/erc20.ts';
 import type { Store } from '../../adapters/store/store.ts';
-import { policyTokens } from '../balances/balances.ts';
+import { listedTokens } from '../balances/balances.ts';
 import type { ViewContext } from '../payments/context.ts';
 import { atNode, type NodeContext } from './read.ts';
 import { putScan, readScans } from './rows.ts';
@@ -18,9 +18,7 @@ export const recordsPrivateTokens = ({ policies }: StatementContext): boolean =>
 
 /** Throws RpcError if the policies are not loaded. */
 export function followedTokens(context: StatementContext): string[] {
-  return [
-    ...new Set([NATIVE, ...policyTokens(context), ...(context.policies?.engine.snapshot()?.statementTokens ?? [])]),
-  ];
+  return [NATIVE, ...listedTokens(context)];
 }
 
 /** Starts, resumes and stops scans. A token that cannot be read yet is tried again in the next call. */

@@ -3,13 +3,14 @@ import type { Store } from '../../adapters/store/store.ts';
 import { throwDatabaseError } from '../../base/errors.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
-import { issuer, subject, USER_SCOPE } from './route-shared.ts';
+import { issuer, subject, USER_SCOPE, userName } from './route-shared.ts';
 import { findUser } from './rows.ts';
 
 const callerSchema = z
   .strictObject({
     issuer,
     subject,
+    name: userName,
     roles: z.array(z.string()).meta({ description: 'The roles as policies name them.' }),
     scopes: z.array(z.string()).meta({
       description: "The caller's scopes that REST routes require. Has signer:admin only for an active administrator.",

@@ -68,14 +68,14 @@ export const notEnrolled = (): RpcError =>
   forbidden(
     'user_not_enrolled',
     "this request requires an enrolled user, and the token's user is not one",
-    'Ask an administrator of the organization for an invitation, and enroll.',
+    'Send an administrator the user ID that the payments page or kubectl quorum signer whoami shows, and redeem the invitation.',
   );
 
-export const invitationInvalid = () =>
+export const invitationInvalid = (subject?: string) =>
   unauthenticated(
     'invitation_invalid',
     'the invitation has been used, has expired, or is for another user',
-    'Ask an administrator for a new invitation for your user.',
+    `Ask an administrator for a new invitation${subject ? ` for exactly your user ID, ${subject}, which can differ from the name that you sign in with` : ''}.`,
   );
 
 export const wrongPin = (cause: unknown) =>

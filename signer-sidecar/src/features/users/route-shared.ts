@@ -1,3 +1,4 @@
+import { actor } from '@quorum-operator/common/contracts/actor.ts';
 import { z } from 'zod';
 import { MAX_PASSWORD_BYTES } from '../../base/caller.ts';
 import { invalidParams } from '../../base/errors.ts';
@@ -15,7 +16,8 @@ export const password = z
   .refine((text) => Buffer.byteLength(text) <= MAX_PASSWORD_BYTES, `must be at most ${MAX_PASSWORD_BYTES} bytes`);
 export const time = z.iso.datetime();
 export const issuer = z.string().meta({ description: "The issuer of the user's access tokens." });
-export const subject = z.string().meta({ description: "The user's name at that issuer." });
+export const subject = z.string().meta({ description: "The user's ID at that issuer." });
+export const userName = actor.shape.name;
 
 export const flagSchema = (description: string) => z.enum(['true', 'false']).default('false').meta({ description });
 export const hasFlag = (request: RestRequest, name: string) => request.query.get(name) === 'true';

@@ -14,6 +14,7 @@ import {
   subject,
   time,
   USER_SCOPE,
+  userName,
 } from './route-shared.ts';
 import type { UserRecord } from './rows.ts';
 import { sessionRoutes } from './session-routes.ts';
@@ -35,6 +36,7 @@ const name = z
       !/^ | $| {2}|[^\S ]|[\p{C}\p{DI}\u2800]/u.test(text.replace(/(?<=\P{ASCII})[\u200c\u200d](?=\p{L})/gu, '')),
     'must not have control or invisible characters, or leading, trailing or repeated spaces',
   );
+const givenName = name.max(100).meta({ description: 'The name that colleagues see beside the subject.' });
 const role = z.enum(['user', 'administrator']);
 const invitationLifetime = z
   .int()
@@ -48,6 +50,7 @@ const userSchema = z
     id: z.uuid(),
     issuer,
     subject,
+    name: userName,
     role,
     state: z.enum(['invited', 'active', 'disabled']),
     enrolled: z.boolean().meta({ description: 'Whether the user has set a password.' }),
@@ -88,11 +91,17 @@ export interface CredentialServices {
   sessions: Sessions;
 }
 
-export function credentialRoutes({ organization, users, sessions }: CredentialServices): RestRoute[] {
+/** Checks the caller's session or password, and returns the rules for the audit log. */
+type Authenticate = (caller: RestRequest['caller'], method: string) => Promise<string[]>;
+
+export function credentialRoutes(
+  { organization, users, sessions }: CredentialServices,
+  authenticate: Authenticate,
+): RestRoute[] {
   return [
     ...sessionRoutes(sessions),
     ...enrolmentRoutes(users),
-    ...userRoutes(users),
+    ...userRoutes(users, authenticate),
     ...userStateRoutes(users),
     pinRoute(organization),
   ];
@@ -152,7 +161,7 @@ function enrolmentRoutes(users: Users): RestRoute[] {
   ];
 }
 
-function userRoutes(users: Users): RestRoute[] {
+function userRoutes(users: Users, authenticate: Authenticate): RestRoute[] {
   return [
     route({
       method: 'POST',
@@ -165,6 +174,7 @@ function userRoutes(users: Users): RestRoute[] {
       body: z.strictObject({
         issuer: name,
         subject: name,
+        name: givenName.optional(),
         role: role.default('user'),
         seconds: invitationLifetime.default(3 * DAY_SECONDS),
       }),
@@ -183,6 +193,25 @@ function userRoutes(users: Users): RestRoute[] {
           body,
         );
         return { status: 201, body: { user: userJson(user), code, expiresAt: new Date(expiresAt).toISOString() } };
+      },
+    }),
+    route({
+      method: 'POST',
+      path: '/v1/users/{id}/rename',
+      scope: ADMIN_SCOPE,
+      summary: "Sets a user's name.",
+      note: NEEDS_ADMINISTRATOR,
+      credentials: ['session', 'password'],
+      params: userParams,
+      body: z.strictObject({ name: givenName }),
+      responses: { 200: { description: 'The user has the name.', body: userSchema } },
+      async handle(request) {
+        const requester = requesterOf('POST /v1/users/{id}/rename', request);
+        const rules = await authenticate(request.caller, requester.method);
+        return {
+          status: 200,
+          body: userJson(await users.rename({ ...requester, rules }, pathId(request), request.body.name)),
+        };
       },
     }),
     route({

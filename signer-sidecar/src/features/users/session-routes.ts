@@ -13,6 +13,7 @@ import {
   subject,
   time,
   USER_SCOPE,
+  userName,
 } from './route-shared.ts';
 import type { SessionSummary } from './session-rows.ts';
 import type { Sessions } from './sessions.ts';
@@ -30,6 +31,7 @@ const sessionSchema = z
     id: z.uuid(),
     issuer,
     subject,
+    name: userName,
     node: z.string().meta({ description: 'The node whose gateway opened the session.' }),
     createdAt: time,
     expiresAt: time,

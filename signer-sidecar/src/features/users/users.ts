@@ -4,6 +4,7 @@ import { CredentialError, type UserRef, type UserRole } from '../../adapters/sea
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { Access } from './access.ts';
+import { putName } from './names.ts';
 import type { Organization, Requester } from './organization.ts';
 import { conflict, invitationInvalid, noSuchUser, notAdministrator, sessionInvalid, userDisabled } from './refusals.ts';
 import {
@@ -110,7 +111,7 @@ export class Users {
   invite(
     requester: Requester,
     access: Caller['access'],
-    invited: { issuer: string; subject: string; role: UserRole; seconds: number },
+    invited: { issuer: string; subject: string; name?: string | undefined; role: UserRole; seconds: number },
   ): Promise<{ code: string; user: UserRecord; expiresAt: number }> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
@@ -132,8 +133,9 @@ export class Users {
       await organization.transaction(async (queries, record) => {
         await lockOrganization(queries, name);
         if (known === undefined) await insertUser(queries, invitee, 'invited');
+        if (invited.name !== undefined) await putName(queries, name, invitee, invited.name);
         await putInvitation(queries, invitee, secretHash('invitation', code), invitation);
-        await record(organization.entry(requester, 'invite', { user: { issuer, subject }, role }));
+        await record(organization.entry(requester, 'invite', { user: { issuer, subject }, role, name: invited.name }));
       });
       return { code, user: await this.#user(invitee.id), expiresAt };
     });
@@ -154,7 +156,7 @@ export class Users {
         const origin = { identity, method, rules, result: 'refused' as const };
         const isNew = (await organization.failed(attempt, codeHash)) === 'new';
         if (isNew) await organization.record(origin, 'enrol');
-        throw invitationInvalid();
+        throw invitationInvalid(subject);
       }
       const { user, invitation } = found;
       const { wrap } = await organization
@@ -220,6 +222,14 @@ export class Users {
     }).then(() => this.#user(id));
   }
 
+  rename(requester: Requester, id: string, name: string): Promise<UserRecord> {
+    return this.#change(requester, id, 'rename', async (queries, record, found) => {
+      await putName(queries, this.#organization.name, found.user, name);
+      await record(name);
+      return found;
+    });
+  }
+
   async remove(requester: Requester, id: string, force: boolean): Promise<void> {
     await this.#change(requester, id, 'delete', async (queries, record, found) => {
       if (!force) await this.#assertNotLast(queries, id);
@@ -232,8 +242,8 @@ export class Users {
   #change(
     requester: Requester,
     id: string,
-    action: 'disable' | 'enable' | 'delete',
-    work: (queries: Queries, record: () => Promise<void>, found: UserRecord) => Promise<UserRecord>,
+    action: 'disable' | 'enable' | 'delete' | 'rename',
+    work: (queries: Queries, record: (name?: string) => Promise<void>, found: UserRecord) => Promise<UserRecord>,
   ): Promise<UserRecord> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
@@ -248,10 +258,10 @@ export class Users {
         const found = await userById(queries, organization.name, id);
         if (found === undefined) throw noSuchUser();
         const { issuer, subject } = found.user;
-        const entry = organization.entry(requester, action, { user: { issuer, subject } });
-        return work(queries, () => record(entry), found);
+        const user = { issuer, subject };
+        return work(queries, (name) => record(organization.entry(requester, action, { user, name })), found);
       });
-      if (action !== 'enable') this.#access.revoke({ user: id });
+      if (action === 'disable' || action === 'delete') this.#access.revoke({ user: id });
       await this.#onStateChange?.();
       return changed;
     });

@@ -1,8 +1,10 @@
+import type { Caller } from '../../base/caller.ts';
 import type { RestRoute } from '../../base/rest-route.ts';
 import { accountRoutes } from '../../features/accounts/routes.ts';
 import { approvalRoutes } from '../../features/approvals/routes.ts';
 import type { CheckpointKey } from '../../features/audit/checkpoints.ts';
 import { auditRoutes } from '../../features/audit/routes.ts';
+import { assetRoute } from '../../features/balances/asset-route.ts';
 import { balanceRoutes } from '../../features/balances/routes.ts';
 import { databaseRoutes } from '../../features/database/routes.ts';
 import { eventRoutes } from '../../features/events/routes.ts';
@@ -20,6 +22,7 @@ import { ticketRoutes } from '../../features/tickets/routes.ts';
 import type { Tickets } from '../../features/tickets/tickets.ts';
 import { transferRoutes } from '../../features/transfers/routes.ts';
 import { callerRoute } from '../../features/users/caller-route.ts';
+import { namingUsers } from '../../features/users/names.ts';
 import { type CredentialServices, credentialRoutes } from '../../features/users/routes.ts';
 import { openApiRoute } from './openapi.ts';
 import type { SignerServices } from './signer.ts';
@@ -36,27 +39,32 @@ export interface RouteParts {
 /** Lists the REST routes of all features, for the gateway and for the OpenAPI document. */
 export function signerRoutes({ context, tickets, users, reportKey }: RouteParts): RestRoute[] {
   const { store, organization } = context;
+  const named = (feature: RestRoute[]): RestRoute[] => feature.map((route) => namingUsers(context, route));
+  const authenticate = (caller: Caller, method: string): Promise<string[]> =>
+    context.authorization.authenticate(caller, context.accounts.known()[0]!, { kind: 'message', method });
+  // Reports, policies and the audit log get no names, because they are signed or hashed as they are.
   const routes = [
-    accountRoutes(context),
-    approvalRoutes(context, fileApprover(context)),
+    named(accountRoutes(context)),
+    named(approvalRoutes(context, fileApprover(context))),
+    [assetRoute(context)],
     auditRoutes(store),
-    balanceRoutes(context),
-    users ? credentialRoutes(users) : [],
+    named(balanceRoutes(context)),
+    users ? named(credentialRoutes(users, authenticate)) : [],
     databaseRoutes(context),
-    eventRoutes(context),
-    freezeRoutes(context),
+    named(eventRoutes(context)),
+    named(freezeRoutes(context)),
     ledgerRoutes(store, organization),
     paymentFileRoutes(context),
     payeeRoutes(context),
     policyRoutes(store, organization),
-    replacementRoutes(context),
+    named(replacementRoutes(context)),
     reportKey ? reportRoutes(context, organization, reportKey) : [],
-    settlementRoutes(context),
+    named(settlementRoutes(context)),
     statementRoutes(context),
     ticketRoutes(tickets),
-    transactionRoutes(context),
-    transferRoutes(context),
+    named(transactionRoutes(context)),
+    named(transferRoutes(context)),
   ].flat();
-  routes.push(callerRoute(store, organization, routes));
+  routes.push(namingUsers(context, callerRoute(store, organization, routes)));
   return [...routes, openApiRoute(routes)];
 }
