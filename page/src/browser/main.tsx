@@ -1,10 +1,11 @@
 import type { PageSettings } from '@quorum-operator/common/contracts/page.ts';
-import { render, type VNode } from 'preact';
+import type { VNode } from 'preact';
 import { Api } from './api/client.ts';
 import { IdentityProvider } from './api/oidc.ts';
+import { lastSignOut, providerSession } from './api/sign-out.ts';
 import { RENEWAL } from './shell/prompts.tsx';
 import { Shell } from './shell/shell.tsx';
-import { finishSignIn, SignIn, Welcome } from './shell/sign-in.tsx';
+import { finishSignIn, SignIn, show, Welcome } from './shell/sign-in.tsx';
 
 async function start(): Promise<VNode> {
   const callback = new URLSearchParams(location.search);
@@ -20,14 +21,14 @@ async function start(): Promise<VNode> {
   const { signIn, readOnly }: PageSettings = await response.json();
   if (signIn === undefined) return <Shell api={new Api()} readOnly={readOnly} />;
   const provider = new IdentityProvider(signIn);
-  if (!callback.has('state')) return <SignIn provider={provider} />;
+  const isSignOut = callback.get('state') === lastSignOut.read();
+  if (isSignOut) providerSession.write('ended');
+  if (isSignOut || !callback.has('state')) return <SignIn provider={provider} />;
   return finishSignIn(provider, callback).then(
     (connection) => <Shell {...connection} />,
     (error) => <SignIn provider={provider} error={error} />,
   );
 }
-
-const show = (view: VNode): void => render(view, document.getElementById('app')!);
 
 show(
   <p class="empty" role="status">

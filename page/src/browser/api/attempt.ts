@@ -19,8 +19,8 @@ export type Accepted = Schemas['TransferAnswer'] | Schemas['AwaitingApproval'];
 
 export async function sendAttempt(api: Api, store: TabStore<Attempt>, attempt: Attempt): Promise<Accepted> {
   // The address and the base units of the dry run, because a payee's name and a token's decimals can change.
-  const { account, receiver, token, amount, reference, sendReference, privateFor } = attempt.terms;
-  const body = { account, receiver, token, amount, reference, sendReference, privateFor, wait: 5 };
+  const { account, receiver, token, amount, reference, sendReference, privateFor, privateFrom } = attempt.terms;
+  const body = { account, receiver, token, amount, reference, sendReference, privateFor, privateFrom, wait: 5 };
   const { idempotencyKey } = attempt;
   await api.unlock();
   const isRepeated = store.read() !== undefined;

@@ -1,5 +1,5 @@
 /** The REST client. It repeats a request only if the gateway refused its token or session, and so did not execute it. */
-import { GatewayError, NoResponseError, problemOf } from './errors.ts';
+import { CancelledError, GatewayError, NoResponseError, problemOf } from './errors.ts';
 import type { InputOf, Method, PathOf, ResultOf } from './types.ts';
 
 const TIMEOUT_MS = 90_000;
@@ -47,9 +47,11 @@ function noResponse(): never {
 export class Api {
   readonly #token: Secret | undefined;
   readonly #session: Secret | undefined;
+  readonly #isSignedOut: (() => boolean) | undefined;
 
   /** Behind the proxy, there is neither a token nor a session. */
-  constructor(token?: Secret, session?: Secret) {
+  constructor(token?: Secret, session?: Secret, isSignedOut?: () => boolean) {
+    this.#isSignedOut = isSignedOut;
     this.#token = token;
     this.#session = session;
   }
@@ -76,6 +78,8 @@ export class Api {
   async #send(method: Method, path: string, input: Input, renewed: readonly string[] = []): Promise<Response> {
     const session = input.signs ? await this.#session?.get() : undefined;
     const token = await this.#token?.get();
+    // A tab that the browser had suspended may not have heard of the sign-out.
+    if (this.#isSignedOut?.()) throw new CancelledError();
     try {
       return await exchange(method, path, input, {
         authorization: token && `Bearer ${token}`,

@@ -16,7 +16,7 @@ export class NoResponseError extends Error {
   override message = 'The gateway did not respond. Check your connection.';
 }
 
-/** The user closed the password dialog. */
+/** The user closed the password dialog, or signed out. */
 export class CancelledError extends Error {}
 
 export const problemOf = (error: unknown): Problem | undefined =>

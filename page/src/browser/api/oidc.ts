@@ -13,11 +13,18 @@ export interface Flow {
 const redirectUri = (): string => new URL('.', location.href).href;
 const timeout = { signal: () => AbortSignal.timeout(20_000) };
 
+function withParameters(endpoint: string, parameters: Record<string, string | false | undefined>): string {
+  const url = new URL(endpoint);
+  for (const [name, value] of Object.entries(parameters)) if (value) url.searchParams.set(name, value);
+  return url.href;
+}
+
 export class IdentityProvider {
   readonly #settings: PageSignIn;
   readonly #client: oauth.Client;
   #server: oauth.AuthorizationServer | undefined;
   #refreshToken: string | undefined;
+  #idToken: string | undefined;
   #subject: string | undefined;
 
   constructor(settings: PageSignIn) {
@@ -44,9 +51,7 @@ export class IdentityProvider {
       prompt: forceLogin && 'login',
       ...{ state, nonce, audience },
     };
-    const url = new URL(endpoint);
-    for (const [name, value] of Object.entries(parameters)) if (value) url.searchParams.set(name, value);
-    return { url: url.href, state, nonce, verifier };
+    return { url: withParameters(endpoint, parameters), state, nonce, verifier };
   }
 
   /** Returns the token for the gateway. */
@@ -81,12 +86,44 @@ export class IdentityProvider {
     return this.#accept(await oauth.processRefreshTokenResponse(server, this.#client, response));
   }
 
+  /** The signed-in user's ID at this client. */
+  get subject(): string | undefined {
+    return this.#subject;
+  }
+
+  /** A refresh token for offline_access would outlive the provider's session. Never rejects. */
+  async revoke(): Promise<void> {
+    if (this.#refreshToken === undefined || !this.#settings.scopes?.includes('offline_access')) return;
+    await oauth
+      .revocationRequest(this.#server!, this.#client, oauth.None(), this.#refreshToken, timeout)
+      .catch(() => undefined);
+  }
+
+  /**
+   * Returns the URL that ends the provider's session, if there is one.
+   * @returns in `confirms`, whether the provider returns to the page with `state`
+   */
+  async logout(state: string): Promise<{ url: string; confirms: boolean } | undefined> {
+    const { logoutUrl, clientId } = this.#settings;
+    if (logoutUrl !== undefined) return { url: logoutUrl, confirms: false };
+    const { end_session_endpoint: endpoint } = await this.#discover();
+    if (!endpoint?.startsWith('https://')) return undefined;
+    const parameters = {
+      client_id: clientId,
+      id_token_hint: this.#idToken,
+      post_logout_redirect_uri: redirectUri(),
+      state,
+    };
+    return { url: withParameters(endpoint, parameters), confirms: true };
+  }
+
   #accept(tokens: oauth.TokenEndpointResponse): string {
     // A waiting request must not continue as another user, whose idempotency keys are separate.
     const subject = oauth.getValidatedIdTokenClaims(tokens)?.sub ?? this.#subject;
     this.#subject ??= subject;
     if (subject !== this.#subject) throw new Error('You signed in as another user. Sign in as before, or sign out.');
     this.#refreshToken = tokens.refresh_token ?? this.#refreshToken;
+    this.#idToken = tokens.id_token ?? this.#idToken;
     const isJwt = /^eyJ[^.]*\.[^.]+\.[^.]+$/.test(tokens.access_token);
     return isJwt ? tokens.access_token : (tokens.id_token ?? tokens.access_token);
   }

@@ -4,12 +4,17 @@ export interface TabStore<T> {
   clear(): void;
 }
 
-/** A value that survives a reload of this tab. Never use it for a token, password or session. */
-export function tabStore<T>(...name: string[]): TabStore<T> {
+function storeIn<T>(storage: () => Storage, name: string[]): TabStore<T> {
   const key = JSON.stringify(name);
   return {
-    read: () => JSON.parse(sessionStorage.getItem(key) ?? 'null') ?? undefined,
-    write: (value) => sessionStorage.setItem(key, JSON.stringify(value)),
-    clear: () => sessionStorage.removeItem(key),
+    read: () => JSON.parse(storage().getItem(key) ?? 'null') ?? undefined,
+    write: (value) => storage().setItem(key, JSON.stringify(value)),
+    clear: () => storage().removeItem(key),
   };
 }
+
+/** A value that survives a reload of this tab. Never use it for a token, password or session secret. */
+export const tabStore = <T>(...name: string[]): TabStore<T> => storeIn(() => sessionStorage, name);
+
+/** Like `tabStore`, for all tabs. It also survives a restart of the browser. */
+export const browserStore = <T>(...name: string[]): TabStore<T> => storeIn(() => localStorage, name);

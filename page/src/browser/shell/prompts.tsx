@@ -4,6 +4,7 @@ import { useEffect } from 'preact/hooks';
 import type { Api } from '../api/client.ts';
 import { CancelledError } from '../api/errors.ts';
 import type { IdentityProvider } from '../api/oidc.ts';
+import type { Schemas } from '../api/types.ts';
 import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Dialog, Failure, Loaded } from '../ui/layout.tsx';
@@ -11,24 +12,31 @@ import { Dialog, Failure, Loaded } from '../ui/layout.tsx';
 /** Starts the `state` of a sign-in in a second tab, and names the channel on which that tab returns the code. */
 export const RENEWAL = 'renewal.';
 
-function prompt(view: (resolve: (secret: string) => void, cancel: () => void) => VNode): Promise<string> {
+const cancellers = new Set<() => void>();
+
+export function cancelPrompts(): void {
+  for (const cancel of cancellers) cancel();
+}
+
+function prompt<T>(view: (resolve: (result: T) => void, cancel: () => void) => VNode): Promise<T> {
   const host = document.body.appendChild(document.createElement('div'));
-  return new Promise<string>((resolve, reject) =>
-    render(
-      view(resolve, () => reject(new CancelledError())),
-      host,
-    ),
-  ).finally(() => {
+  let cancel: () => void;
+  return new Promise<T>((resolve, reject) => {
+    cancel = () => reject(new CancelledError());
+    cancellers.add(cancel);
+    render(view(resolve, cancel), host);
+  }).finally(() => {
+    cancellers.delete(cancel);
     render(null, host);
     host.remove();
   });
 }
 
-/** Returns the secret of a new session. The password is not kept. */
-export function askForPassword(api: Api): Promise<string> {
+/** Opens a session. The password is not kept. */
+export function askForPassword(api: Api): Promise<Schemas['NewSession']> {
   return prompt((resolve, cancel) => {
     const open = async ({ password = '' }: Fields) =>
-      resolve((await api.call('post', '/v1/sessions', { body: { password } })).secret);
+      resolve(await api.call('post', '/v1/sessions', { body: { password } }));
     return (
       <Dialog title="Confirm with your password" onClose={cancel}>
         <Form submit="Confirm" onSubmit={open} onCancel={cancel}>

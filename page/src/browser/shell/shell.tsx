@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { openAttempt } from '../api/attempt.ts';
 import { problemOf } from '../api/errors.ts';
 import { type App, AppContext, permissionsOf } from '../ui/app.ts';
@@ -11,7 +11,7 @@ import { Accounts } from '../views/accounts.tsx';
 import { Approval } from '../views/approval.tsx';
 import { Approvals } from '../views/approvals.tsx';
 import { PayFile } from '../views/file.tsx';
-import { Invitation } from '../views/invitation.tsx';
+import { Invitation, OwnId } from '../views/invitation.tsx';
 import { Pay } from '../views/pay.tsx';
 import { Payment, Payments } from '../views/payments.tsx';
 import { Statement } from '../views/statement.tsx';
@@ -42,7 +42,7 @@ async function loadApp({ api, readOnly }: Connection): Promise<App> {
     if (problemOf(error)?.status !== 404) throw error;
     throw new Error('This gateway does not sign, or is too old for this page. Use an upgraded gateway of a signer.');
   });
-  const accounts = me.scopes.includes('rpc://eth_accounts') ? (await api.call('get', '/v1/accounts')).accounts : [];
+  const { accounts } = await api.call('get', me.scopes.includes('rpc://eth_accounts') ? '/v1/accounts' : '/v1/assets');
   return { api, me, accounts, can: permissionsOf(me, readOnly) };
 }
 
@@ -56,6 +56,14 @@ export function Shell(connection: Connection): VNode {
   const app = loading.value;
   const sections = app ? sectionsOf(app) : [];
   const [, path = sections[0]?.path, id] = /^#\/([^/]+)(?:\/(.+))?/.exec(location.hash) ?? [];
+  // A count in the background must neither renew the sign-in nor ask for one.
+  const count = useLoad(
+    async () =>
+      app?.can.pay && app.can.approvals ? (await api.call('get', '/v1/me/approvals', { once: true })).waiting : 0,
+    () => 30,
+  );
+  useEffect(count.reload, [app, path, id]);
+  const waiting = count.error === undefined && count.value;
   const onEnrolled = (): void => {
     if (path === 'invitation') location.hash = '';
     loading.reload();
@@ -68,13 +76,23 @@ export function Shell(connection: Connection): VNode {
         </span>
         <nav aria-label="Sections">
           {sections.map((each) => (
-            <a key={each.path} href={`#/${each.path}`} aria-current={each.path === path && 'page'}>
+            <a
+              key={each.path}
+              href={`#/${each.path}`}
+              aria-current={each.path === path && 'page'}
+              aria-describedby={each.path === 'approvals' && waiting ? 'waiting' : undefined}
+            >
               {each.label}
+              {each.path === 'approvals' && Boolean(waiting) && (
+                <span id="waiting" class="count" title={`${waiting} waiting for you`} aria-hidden="true">
+                  {waiting}
+                </span>
+              )}
             </a>
           ))}
         </nav>
         <span class="user">
-          <Text of={app?.me.subject} />
+          <Text of={app?.me.name ?? app?.me.subject} />
           {readOnly && '(read-only)'}
           {signOut && (
             <Button kind="link" onClick={signOut}>
@@ -90,13 +108,13 @@ export function Shell(connection: Connection): VNode {
           </Notice>
         )}
         {path === 'invitation' || (path === 'approvals' && app?.can.enrol && !app.me.enrolled && !app.can.approvals) ? (
-          <Invitation api={api} onEnrolled={onEnrolled} />
+          <Invitation api={api} subject={app?.me.subject} onEnrolled={onEnrolled} />
         ) : (
           <Loaded from={loading} what="your profile">
             {(loaded) => (
               <Content
                 key={`${path}/${id}`}
-                app={loaded}
+                app={{ ...loaded, recount: count.reload }}
                 section={sections.find((each) => each.path === path)}
                 id={id}
               />
@@ -105,6 +123,11 @@ export function Shell(connection: Connection): VNode {
         )}
       </main>
       <footer>
+        {app && (
+          <span>
+            User ID: <Text of={app.me.subject} />
+          </span>
+        )}
         <span>Time zone: {Intl.DateTimeFormat().resolvedOptions().timeZone}</span>
         {/* A deleted user has no profile, but can be invited again. */}
         {(app?.can.enrol ?? problemOf(loading.error)?.reason === 'user_deleted') && (
@@ -123,6 +146,7 @@ function Content({ app, section, id }: { app: App; section: Section | undefined;
       {!me.enrolled && can.enrol && me.scopes.includes('rpc://eth_sendTransaction') && (
         <Notice tone="note">
           To pay or approve, <a href="#/invitation">redeem your invitation</a>.
+          <OwnId subject={me.subject} />
         </Notice>
       )}
       {View !== Pay && openAttempt(me).read() && (

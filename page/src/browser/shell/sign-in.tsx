@@ -1,10 +1,21 @@
-import type { VNode } from 'preact';
+import { render, type VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import { Api, Secret } from '../api/client.ts';
 import type { Flow, IdentityProvider } from '../api/oidc.ts';
+import {
+  endProviderSession,
+  endSessions,
+  lastSignOut,
+  openSessions,
+  providerSession,
+  rememberSession,
+} from '../api/sign-out.ts';
 import { tabStore } from '../api/tab-store.ts';
-import { Form } from '../ui/form.tsx';
-import { Failure, Heading, type Parent } from '../ui/layout.tsx';
-import { askForPassword, askForSignIn } from './prompts.tsx';
+import { Button, Form } from '../ui/form.tsx';
+import { useAction, useWindowEvent } from '../ui/hooks.ts';
+import { Failure, Heading, Notice, type Parent } from '../ui/layout.tsx';
+import { Time } from '../ui/text.tsx';
+import { askForPassword, askForSignIn, cancelPrompts } from './prompts.tsx';
 
 export interface Connection {
   readonly api: Api;
@@ -14,7 +25,9 @@ export interface Connection {
 
 /** `hash` is the view that the user asked for, such as a link to one request. */
 const pendingFlow = tabStore<Flow & { hash: string }>('sign-in');
-const signedOut = tabStore<true>('signed-out');
+
+/** Time for the gateway, before the sign-out goes on to the provider. */
+const REVOKE_MS = 5_000;
 
 export function Welcome({ title, children }: Parent & { title: string }): VNode {
   return (
@@ -28,12 +41,13 @@ export function Welcome({ title, children }: Parent & { title: string }): VNode 
 
 export function SignIn({ provider, error }: { provider: IdentityProvider; error?: unknown }): VNode {
   const begin = async (): Promise<void> => {
-    const flow = await provider.begin({ forceLogin: signedOut.read() });
+    const flow = await provider.begin({ forceLogin: providerSession.read() !== undefined });
     pendingFlow.write({ ...flow, hash: location.hash });
     location.assign(flow.url);
   };
   return (
     <Welcome title="Payments">
+      <SignedOut provider={provider} />
       <p>
         Sign in with your organization's account to{' '}
         {location.hash.startsWith('#/approvals/') ? 'review this request' : 'make, approve and follow payments'}.
@@ -44,6 +58,39 @@ export function SignIn({ provider, error }: { provider: IdentityProvider; error?
   );
 }
 
+function SignedOut({ provider }: { provider: IdentityProvider }): VNode | null {
+  const { error, run } = useAction();
+  useWindowEvent('storage', useState<Event>()[1]);
+  const state = providerSession.read();
+  const expiry = openSessions()
+    .map(({ expiresAt }) => expiresAt)
+    .sort()
+    .at(-1);
+  if (state === undefined) return null;
+  return (
+    <>
+      <Notice tone="good" title="You are signed out in every tab" />
+      {expiry && (
+        <Notice tone="warn" title="A signing session could not be ended">
+          This browser has forgotten it, and it expires on <Time of={expiry} />.
+        </Notice>
+      )}
+      {state !== 'ended' && (
+        <Notice tone="warn" title="Your organization's account may still be signed in">
+          {state === 'unsupported' ? (
+            'This page cannot sign it out. On a shared computer, sign out there, or close all windows of this browser.'
+          ) : (
+            <Button kind="link" onClick={() => run(() => endProviderSession(provider))}>
+              Sign out of it
+            </Button>
+          )}
+        </Notice>
+      )}
+      <Failure error={error} />
+    </>
+  );
+}
+
 export async function finishSignIn(provider: IdentityProvider, callback: URLSearchParams): Promise<Connection> {
   const flow = pendingFlow.read();
   pendingFlow.clear();
@@ -51,16 +98,39 @@ export async function finishSignIn(provider: IdentityProvider, callback: URLSear
   history.replaceState(null, '', location.pathname + flow.hash);
   const renew = () => provider.refresh().catch(() => askForSignIn(provider, signOut));
   const token: Secret = new Secret(renew, await provider.finish(flow, callback));
-  const session: Secret = new Secret(() => askForPassword(api));
-  const api = new Api(token, session);
-  signedOut.clear();
-  async function signOut(): Promise<void> {
-    signedOut.write(true);
-    // The reload forgets the secret, so a session that cannot be revoked is of no use to anyone.
-    setTimeout(() => location.reload(), 3_000);
-    if (session.value && token.value)
-      await api.call('delete', '/v1/sessions/current', { signs: true, once: true }).catch(() => undefined);
-    location.reload();
+  const session: Secret = new Secret(async () => {
+    const { id, expiresAt, secret } = await askForPassword(api);
+    rememberSession({ id, expiresAt, user: provider.subject });
+    return secret;
+  });
+  const api = new Api(token, session, followSignOut);
+  const earlierSignOut = lastSignOut.read();
+  let leaving: Promise<void> | undefined;
+  providerSession.clear();
+  for (const name of ['storage', 'visibilitychange', 'pageshow']) addEventListener(name, followSignOut);
+
+  function followSignOut(): boolean {
+    if (lastSignOut.read() !== earlierSignOut) leaving ??= closeTab(provider, token).then(() => location.reload());
+    return leaving !== undefined;
+  }
+  function signOut(): void {
+    providerSession.write('unconfirmed');
+    lastSignOut.write(crypto.randomUUID());
+    leaving ??= closeTab(provider, token).then(() => endProviderSession(provider));
   }
   return { api, signOut };
+}
+
+export const show = (view: VNode): void => render(view, document.getElementById('app')!);
+
+/** Removes the user's data from the screen, and ends what the tab holds. Never rejects. */
+async function closeTab(provider: IdentityProvider, token: Secret): Promise<void> {
+  cancelPrompts();
+  show(<Welcome title="Signing out…" />);
+  // This client asks the user nothing.
+  const api = new Api(new Secret(() => provider.refresh(), token.value));
+  const ending = endSessions(api, provider.subject)
+    .catch(() => undefined)
+    .then(() => provider.revoke());
+  await Promise.race([ending, new Promise((resolve) => setTimeout(resolve, REVOKE_MS))]);
 }

@@ -27,8 +27,9 @@ export interface App {
   readonly api: Api;
   readonly me: Schemas['Caller'];
   readonly can: Permissions;
-  /** Empty if the user may not list them. */
-  readonly accounts: Schemas['Accounts']['accounts'];
+  readonly accounts: readonly { name: string; address: string }[];
+  /** Counts the waiting requests again. */
+  recount?(): void;
 }
 
 export const AppContext = createContext<App>(undefined as never);

@@ -60,7 +60,13 @@ type InputProps = Partial<
     HTMLInputElement,
     'type' | 'required' | 'minLength' | 'maxLength' | 'inputMode' | 'accept' | 'defaultValue' | 'autocomplete'
   >
-> & { name: string; label: string; hint?: string; list?: string };
+> & {
+  name: string;
+  label: string;
+  hint?: string;
+  list?: string;
+  onInput?(event: { currentTarget: HTMLInputElement }): void;
+};
 
 export function Input({ label, hint, ...attributes }: InputProps): VNode {
   const id = useId();
@@ -78,6 +84,16 @@ export function Input({ label, hint, ...attributes }: InputProps): VNode {
       {hint && <small id={`${id}-hint`}>{hint}</small>}
     </div>
   );
+}
+
+/** Returns the bounds of the days `first` to `last` in the browser's time zone. */
+export function daysOf({ first, last }: Fields): { since?: string; until?: string } {
+  if (first && last && last < first) throw new Error('The last day is before the first day.');
+  const midnight = (date: string, daysLater: number): string => {
+    const [year, month, day] = date.split('-').map(Number);
+    return new Date(year!, month! - 1, day! + daysLater).toISOString();
+  };
+  return { since: first && midnight(first, 0), until: last && midnight(last, 1) };
 }
 
 interface SelectProps {

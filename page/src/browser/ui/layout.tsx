@@ -2,7 +2,9 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { problemOf } from '../api/errors.ts';
 import { type Loading, useId } from './hooks.ts';
-import { adviceOf, counted, sentences } from './text.tsx';
+import { useHeldView } from './navigation.ts';
+import { counted } from './text.tsx';
+import { adviceOf, sentences } from './wording.ts';
 
 export type Tone = 'good' | 'note' | 'warn' | 'bad' | 'plain';
 export interface Parent {
@@ -42,7 +44,7 @@ export function Notice({ tone, title, children }: Parent & { tone: Tone; title?:
 
 export function errorText(error: unknown): string {
   const { action, retryAfterSeconds: wait } = problemOf(error) ?? {};
-  const message = (error instanceof Error ? error.message : String(error)).replace(/^invalid params: /, '');
+  const message = error instanceof Error ? error.message : String(error);
   return sentences(message, wait ? `Try again in ${counted(wait, 'second')}` : adviceOf(action));
 }
 
@@ -105,6 +107,7 @@ export function Facts({ of }: { of: Record<string, ComponentChildren> }): VNode 
 export function Dialog({ title, onClose, children }: Parent & { title: string; onClose?: () => void }): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
+  useHeldView(true);
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
     dialog.current?.showModal();

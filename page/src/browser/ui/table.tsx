@@ -1,10 +1,8 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
-import { Button } from './form.tsx';
+import { useRef, useState } from 'preact/hooks';
+import { Button, Select } from './form.tsx';
 import { useLoad } from './hooks.ts';
 import { Loaded } from './layout.tsx';
-
-const ROWS_SHOWN = 200;
 
 export type Columns<Row> = Readonly<Record<string, (row: Row) => ComponentChildren>>;
 
@@ -15,12 +13,24 @@ interface TableProps<Row> {
 }
 
 /** On a phone, each row is a block with labels. */
-export function Table<Row>({ what, columns, rows }: TableProps<Row> & { rows: readonly Row[] }): VNode {
-  const [shown, setShown] = useState(ROWS_SHOWN);
+export function Table<Row>({
+  what,
+  columns,
+  rows,
+  perPage = 100,
+}: TableProps<Row> & { rows: readonly Row[]; perPage?: number }): VNode {
+  const [wanted, setWanted] = useState(0);
+  const card = useRef<HTMLDivElement>(null);
+  const starts = Array.from({ length: Math.ceil(rows.length / perPage) }, (_, page) => page * perPage);
+  const start = Math.min(wanted, starts.at(-1) ?? 0);
+  const turn = (to: number): void => {
+    setWanted(to);
+    card.current?.scrollIntoView();
+  };
   if (rows.length === 0) return <p class="card empty">There are no {what}.</p>;
   const names = Object.keys(columns);
   return (
-    <div class="card table">
+    <div class="card table" ref={card}>
       <table aria-label={what}>
         <thead>
           <tr>
@@ -32,7 +42,7 @@ export function Table<Row>({ what, columns, rows }: TableProps<Row> & { rows: re
           </tr>
         </thead>
         <tbody>
-          {rows.slice(0, shown).map((row, index) => (
+          {rows.slice(start, start + perPage).map((row, index) => (
             <tr key={index}>
               {names.map((name) => (
                 <td key={name} data-column={name}>
@@ -43,13 +53,19 @@ export function Table<Row>({ what, columns, rows }: TableProps<Row> & { rows: re
           ))}
         </tbody>
       </table>
-      {rows.length > shown && (
-        <p class="empty">
-          Showing {shown} of {rows.length} {what}.{' '}
-          <Button kind="link" onClick={() => setShown(shown * 5)}>
-            Show more
-          </Button>
-        </p>
+      {starts.length > 1 && (
+        <div class="pager">
+          <Select
+            label={`Page of the ${what}`}
+            value={String(start)}
+            onChange={(value) => turn(Number(value))}
+            options={starts.map((at) => [
+              String(at),
+              `${at + 1} to ${Math.min(at + perPage, rows.length)} of ${rows.length}`,
+            ])}
+          />
+          {start + perPage < rows.length && <Button onClick={() => turn(start + perPage)}>Next</Button>}
+        </div>
       )}
     </div>
   );

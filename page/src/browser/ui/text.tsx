@@ -1,7 +1,9 @@
 import { printable } from '@quorum-operator/common/base/printable.ts';
 import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { VNode } from 'preact';
+import type { Schemas } from '../api/types.ts';
 import { useApp } from './app.ts';
+import { plainAmounts } from './wording.ts';
 
 /** Text that a user or a contract wrote. Invisible characters are escaped, and its direction affects nothing around it. */
 export function Text({ of }: { of: string | undefined }): VNode {
@@ -23,6 +25,12 @@ export function Account({ of }: { of: string }): VNode {
   return <Address of={of} name={found?.name} />;
 }
 
+/** The subject is the identity, and the same subject at another issuer is another user. */
+export function Person({ of: { issuer, subject, name } }: { of: Schemas['Actor'] }): VNode {
+  const id = issuer === useApp().me.issuer ? subject : `${subject} (${issuer})`;
+  return name === undefined ? <Text of={id} /> : <Address of={id} name={name} />;
+}
+
 const TIME = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
 
 export const timeText = (time: string): string => TIME.format(new Date(time));
@@ -41,30 +49,15 @@ export function amountOf({
   token?: string;
 }): string {
   if (amount === undefined) return 'Amount not recorded';
-  return printable(amountText ?? formatAmount(BigInt(amount), token === undefined ? COIN : {}));
+  return printable(plainAmounts(amountText ?? formatAmount(BigInt(amount), token === undefined ? COIN : {})));
 }
 
 export const counted = (count: number, noun: string): string =>
   `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 
-/** Joins the gateway's messages, which start in lower case and have no full stop. */
-export function sentences(...messages: (string | undefined)[]): string {
-  const whole = messages.flatMap((text) => (text ? text[0]!.toUpperCase() + text.slice(1).replace(/\.?$/, '.') : []));
-  return printable(whole.join(' '));
-}
-
-/** Drops the sentences of the gateway's advice that are for programmers. */
-export function adviceOf(action = ''): string {
-  return action
-    .split(/(?<=\.) /)
-    .filter((sentence) => !/\/v1\b|Idempotency-Key|`run`|amountUnits/.test(sentence))
-    .join(' ')
-    .replace(/ \(kubectl quorum: [^)]*\)/g, '');
-}
-
 /** A prominent amount. A long fraction is smaller, so that its wrapped digits do not read as an amount. */
 export function Figure({ of, minor }: { of: string; minor?: boolean }): VNode {
-  const [start, fraction, unit] = printable(of).split(/(?<=\d\.\d\d)(\d{3,})(?= )/);
+  const [start, fraction, unit] = printable(plainAmounts(of)).split(/(?<=\d\.\d\d)(\d{3,})(?= )/);
   return (
     <p class={minor ? 'figure minor' : 'figure'}>
       {start}

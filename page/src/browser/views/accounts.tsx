@@ -1,3 +1,4 @@
+import { personText } from '@quorum-operator/common/formats/person.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
@@ -5,7 +6,8 @@ import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { Badge, Dialog, Facts, Heading, Loaded, Notice } from '../ui/layout.tsx';
-import { Address, counted, Figure, sentences, Text, Time } from '../ui/text.tsx';
+import { Address, counted, Figure, Text, Time } from '../ui/text.tsx';
+import { plainAmounts, sentences } from '../ui/wording.ts';
 import { limitFacts } from './terms.tsx';
 
 type Account = Schemas['Accounts']['accounts'][number] & Partial<Schemas['Balances']['accounts'][number]>;
@@ -53,7 +55,7 @@ function AccountCard({ account, reload }: Props): VNode {
       </div>
       {frozen && (
         <Notice tone="bad" title="This account is frozen">
-          <Text of={frozen.by.subject} /> stopped new payments on <Time of={frozen.since} />.{' '}
+          <Text of={personText(frozen.by)} /> stopped new payments on <Time of={frozen.since} />.{' '}
           <Text of={frozen.reason} />
           {Boolean(frozen.missingTransactions) && (
             <p>
@@ -89,12 +91,16 @@ function Balance({
               {isPrivate ? 'Private token' : 'Token'} <code>{token}</code>
             </>
           ) : (
-            'Native coin'
+            'Network coin'
           )}
         </small>
       </div>
       <Facts
-        of={{ Cause: sentences(error?.message), 'Being paid': pending !== '0' && pendingText, ...limitFacts(limits) }}
+        of={{
+          Cause: sentences(error?.message),
+          'Being paid': pending !== '0' && plainAmounts(pendingText ?? ''),
+          ...limitFacts(limits),
+        }}
       />
     </div>
   );

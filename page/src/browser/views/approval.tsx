@@ -1,15 +1,18 @@
 import { paidText } from '@quorum-operator/common/formats/file-outcome.ts';
 import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { isInDoubt } from '../api/errors.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Dialog, Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
-import { counted, sentences, Text, Time, timeText } from '../ui/text.tsx';
+import { useHeldView } from '../ui/navigation.ts';
+import { counted, Person, Text, Time, timeText } from '../ui/text.tsx';
+import { sentences } from '../ui/wording.ts';
 import { ApprovalBadge, PROGRESS } from './approvals.tsx';
-import { FileFailure, FileProblems, FileRows, FileTotals } from './file-parts.tsx';
+import { FileFailure } from './file-parts.tsx';
+import { FileReview } from './file-review.tsx';
 import { Outcome } from './payments.tsx';
 import { sourceFacts, Terms, Warnings } from './terms.tsx';
 
@@ -23,7 +26,7 @@ interface Props {
 const isSame = (one: Actor, other: Actor): boolean => one.issuer === other.issuer && one.subject === other.subject;
 
 export function Approval({ id }: { id: string }): VNode {
-  const { api } = useApp();
+  const { api, recount } = useApp();
   const found = useLoad(
     () => api.call('get', '/v1/approvals/{id}', { params: { id } }),
     (request) => {
@@ -33,6 +36,7 @@ export function Approval({ id }: { id: string }): VNode {
     },
   );
   const request = found.value && !('restricted' in found.value) ? found.value : undefined;
+  useEffect(() => recount?.(), [request?.state, request?.approvers.length, request?.file?.progress]);
   return (
     <div class={request?.file ? 'stack' : 'stack narrow'}>
       {/* A new state scrolls to the top, where its outcome is. */}
@@ -54,7 +58,7 @@ export function Approval({ id }: { id: string }): VNode {
 
 function Details({ request, reload }: Props): VNode {
   const { file, transactionId, blocked, nextStep, warnings } = request;
-  const more = historyFacts(request, useApp().me);
+  const more = historyFacts(request);
   const advice = nextStep?.replace(request.expiresAt, timeText);
   const isApproved = request.state === 'pending' && request.approvers.length >= request.required.count;
   return (
@@ -80,11 +84,7 @@ function Details({ request, reload }: Props): VNode {
       )}
       <Warnings of={warnings} />
       {file ? (
-        <>
-          <FileProblems kind="warning" of={file.warnings} />
-          <FileTotals totals={file.totals} more={{ ...sourceFacts(request), ...more }} />
-          <FileRows rows={file.rows ?? []} withState={file.progress !== undefined} />
-        </>
+        <FileReview {...file} more={{ ...more, ...sourceFacts(request) }} withState={file.progress !== undefined} />
       ) : (
         <Terms of={request} more={more} />
       )}
@@ -93,17 +93,12 @@ function Details({ request, reload }: Props): VNode {
   );
 }
 
-function historyFacts(request: Schemas['Approval'], me: Actor): Record<string, ComponentChildren> {
+function historyFacts(request: Schemas['Approval']): Record<string, ComponentChildren> {
   const { state, user, requestedAt, expiresAt, approvers, required, closedBy, reason } = request;
-  // The same name at another issuer is another user.
-  const person = ({ issuer, subject }: Actor, at?: string): VNode => (
+  const person = (actor: Actor, at?: string): VNode => (
     <p>
-      <Text of={issuer === me.issuer ? subject : `${subject} (${issuer})`} />{' '}
-      {at && (
-        <span class="muted">
-          · <Time of={at} />
-        </span>
-      )}
+      <Person of={actor} />
+      <small>{at && <Time of={at} />}</small>
     </p>
   );
   return {
@@ -128,12 +123,13 @@ function Decision({ request, reload }: Props): VNode {
       .call('post', '/v1/approvals/{id}/approve', { params: { id }, body: { wait: 0 }, signs: true })
       .finally(reload);
   };
+  useHeldView(busy);
   const isOwn = isSame(user, me);
   const isApprover = can.pay && !isOwn && required.roles.some((role) => me.roles.includes(role));
   const missing = required.count - approvers.length;
   const waitsForOthers = missing > 0 && approvers.some((approver) => isSame(approver, me));
   return (
-    <>
+    <div class={file ? 'stack decision' : 'stack'}>
       {waitsForOthers && <Notice tone="good">Your approval is recorded.</Notice>}
       {error !== undefined && isInDoubt(error) && !waitsForOthers && (
         <Notice tone="warn" title="Outcome unknown">
@@ -159,7 +155,7 @@ function Decision({ request, reload }: Props): VNode {
         {/* The proxy's URL has a secret with which its holder acts as this user. */}
         {location.protocol === 'https:' && <CopyLink />}
       </div>
-    </>
+    </div>
   );
 }
 

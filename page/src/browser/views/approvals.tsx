@@ -6,7 +6,8 @@ import { useApp } from '../ui/app.ts';
 import { Select } from '../ui/form.tsx';
 import { Badge, Heading } from '../ui/layout.tsx';
 import { type Columns, PagedTable } from '../ui/table.tsx';
-import { Address, amountOf, counted, Text, Time } from '../ui/text.tsx';
+import { Address, amountOf, counted, Person, Text, Time } from '../ui/text.tsx';
+import { plainAmounts } from '../ui/wording.ts';
 
 const CLOSED = {
   signed: ['good', 'Approved'],
@@ -40,12 +41,12 @@ export function ApprovalBadge({ state, approvers, required, blocked, file }: Sch
 const COLUMNS: Columns<Schemas['Approval']> = {
   Reference: ({ id, file, reference }) => (
     <a href={`#/approvals/${id}`}>
-      <Text of={file ? 'Payment file' : (reference ?? 'No reference')} />
+      <Text of={file ? (file.name ?? 'Payment file') : (reference ?? 'No reference')} />
     </a>
   ),
   Requested: ({ user, requestedAt }) => (
     <>
-      <Text of={user.subject} />
+      <Person of={user} />
       <small>
         <Time of={requestedAt} />
       </small>
@@ -65,7 +66,7 @@ const COLUMNS: Columns<Schemas['Approval']> = {
       <ApprovalBadge {...request} />
       {request.file?.progress && request.file.progress !== 'paid' && (
         <small>
-          <Text of={paidText(request.file)} />
+          <Text of={plainAmounts(paidText(request.file) ?? '')} />
         </small>
       )}
     </>

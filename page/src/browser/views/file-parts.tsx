@@ -1,17 +1,16 @@
-/** The parts of a payment file that both its payer and its approvers see. */
-import type { ComponentChildren, VNode } from 'preact';
+/** The problems, the progress and the result of a payment file. */
+import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { problemOf } from '../api/errors.ts';
 import type { Schemas } from '../api/types.ts';
 import { Button } from '../ui/form.tsx';
 import { useWindowEvent } from '../ui/hooks.ts';
-import { Badge, Dialog, Facts, Failure, Notice } from '../ui/layout.tsx';
+import { Dialog, Failure, Notice } from '../ui/layout.tsx';
 import { type Columns, Table } from '../ui/table.tsx';
-import { Address, adviceOf, amountOf, counted, Figure, sentences, Text } from '../ui/text.tsx';
-import { Token } from './terms.tsx';
+import { counted, Text } from '../ui/text.tsx';
+import { adviceOf, sentences } from '../ui/wording.ts';
 
 export type PaymentFile = Schemas['PaymentFile'];
-type Row = NonNullable<Schemas['RequestedFile']['rows']>[number] & Partial<NonNullable<PaymentFile['rows']>[number]>;
 
 const PROBLEMS: Columns<Schemas['FileProblem']> = {
   Line: ({ line }) => line ?? 'File',
@@ -29,7 +28,7 @@ export function FileProblems({
   return of.length === 0 ? null : (
     <div class="problems">
       <Notice tone={kind === 'error' ? 'bad' : 'warn'} title={`The file has ${counted(of.length, kind)}`} />
-      <Table what={`${kind}s`} columns={PROBLEMS} rows={of} />
+      <Table what={`${kind}s`} columns={PROBLEMS} rows={of} perPage={20} />
     </div>
   );
 }
@@ -37,67 +36,6 @@ export function FileProblems({
 export function FileFailure({ error }: { error: unknown }): VNode {
   const errors = problemOf(error)?.errors;
   return errors?.length ? <FileProblems kind="error" of={errors} /> : <Failure error={error} />;
-}
-
-export function FileTotals({
-  totals,
-  more,
-}: {
-  totals: PaymentFile['totals'];
-  more: Record<string, ComponentChildren>;
-}): VNode {
-  return (
-    <section class="card stack">
-      {totals.map((total) => (
-        <div key={total.token}>
-          <Figure of={amountOf(total)} />
-          <small>
-            {counted(total.count, 'payment')} in{' '}
-            {total.token ? (
-              <>
-                token <code>{total.token}</code>
-              </>
-            ) : (
-              'the native coin'
-            )}
-          </small>
-        </div>
-      ))}
-      <Facts of={more} />
-    </section>
-  );
-}
-
-const STATES = {
-  unpaid: ['plain', 'Unpaid'],
-  sent: ['note', 'In progress'],
-  paid: ['good', 'Paid'],
-  unknown: ['warn', 'Outcome unknown'],
-} as const;
-
-/** @param withState false if the rows have no state, or it may have changed since */
-export function FileRows({ rows, withState }: { rows: readonly Row[]; withState: boolean }): VNode {
-  const columns: Columns<Row> = {
-    Line: ({ line }) => line,
-    Reference: ({ reference, transactionId }) =>
-      transactionId ? (
-        <a href={`#/payments/${transactionId}`}>
-          <Text of={reference} />
-        </a>
-      ) : (
-        <Text of={reference} />
-      ),
-    Payee: ({ recipient, recipientName }) => <Address of={recipient} name={recipientName} />,
-    ...(rows.some(({ token }) => token !== rows[0]!.token) && { Token: ({ token }) => <Token of={token} /> }),
-    Amount: (row) => (
-      <>
-        {amountOf(row)}
-        {row.received && <small>Received {row.received} base units</small>}
-      </>
-    ),
-    ...(withState && { Status: ({ state = 'unknown' }) => <Badge tone={STATES[state][0]}>{STATES[state][1]}</Badge> }),
-  };
-  return <Table what="rows" columns={columns} rows={rows} />;
 }
 
 export function FileResult({ state, count, signed, errors, unattended }: PaymentFile): VNode | null {

@@ -1,3 +1,4 @@
+import { printable } from '@quorum-operator/common/base/printable.ts';
 import { MAX_FILE_BYTES } from '@quorum-operator/common/contracts/payment-file-size.ts';
 import type { DecimalMark } from '@quorum-operator/common/formats/decimal-mark.ts';
 import type { VNode } from 'preact';
@@ -7,19 +8,13 @@ import { type TabStore, tabStore } from '../api/tab-store.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input, Select } from '../ui/form.tsx';
-import { useAction, useLoad } from '../ui/hooks.ts';
+import { useAction } from '../ui/hooks.ts';
 import { Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { replaceView, useHeldView, useStep } from '../ui/navigation.ts';
 import { amountOf, counted, Text } from '../ui/text.tsx';
-import {
-  FileFailure,
-  FileProblems,
-  FileResult,
-  FileRows,
-  FileTotals,
-  type PaymentFile,
-  useFileRun,
-} from './file-parts.tsx';
-import { knownTokens, SendReference, SourceFields, sourceOf } from './source.tsx';
+import { FileFailure, FileProblems, FileResult, type PaymentFile, useFileRun } from './file-parts.tsx';
+import { FileReview } from './file-review.tsx';
+import { SendReference, SourceFields, sourceOf, useAssets } from './source.tsx';
 import { NeedsApproval, sourceFacts } from './terms.tsx';
 
 interface Checked {
@@ -43,7 +38,7 @@ async function base64Of(file: File): Promise<string> {
 
 export function PayFile(): VNode {
   const app = useApp();
-  const tokens = useLoad(() => knownTokens(app));
+  const assets = useAssets();
   const [checked, setChecked] = useState<Checked>();
   const [errors, setErrors] = useState<Schemas['FileProblem'][]>();
   const interrupted = openFile(app.me).read();
@@ -75,7 +70,7 @@ export function PayFile(): VNode {
             rest.
           </Notice>
         )}
-        <Loaded from={tokens} what="the tokens">
+        <Loaded from={assets} what="the tokens">
           {(known) => (
             <div class="card">
               <Form submit="Check file" onSubmit={check}>
@@ -87,7 +82,7 @@ export function PayFile(): VNode {
                   required
                   hint="A CSV file with the columns recipient, amount and reference. A token column overrides the token below."
                 />
-                <SourceFields tokens={known} paying fallback="" />
+                <SourceFields assets={known} paying fallback="" />
                 <DecimalMarkField />
                 <SendReference />
               </Form>
@@ -114,16 +109,21 @@ function Confirmation({ name, body, dryRun, onBack }: Checked & { onBack(): void
   const { busy, error, run } = useAction();
   const { result, dialog, drive } = useFileRun();
   const [isSent, setSent] = useState(false);
+  const back = useStep(onBack);
+  useHeldView(busy);
   const pay = async (): Promise<void> => {
     await api.unlock();
     openFile(me).write(name);
     setSent(true);
     // `run` makes the gateway refuse rows that resolve to other addresses or amounts than in the dry run.
     const { state, approval, unattended } = await drive((last = dryRun) =>
-      api.call('post', '/v1/payment-files', { body: { ...body, run: last.run, wait: 5 }, signs: true }),
+      api.call('post', '/v1/payment-files', {
+        body: { ...body, fileName: printable(name), run: last.run, wait: 5 },
+        signs: true,
+      }),
     );
     if (state !== 'paying' || unattended) openFile(me).clear();
-    if ((state === 'awaiting_approval' || unattended) && can.approvals) location.hash = `/approvals/${approval?.id}`;
+    if ((state === 'awaiting_approval' || unattended) && can.approvals) replaceView(`approvals/${approval?.id}`);
   };
   const { account, totals, unpaid, count, warnings, approval } = dryRun;
   const due = unpaid.reduce((sum, total) => sum + total.count, 0);
@@ -131,13 +131,13 @@ function Confirmation({ name, body, dryRun, onBack }: Checked & { onBack(): void
   const label = isSent ? 'Check and finish' : needsApproval ? 'Request approval' : `Pay ${counted(due, 'row')}`;
   const more = {
     'Left to pay': !isSent && due < count && (unpaid.map(amountOf).join(', ') || 'Nothing'),
-    File: <Text of={name} />,
     'Decimal mark': body.decimalMark && MARKS[body.decimalMark],
     ...sourceFacts({ ...body, account }),
   };
   return (
     <>
-      <Heading title={isSent ? 'Payment file' : 'Review file'} />
+      {/* The end of a run scrolls to the top, where its outcome is. */}
+      <Heading key={isSent && !busy} title={isSent ? 'Payment file' : 'Review file'} />
       {result && <FileResult {...result} />}
       {isSent && !busy && !result && (
         <Notice tone="warn" title="Outcome unknown">
@@ -146,16 +146,18 @@ function Confirmation({ name, body, dryRun, onBack }: Checked & { onBack(): void
       )}
       <FileFailure error={error} />
       {needsApproval && approval && <NeedsApproval {...approval} />}
-      <FileProblems kind="warning" of={warnings} />
-      <FileTotals totals={totals} more={more} />
-      <FileRows rows={result?.rows ?? dryRun.rows ?? []} withState={!isSent || result?.rows !== undefined} />
-      <div class="actions">
+      <FileReview
+        {...{ name, totals, warnings, more }}
+        rows={result?.rows ?? dryRun.rows}
+        withState={!isSent || result?.rows !== undefined}
+      />
+      <div class="actions decision">
         {due > 0 && (!result || result.state === 'paying') && (
           <Button kind="primary" busy={busy} onClick={() => run(pay)}>
             {label}
           </Button>
         )}
-        <Button busy={busy} onClick={onBack}>
+        <Button busy={busy} onClick={back}>
           Back
         </Button>
       </div>

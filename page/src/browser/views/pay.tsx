@@ -6,16 +6,18 @@ import { problemOf } from '../api/errors.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input } from '../ui/form.tsx';
-import { useAction, useLoad } from '../ui/hooks.ts';
+import { useAction } from '../ui/hooks.ts';
 import { Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
-import { amountOf, sentences } from '../ui/text.tsx';
-import { type KnownToken, knownTokens, SendReference, SourceFields, sourceOf } from './source.tsx';
+import { replaceView, useHeldView, useStep } from '../ui/navigation.ts';
+import { amountOf } from '../ui/text.tsx';
+import { sentences } from '../ui/wording.ts';
+import { type Assets, PayeeField, SendReference, SourceFields, sourceOf, useAssets } from './source.tsx';
 import { limitFacts, NeedsApproval, Terms, Warnings } from './terms.tsx';
 
 export function Pay(): VNode {
   const app = useApp();
   const [attempt, setAttempt] = useState(openAttempt(app.me).read);
-  const tokens = useLoad(() => knownTokens(app));
+  const assets = useAssets();
   const review = (terms: Schemas['DryRun']): void => setAttempt({ terms, idempotencyKey: crypto.randomUUID() });
   return (
     <div class="stack narrow">
@@ -25,28 +27,23 @@ export function Pay(): VNode {
         <Heading title="New payment" />
       )}
       <div class="card" hidden={attempt !== undefined}>
-        <Loaded from={tokens} what="the tokens">
-          {(known) => <PaymentForm tokens={known} onChecked={review} />}
+        <Loaded from={assets} what="the tokens">
+          {(known) => <PaymentForm assets={known} onChecked={review} />}
         </Loaded>
       </div>
     </div>
   );
 }
 
-function PaymentForm({
-  tokens,
-  onChecked,
-}: {
-  tokens: KnownToken[];
-  onChecked(terms: Schemas['DryRun']): void;
-}): VNode {
+function PaymentForm({ assets, onChecked }: { assets: Assets; onChecked(terms: Schemas['DryRun']): void }): VNode {
   const { api } = useApp();
-  const payees = useLoad(() => api.call('get', '/v1/payees')).value?.payees ?? [];
   const check = async (fields: Fields): Promise<void> => {
     const both = twoReadings(fields.amount!);
     if (both) throw new Error(`The amount can be ${both.point} or ${both.comma}. Write one of these.`);
     const { token, ...source } = sourceOf(fields);
-    const hasNoDecimals = tokens.some((known) => known.token === token && known.decimals === undefined && !known.error);
+    const hasNoDecimals = assets.tokens.some(
+      (known) => known.token === token && known.decimals === undefined && !known.unread,
+    );
     const body: Schemas['Transfer'] = {
       ...source,
       token: token === 'native' ? undefined : token,
@@ -60,13 +57,8 @@ function PaymentForm({
   };
   return (
     <Form submit="Review payment" onSubmit={check}>
-      <SourceFields tokens={tokens} paying />
-      <Input label="Payee" name="receiver" list="payees" required hint="A payee's name, or an address." />
-      <datalist id="payees">
-        {payees.map(({ name, address }) => (
-          <option key={name} value={name}>{`${name} · ${address}`}</option>
-        ))}
-      </datalist>
+      <SourceFields assets={assets} paying />
+      <PayeeField required hint="A payee's name, or an address." />
       <Input label="Amount" name="amount" inputMode="decimal" required />
       <Input
         label="Reference"
@@ -90,13 +82,15 @@ function Confirmation({ attempt, onBack }: { attempt: Attempt; onBack(): void })
   const { busy, error, run } = useAction();
   const send = async (): Promise<void> => {
     const result = await sendAttempt(api, store, attempt).finally(() => setUnknown(store.read() !== undefined));
-    if (can.payments)
-      location.hash = `/${result.state === 'awaiting_approval' ? 'approvals' : 'payments'}/${result.id}`;
+    if (can.payments) replaceView(`${result.state === 'awaiting_approval' ? 'approvals' : 'payments'}/${result.id}`);
     else setAccepted(result);
   };
+  useHeldView(busy);
+  // Only Dismiss forgets a payment whose outcome is unknown.
+  const back = useStep(() => store.read() ?? onBack());
   const leave = (): void => {
     store.clear();
-    onBack();
+    back();
   };
   const { transactionId } = problemOf(error) ?? {};
   const isFresh = !isUnknown && !accepted && !error;

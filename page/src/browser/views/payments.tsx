@@ -1,13 +1,16 @@
 import { statusOf } from '@quorum-operator/common/contracts/payment-status.ts';
+import { personText } from '@quorum-operator/common/formats/person.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
-import { Form, Input, Select } from '../ui/form.tsx';
+import { daysOf, type Fields, Form, Input, Select } from '../ui/form.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { Badge, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
 import { type Columns, PagedTable } from '../ui/table.tsx';
-import { Address, amountOf, sentences, Text, Time } from '../ui/text.tsx';
+import { Address, amountOf, Person, Text, Time } from '../ui/text.tsx';
+import { plainAmounts, sentences } from '../ui/wording.ts';
+import { PayeeField } from './source.tsx';
 import { Terms } from './terms.tsx';
 
 type Status = readonly [tone: Tone, label: string, explanation: string];
@@ -18,21 +21,21 @@ const IN_PROGRESS: Status = [
   'In progress',
   'The network has not confirmed the payment yet. This view updates by itself.',
 ];
-const UNKNOWN: Status = ['warn', 'Outcome unknown', `No node can show the outcome now. ${KEEP_REFERENCE}`];
+const UNKNOWN: Status = ['warn', 'Outcome unknown', `The network cannot show the outcome now. ${KEEP_REFERENCE}`];
 const STATUSES: Readonly<Record<string, Status>> = {
   accepted: IN_PROGRESS,
   signed: IN_PROGRESS,
   sent: IN_PROGRESS,
   paid: ['good', 'Paid', 'The network has confirmed that the funds moved.'],
   minted: ['good', 'Minted', 'The network has confirmed that the tokens were created.'],
-  reverted: ['bad', 'Not paid', 'The transaction reverted. Its reference can be used again.'],
+  reverted: ['bad', 'Not paid', 'The network refused the payment. Its reference can be used again.'],
   not_moved: ['bad', 'Not paid', 'The token moved nothing. The reference can be used again.'],
   replaced: ['plain', 'Replaced', 'Another transaction took its place. To try again, use the same reference.'],
-  failed: ['warn', 'Abandoned', `The gateway stopped sending it, but a node may still have it. ${KEEP_REFERENCE}`],
+  failed: ['warn', 'Abandoned', `The gateway stopped sending it, but the network may still have it. ${KEEP_REFERENCE}`],
   unconfirmed: [
     'warn',
     'Outcome unknown',
-    `The chain does not show whether it paid. Ask an administrator to settle it. ${KEEP_REFERENCE}`,
+    `The network does not show whether it paid. Ask an administrator to settle it. ${KEEP_REFERENCE}`,
   ],
 };
 
@@ -45,7 +48,12 @@ const COLUMNS: Columns<Schemas['Transaction']> = {
       <Text of={reference ?? 'No reference'} />
     </a>
   ),
-  Date: ({ history: [first] }) => first && <Time of={first.at} />,
+  'Made by': ({ user, history: [first] }) => (
+    <>
+      <Person of={user} />
+      <small>{first && <Time of={first.at} />}</small>
+    </>
+  ),
   Payee: ({ recipient, recipientName }) => <Address of={recipient} name={recipientName} />,
   Amount: amountOf,
   Status: (payment) => {
@@ -56,18 +64,20 @@ const COLUMNS: Columns<Schemas['Transaction']> = {
 
 export function Payments(): VNode {
   const { api, me, can } = useApp();
-  const [reference, setReference] = useState<string>();
+  const [filters, setFilters] = useState({});
+  const search = async (fields: Fields): Promise<void> =>
+    setFilters({ reference: fields.reference, recipient: fields.receiver?.trim() || undefined, ...daysOf(fields) });
   const [part, setPart] = useState('requester');
   const read = async (before: string | undefined) => {
     const approver = part === 'approver' ? me.subject : undefined;
-    const query = { payments: 'true', all: `${can.readAll}`, approver, reference, before } as const;
+    const query = { payments: 'true', all: `${can.readAll}`, approver, before, ...filters } as const;
     const { transactions, next } = await api.call('get', '/v1/transactions', { query });
     return { rows: transactions, next };
   };
   return (
     <>
       <Heading title="History" />
-      <Form layout="inline" submit="Search" onSubmit={async (fields) => setReference(fields.reference)}>
+      <Form layout="inline" submit="Search" onSubmit={search}>
         {!can.readAll && (
           <Select
             label="Show"
@@ -80,10 +90,13 @@ export function Payments(): VNode {
           />
         )}
         <Input label="Reference" name="reference" type="search" />
+        <PayeeField />
+        <Input label="First day" name="first" type="date" />
+        <Input label="Last day" name="last" type="date" />
       </Form>
       <PagedTable
-        key={`${part} ${reference ?? ''}`}
-        what={reference ? 'payments with this reference' : 'payments'}
+        key={JSON.stringify([part, filters])}
+        what={Object.values(filters).some(Boolean) ? 'matching payments' : 'payments'}
         columns={COLUMNS}
         read={read}
       />
@@ -128,21 +141,21 @@ export function Payment({ id }: { id: string }): VNode {
 }
 
 function Details({ payment }: { payment: Schemas['Transaction'] }): VNode {
-  const { from, user, approvers, approvalId, history, hash, receipt, settlement } = payment;
+  const { from, user, approvers, approvalId, history, hash, settlement } = payment;
   const more = {
-    'Payee received': payment.received !== payment.amount && payment.receivedText,
-    Debited: payment.debitedText,
-    'Network fee': payment.gasFee !== '0' && payment.gasFeeText,
+    'Payee received': payment.received !== payment.amount && plainAmounts(payment.receivedText ?? ''),
+    Debited: plainAmounts(payment.debitedText ?? ''),
+    'Network fee': payment.gasFee !== '0' && plainAmounts(payment.gasFeeText ?? ''),
     Cause: sentences(payment.revert?.text, payment.reason),
-    'Settled by': settlement && <Text of={`${settlement.by.subject}: ${settlement.reason}`} />,
-    'Made by': <Text of={user.subject} />,
+    'Settled by': settlement && <Text of={`${personText(settlement.by)}: ${settlement.reason}`} />,
+    'Made by': <Person of={user} />,
     'Approved by': approvalId && (
       <a href={`#/approvals/${approvalId}`}>
-        <Text of={approvers?.map(({ subject }) => subject).join(', ')} />
+        <Text of={approvers?.map(personText).join(', ')} />
       </a>
     ),
     Date: history[0] && <Time of={history[0].at} />,
-    Transaction: <Address of={hash} name={receipt && `Block ${receipt.blockNumber}`} />,
+    'Transaction ID': <Address of={hash} />,
   };
   return <Terms of={{ ...payment, account: from }} more={more} />;
 }

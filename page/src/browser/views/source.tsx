@@ -1,45 +1,49 @@
-/** The form fields that choose an account and a token. */
+/** The form fields that offer what the signer knows: accounts, tokens, private parties and payees. */
 import { printable } from '@quorum-operator/common/base/printable.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
-import { type App, useApp } from '../ui/app.ts';
+import { useApp } from '../ui/app.ts';
 import { type Fields, Input, Select } from '../ui/form.tsx';
+import { type Loading, useLoad } from '../ui/hooks.ts';
+import { plainAmounts } from '../ui/wording.ts';
 
-export type KnownToken = Pick<Schemas['Balance'], 'token' | 'symbol' | 'decimals' | 'error'> & { private?: boolean };
+export type Assets = Schemas['Assets'];
+type Rule = Assets['accounts'][number]['rules'][number];
+type Parties = Omit<Rule, 'token'>;
 
-/** Returns the tokens of the policies or, for a user who cannot read balances, those of recent payments. */
-export async function knownTokens({ api, can }: App): Promise<KnownToken[]> {
-  let found: KnownToken[] = [];
-  if (can.balances) found = (await api.call('get', '/v1/balances')).accounts.flatMap(({ balances }) => balances);
-  else if (can.payments)
-    found = (await api.call('get', '/v1/transactions', { query: { payments: 'true' } })).transactions;
-  return [...new Map(found.map((each) => [each.token, each])).values()].filter(({ token }) => token !== undefined);
+export function useAssets(): Loading<Assets> {
+  const { api } = useApp();
+  return useLoad(() => api.call('get', '/v1/assets'));
 }
 
 interface SourceProps {
-  readonly tokens: readonly KnownToken[];
+  readonly assets: Assets;
   readonly paying?: boolean;
   /** The choice if no token is known. Empty makes the user choose. */
   readonly fallback?: 'native' | '';
 }
 
-export function SourceFields({ tokens, paying, fallback = 'native' }: SourceProps): VNode {
-  const { accounts } = useApp();
-  const [account, setAccount] = useState(accounts[0]?.name ?? '');
-  const [token, setToken] = useState(tokens[0]?.token ?? fallback);
-  const options = tokens.map(({ token, symbol = 'Token' }) => [token!, `${printable(symbol)} · ${token}`] as const);
-  const isPrivate = tokens.some((each) => each.token === token && each.private);
+export function SourceFields({ assets: { accounts: all, tokens }, paying, fallback = 'native' }: SourceProps): VNode {
+  const { can } = useApp();
+  const accounts = [...all.filter(({ retired }) => !retired), ...all.filter(({ retired }) => retired && !paying)];
+  const first = accounts.find(({ rules }) => rules.length > 0) ?? accounts[0];
+  const [account, setAccount] = useState(first?.name ?? '');
+  const [token, setToken] = useState(first?.rules[0]?.token ?? tokens[0]?.token ?? fallback);
+  const options = tokens.map(({ token, symbol = 'Token' }) => [token, `${printable(symbol)} · ${token}`] as const);
+  const rules = accounts.find(({ name }) => name === account)?.rules.filter((rule) => rule.token === token) ?? [];
+  const isPrivate =
+    tokens.some((each) => each.token === token && each.private) ||
+    rules.some((rule) => rule.privateFor ?? rule.privateFrom);
   return (
     <>
-      {accounts.length === 0 && <Input label="Account (optional)" name="account" />}
       {accounts.length > 1 && (
         <Select
           label="Account"
           name="account"
           value={account}
           onChange={setAccount}
-          options={accounts.map(({ name }) => [name, name])}
+          options={accounts.map(({ name, retired }) => [name, retired ? `${name} (retired)` : name])}
         />
       )}
       <Select
@@ -47,17 +51,75 @@ export function SourceFields({ tokens, paying, fallback = 'native' }: SourceProp
         name="token"
         value={token}
         onChange={setToken}
-        options={[...options, ['native', 'Native coin'], ['', 'Another token…']]}
+        options={[...options, ['native', 'Network coin'], ['', 'Another token…']]}
       />
       {token === '' && <Input label="Token address" name="token" required />}
+      {paying && can.balances && token !== '' && (
+        <Balance key={`balance ${account} ${token}`} account={account} token={token} />
+      )}
       {paying && (isPrivate || token === '') && (
+        <PartyFields key={`${account} ${token}`} rules={rules} required={isPrivate} />
+      )}
+    </>
+  );
+}
+
+function Balance(query: { account: string; token: string }): VNode {
+  const { api } = useApp();
+  const { value, error } = useLoad(() => api.call('get', '/v1/balances', { query }));
+  // During a rotation, the account has two keys.
+  const texts = value?.accounts
+    .flatMap(({ retired, balances }) => (retired ? [] : balances))
+    .map(({ balanceText = 'unavailable', pending = '0', pendingText }) =>
+      pending === '0' ? balanceText : `${balanceText} (${pendingText} being paid)`,
+    );
+  return (
+    <p role="status">
+      Balance: <strong>{plainAmounts(texts?.join(' + ') ?? (error ? 'unavailable' : '…'))}</strong>
+    </p>
+  );
+}
+
+function PartyFields({ rules, required }: { rules: readonly Rule[]; required: boolean }): VNode {
+  const choices = new Map<string, Parties>(rules.map(({ token: _, ...parties }) => [JSON.stringify(parties), parties]));
+  const [choice, setChoice] = useState([...choices.keys()][0] ?? '');
+  const textOf = ({ privateFor, privateFrom }: Parties): string =>
+    (privateFor ? privateFor.join(', ') || 'No other party' : 'Enter them below') +
+    (privateFrom ? `, from ${privateFrom}` : '');
+  return (
+    <>
+      {rules.some((rule) => rule.privateFor ?? rule.privateFrom) && (
+        <Select
+          label="Private parties"
+          name="parties"
+          value={choice}
+          onChange={setChoice}
+          options={[...choices].map(([value, parties]) => [value, textOf(parties)])}
+        />
+      )}
+      {choices.get(choice)?.privateFor === undefined && (
         <Input
           label="Private for"
           name="privateFor"
-          required={isPrivate}
-          hint="For a private token: the other parties' Tessera keys, separated by commas."
+          required={required}
+          hint="For a private token: the other parties' keys, separated by commas. Your administrator has them."
         />
       )}
+    </>
+  );
+}
+
+export function PayeeField(props: { required?: boolean; hint?: string }): VNode {
+  const { api } = useApp();
+  const payees = useLoad(() => api.call('get', '/v1/payees')).value?.payees ?? [];
+  return (
+    <>
+      <Input label="Payee" name="receiver" list="payees" {...props} />
+      <datalist id="payees">
+        {payees.map(({ name, address }) => (
+          <option key={name} value={name}>{`${name} · ${address}`}</option>
+        ))}
+      </datalist>
     </>
   );
 }
@@ -68,22 +130,18 @@ export function SendReference(): VNode {
       <input type="checkbox" name="sendReference" />
       <span>
         Send the reference to the payee
-        <small>Every member of the network can read it, unless the token is private.</small>
+        <small>Only for tokens. Every member of the network can read it, unless the token is private.</small>
       </span>
     </label>
   );
 }
 
-export function sourceOf(fields: Fields): {
-  account?: string;
-  token: string;
-  sendReference?: true;
-  privateFor?: string[];
-} {
+export function sourceOf(fields: Fields): Parties & { account?: string; token: string; sendReference?: true } {
   return {
-    account: fields.account?.trim(),
+    account: fields.account,
     token: fields.token!.trim(),
     sendReference: fields.sendReference ? true : undefined,
     privateFor: fields.privateFor?.match(/[^\s,]+/g) ?? undefined,
+    ...JSON.parse(fields.parties ?? '{}'),
   };
 }

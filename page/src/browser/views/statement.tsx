@@ -4,12 +4,13 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { InputOf, Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
-import { Button, type Fields, Form, Input } from '../ui/form.tsx';
-import { useAction, useLoad } from '../ui/hooks.ts';
+import { Button, daysOf, type Fields, Form, Input } from '../ui/form.tsx';
+import { useAction } from '../ui/hooks.ts';
 import { Badge, Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { type Columns, Table } from '../ui/table.tsx';
-import { Address, counted, Figure, sentences, Text, Time } from '../ui/text.tsx';
-import { knownTokens, SourceFields, sourceOf } from './source.tsx';
+import { Address, counted, Figure, Text, Time } from '../ui/text.tsx';
+import { plainAmounts, sentences } from '../ui/wording.ts';
+import { SourceFields, sourceOf, useAssets } from './source.tsx';
 
 interface Shown {
   readonly query: InputOf<'get', '/v1/statement'>['query'];
@@ -17,7 +18,13 @@ interface Shown {
 }
 
 const SIGNS = { credit: '+', debit: '−', internal: '' };
-const KINDS = { transfer: undefined, mint: 'Mint', burn: 'Burn', gas: 'Network fee', unexplained: undefined };
+const KINDS = {
+  transfer: undefined,
+  mint: 'Tokens issued',
+  burn: 'Tokens withdrawn from circulation',
+  gas: 'Network fee',
+  unexplained: undefined,
+};
 
 const BOUND = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
 const { timeZone } = BOUND.resolvedOptions();
@@ -29,23 +36,14 @@ const BYTE_ORDER_MARK = '\ufeff';
 const periodOf = ({ period, since, until, opening, closing }: Schemas['Statement']): { since: string; until: string } =>
   period ?? { since: since ?? opening.time, until: until ?? closing.time };
 
-/** Returns the start of a day in the browser's time zone. */
-function midnight(date: string, daysLater: number): string {
-  const time = new Date(`${date}T00:00`);
-  time.setDate(time.getDate() + daysLater);
-  return time.toISOString();
-}
-
 export function Statement(): VNode {
   const app = useApp();
-  const tokens = useLoad(() => knownTokens(app));
+  const assets = useAssets();
   const [shown, setShown] = useState<Shown>();
   const show = async (fields: Fields): Promise<void> => {
     setShown(undefined);
     const { account, token } = sourceOf(fields);
-    const { first, last } = fields;
-    if (first && last && last < first) throw new Error('The last day is before the first day.');
-    const query = { account, token, since: first && midnight(first, 0), until: last && midnight(last, 1) };
+    const query = { account, token, ...daysOf(fields) };
     setShown({ query, statement: await app.api.call('get', '/v1/statement', { query }) });
   };
   const now = new Date();
@@ -53,10 +51,10 @@ export function Statement(): VNode {
   return (
     <>
       <Heading title="Statement" />
-      <Loaded from={tokens} what="the tokens">
+      <Loaded from={assets} what="the tokens">
         {(known) => (
           <Form layout="inline" submit="Show statement" onSubmit={show}>
-            <SourceFields tokens={known} />
+            <SourceFields assets={known} />
             <Input label="First day" name="first" type="date" defaultValue={firstOfMonth} />
             <Input label="Last day (optional)" name="last" type="date" />
           </Form>
@@ -80,17 +78,13 @@ function Report({ query, statement }: Shown): VNode {
       : []),
     ...([opening.source, closing.source].includes('unproven') ? ['The chain no longer proves a balance'] : []),
   ];
-  const text = (amount: string): string => formatAmount(BigInt(amount), token === undefined ? COIN : statement);
+  const text = (amount: string): string =>
+    plainAmounts(formatAmount(BigInt(amount), token === undefined ? COIN : statement));
   const figure = (label: string, amount: string, at?: Schemas['StatementBalance']): VNode => (
     <div>
       <small>{label}</small>
       <Figure of={text(amount)} minor />
-      {at && (
-        <small>
-          Block {at.block}
-          {at.source !== 'chain' && `, ${at.source}`}
-        </small>
-      )}
+      {at?.source === 'unproven' && <small>Not proven</small>}
     </div>
   );
   return (
@@ -118,7 +112,7 @@ function Report({ query, statement }: Shown): VNode {
                   Token <code>{token}</code>
                 </>
               ) : (
-                'Native coin'
+                'Network coin'
               )}
             </small>
             <small>

@@ -2,7 +2,8 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Schemas } from '../api/types.ts';
 import { Facts, Notice } from '../ui/layout.tsx';
-import { Account, Address, amountOf, counted, Figure, sentences, Text } from '../ui/text.tsx';
+import { Account, Address, amountOf, counted, Figure, Text } from '../ui/text.tsx';
+import { plainAmounts, sentences } from '../ui/wording.ts';
 
 type Payment = Partial<Omit<Schemas['Approval'], 'state' | 'approvers' | 'file'>> & { account: string };
 type More = Record<string, ComponentChildren>;
@@ -14,7 +15,7 @@ export function Terms({ of: payment, more }: { of: Payment; more?: More }): VNod
       <div>
         <Figure of={`${operation === 'mint' ? 'Mint ' : ''}${amountOf(payment)}`} />
         {/* The decimals are only the token's claim. The base units are what is signed. */}
-        {Boolean(amount && decimals) && <small>{amount} base units</small>}
+        {Boolean(amount && decimals) && <small>Exactly {amount} of the smallest unit</small>}
       </div>
       <Facts
         of={{
@@ -30,7 +31,7 @@ export function Terms({ of: payment, more }: { of: Payment; more?: More }): VNod
 }
 
 export function Token({ of, symbol }: { of: string | undefined; symbol?: string }): VNode {
-  return of === undefined ? <span>Native coin</span> : <Address of={of} name={symbol} />;
+  return of === undefined ? <span>Network coin</span> : <Address of={of} name={symbol} />;
 }
 
 /** The terms that all rows of a file share. */
@@ -74,7 +75,7 @@ export function limitFacts(limits: readonly Schemas['Limit'][]): More {
     const name = rule.endsWith('UserAndDay') ? 'Left for you today' : isDaily ? 'Left today' : 'Limit per payment';
     const notes = [rule.startsWith('mint.') && 'mints', rule.includes('Value') && 'coin', hasSeveralPolicies && policy];
     const note = notes.filter(Boolean).join(', ');
-    return [note ? `${name} (${note})` : name, isDaily ? `${remainingText} of ${limitText}` : limitText];
+    return [note ? `${name} (${note})` : name, plainAmounts(isDaily ? `${remainingText} of ${limitText}` : limitText)];
   });
   return Object.fromEntries(facts);
 }
