@@ -29,15 +29,21 @@ const units = (amount: string): string => String(parseEther(amount));
 
 export type Bank = Awaited<ReturnType<typeof startBank>>;
 
-export async function startBank(stack: AsyncDisposableStack) {
-  const [pki, hsm, chain] = await Promise.all([TestPki.create(), makeTestToken(), TestChain.start('istanbul')]);
+type Chain = Pick<TestChain, 'url' | 'rpc' | 'stop'>;
+
+/** Starts the gateway without users. It owns `pki` and `chain`. */
+export async function startPageGateway(
+  stack: AsyncDisposableStack,
+  pki: TestPki,
+  chain: Chain,
+  signIn: Parameters<typeof testConfig>[1],
+) {
+  const hsm = await makeTestToken();
   stack.defer(async () => {
     await chain.stop();
     pki.remove();
     rmSync(hsm.directory, { recursive: true, force: true });
   });
-  const provider = await startProvider(stack, pki, ROLES);
-  const { issuer, keys } = provider;
   const { address: account } = hsm.record.keys[0]!;
   const token = await deployToken(
     chain,
@@ -47,26 +53,45 @@ export async function startBank(stack: AsyncDisposableStack) {
   const approval = { above: units('10000'), count: 1, roles: ['approver'] };
   const tokens = [{ address: token, maxPerTransaction: units('100000'), maxPerDay: units('500000'), approval }];
   const policiesFile = pki.file('policies.json');
-  writeFileSync(
-    policiesFile,
-    policiesDocument([policy.parse({ name: 'suppliers', roles: ['payer'], tokens, timeZone: noonZone() })]),
-  );
+  const declare = (...more: object[]): void => {
+    const list = [{ name: 'suppliers', roles: ['payer'], tokens, timeZone: noonZone() }, ...more];
+    writeFileSync(policiesFile, policiesDocument(list.map((each) => policy.parse(each))));
+  };
+  declare();
   writeFileSync(pki.file(PAYEES_FILE), JSON.stringify(PAYEES.map((name) => ({ name, address: addressOf(name) }))));
-  const grants = [
-    { roles: ['payer', 'approver', 'admin'], scopes: ['rpc://eth_*'] },
-    { roles: ['admin'], scopes: ['signer:admin'] },
-    { roles: ['books'], scopes: ['signer:payments:read'] },
-  ];
   const config = testConfig(pki, {
-    issuers: [{ issuer, audience: AUDIENCE, jwks: { keys }, grants }],
+    ...signIn,
     upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
     signer: tokenSigner(hsm, { policiesFile }),
-    page: { issuer, clientId: CLIENT_ID, scopes: ['payments'] },
   });
   const gateway = await startGateway(config, createLogger('silent', 'door'));
   stack.defer(() => gateway.stop());
   const port = gateway.ports.door;
   const url = `https://localhost:${port}/page/`;
+
+  /** Returns a function that reads from the chain what a payee has received since now, including from the pool. */
+  const watch = async (payee: string): Promise<() => Promise<bigint>> => {
+    const call = { to: token, data: `0x70a08231${toBeHex(addressOf(payee), 32).slice(2)}` };
+    const balance = async () => BigInt((await chain.rpc('eth_call', [call, 'pending'])) as string);
+    const before = await balance();
+    return async () => (await balance()) - before;
+  };
+  return { url, port, hsm, token, declare, watch };
+}
+
+export async function startBank(stack: AsyncDisposableStack) {
+  const [pki, chain] = await Promise.all([TestPki.create(), TestChain.start('istanbul')]);
+  const provider = await startProvider(stack, pki, ROLES);
+  const { issuer, keys } = provider;
+  const grants = [
+    { roles: ['payer', 'approver', 'admin'], scopes: ['rpc://eth_*'] },
+    { roles: ['admin'], scopes: ['signer:admin'] },
+    { roles: ['books'], scopes: ['signer:payments:read'] },
+  ];
+  const { url, port, hsm, token, declare, watch } = await startPageGateway(stack, pki, chain, {
+    issuers: [{ issuer, audience: AUDIENCE, jwks: { keys }, grants }],
+    page: { issuer, clientId: CLIENT_ID, scopes: ['payments'] },
+  });
   provider.register(url);
 
   /** Sends a POST if there is a body. */
@@ -91,12 +116,5 @@ export async function startBank(stack: AsyncDisposableStack) {
   for (const user of ['paula', 'anna'])
     await rest(user, '/v1/enrolments', { code: await invite(user), password: PASSWORD });
 
-  /** Returns a function that reads from the chain what a payee has received since now, including from the pool. */
-  const watch = async (payee: string): Promise<() => Promise<bigint>> => {
-    const call = { to: token, data: `0x70a08231${toBeHex(addressOf(payee), 32).slice(2)}` };
-    const balance = async () => BigInt((await chain.rpc('eth_call', [call, 'pending'])) as string);
-    const before = await balance();
-    return async () => (await balance()) - before;
-  };
-  return { url, pki, chain, token, provider, rest, invite, watch };
+  return { url, pki, chain, token, provider, rest, invite, declare, watch };
 }

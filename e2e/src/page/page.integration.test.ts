@@ -72,13 +72,16 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
   test('resumes a payment after a lost response and a reload, with the confirmed terms and no stored secret', async () => {
     const received = await bank.watch(ACME);
     const tab = await visit('paula', 'pay');
-    await tab.sees('Payee');
+    await tab.sees('Balance: 2,');
     await tab.audit('pay');
     await tab.submit({ Payee: 'acme supplies', Amount: '12.500', Reference: 'acme/4712' });
     await tab.sees('can be 12.50 or 12500');
     await tab.submit({ Amount: '1.250,50' });
     await tab.sees('Ready to pay');
     await tab.audit('pay-review');
+    await tab.page.goBack();
+    await tab.sees('New payment');
+    await tab.press('Review payment');
     await tab.loseResponse('/v1/transfers');
     await tab.press('Pay 1,250.50 EURT');
     await tab.submit({ 'Signing password': 'not the password' });
@@ -141,7 +144,7 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.pressAndSign('Request approval');
     await tab.press('Withdraw');
     await tab.press('Withdraw request');
-    await tab.sees('Withdrawn by paula', '20,000.000000000000000001 EURT 20000000000000000000001 base units');
+    await tab.sees('Withdrawn by paula', '20,000.000000000000000001 EURT Exactly 20000000000000000000001 of');
     await tab.audit('approval-withdrawn');
   });
 
@@ -158,7 +161,7 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await payer.pressAndSign('Request approval');
     await payer.sees('0 of 1 approved');
     const approver = await visit('anna', 'approvals');
-    await approver.press('Payment file');
+    await approver.press('invoices.csv');
     await approver.sees(`freight/0042 Example Freight ${addressOf('Example Freight')} 6,120.75 EURT`);
     await approver.audit('file-approval');
     await approver.pressAndSign('Approve and pay');
@@ -214,7 +217,9 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.sees('Outcome unknown');
     await tab.press('Check and finish');
     await tab.sees('2 of 2 rows signed');
+    for (const _ of [1, 2]) await tab.page.goBack();
     await tab.audit('file-progress');
+    await tab.sees('Stop after the current rows');
     await resume();
     await tab.sees('Every row is paid');
     await tab.audit('file-paid');
@@ -249,7 +254,7 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.signIn('nina');
     expect(await tab.sections()).toEqual(['Accounts', 'History']);
     await tab.press('redeem your invitation');
-    await tab.sees('Invitation code');
+    await tab.sees('Invitation code', 'this user ID: nina');
     await tab.audit('invitation');
     await tab.submit({
       'Invitation code': await bank.invite('nina'),
@@ -261,10 +266,8 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.audit('accounts');
   });
 
-  test('lets an administrator freeze and unfreeze, and revokes the session at sign-out', async () => {
+  test('lets an administrator freeze and unfreeze', async () => {
     const frozen = async () => (await bank.rest('adele', '/v1/accounts')).accounts[0].frozen;
-    const sessions = async () => (await bank.rest('adele', '/v1/sessions')).sessions;
-    const before = await sessions();
     const tab = await visit('adele');
     await tab.press('Freeze');
     await tab.submit({ 'Reason (optional)': 'Lost laptop' });
@@ -275,10 +278,116 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.pressAndSign('Unfreeze account');
     await tab.button('Freeze').waitFor();
     expect(await frozen()).toBeUndefined();
-    await tab.press('Sign out');
-    await tab.press('Sign in');
-    await tab.page.getByLabel('User').waitFor();
+  });
+
+  test('signs out of every tab, ends the sessions of this browser only, and leaves the provider', async () => {
+    const sessions = async () => (await bank.rest('paula', '/v1/sessions')).sessions;
+    await bank.rest('paula', '/v1/sessions', { password: PASSWORD });
+    const before = await sessions();
+    const first = await visit('paula');
+    const [closed, open] = [await first.another(`${bank.url}#/pay`), await first.another(`${bank.url}#/pay`)];
+    for (const [at, tab] of [closed, open].entries()) {
+      await tab.press('Sign in');
+      await tab.submit({ Payee: ACME, Amount: `${at + 1}`, Reference: `tabs/${at}` });
+      await tab.pressAndSign(`Pay ${at + 1}.00 EURT`);
+      await tab.sees(MOVED);
+    }
+    await closed.page.close();
+    await first.press('Sign out');
+    await open.sees('You are signed out', 'may still be signed in');
+    await open.audit('signed-out-unconfirmed');
+    await first.press('Yes');
+    await first.sees('You are signed out');
     expect(await sessions()).toEqual(before);
+    await expect.poll(() => open.page.getByRole('alert').count()).toBe(0);
+    await (await first.another(bank.url)).signIn('anna');
+  });
+
+  test('says so if neither the gateway nor the provider ends its session, and asks the next user who they are', async () => {
+    const tab = await Tab.open(browser, `${bank.url}#/pay`);
+    await tab.page.context().route('**/openid-configuration', async (route) => {
+      const response = await route.fetch();
+      await route.fulfill({ response, json: { ...(await response.json()), end_session_endpoint: undefined } });
+    });
+    await tab.signIn('paula');
+    await tab.submit({ Payee: ACME, Amount: '3', Reference: 'offline/1' });
+    await tab.pressAndSign('Pay 3.00 EURT');
+    await tab.sees(MOVED);
+    await tab.page.route('**/v1/sessions/*', (route) => route.abort());
+    await tab.press('Sign out');
+    await tab.sees('could not be ended', 'This page cannot sign it out');
+    await tab.audit('signed-out-partly');
+    const next = await tab.another(bank.url);
+    await next.press('Sign in');
+    await next.page.getByLabel('User').waitFor();
+  });
+
+  test("signs out at the provider's own URL if one is set", async () => {
+    const tab = await Tab.open(browser, bank.url);
+    const logoutUrl = `${bank.provider.issuer}/jwks?logout_uri=page`;
+    await tab.page.route('**/settings.json', async (route) => {
+      const { signIn } = await (await route.fetch()).json();
+      await route.fulfill({ json: { signIn: { ...signIn, logoutUrl } } });
+    });
+    await tab.signIn('anna');
+    const [request] = await Promise.all([tab.page.waitForRequest(/logout_uri/), tab.press('Sign out')]);
+    expect(request.url()).toBe(logoutUrl);
+  });
+
+  test('shows a phone the warned row, the totals per payee, any row and the buttons of a large file', async () => {
+    const payee = (at: number) => (at === 1_500 ? addressOf('unknown') : at % 2 ? ACME : 'Example Freight');
+    const payer = await visit('paula', 'file');
+    await payer.upload(...Array.from({ length: 1_600 }, (_, at) => `${payee(at)};10,25;large/${at}`));
+    await payer.pressAndSign('Request approval');
+    await payer.sees('0 of 1 approved');
+    const tab = await (await Tab.open(browser, payer.page.url(), PHONE)).signIn('anna');
+    await tab.sees(
+      'File invoices.csv',
+      `Rows with warnings 1502 large/1500 ${addressOf('unknown')}`,
+      '800 8,200.00 EURT',
+      'Approvals 1 History',
+    );
+    expect(await payer.sections()).toContain('Approvals');
+    const { y, height } = (await tab.button('Approve and pay').boundingBox())!;
+    expect(y + height).toBeLessThan(PHONE.height);
+    await tab.page.getByLabel('Page of the rows').selectOption({ index: 79 });
+    await tab.sees('1601 large/1599');
+    await tab.submit({ 'Find a line, payee or reference': 'LARGE/777' });
+    await tab.sees('779 large/777');
+    await tab.audit('file-large');
+    await tab.press('Reject');
+    await tab.press('Reject request');
+    await tab.sees('Approvals History');
+  });
+
+  test('fills in the parties that a policy fixes, and names a wrong field by its label', async () => {
+    const [address, party] = [addressOf('private token'), `${'A'.repeat(43)}=`];
+    bank.declare({
+      name: 'private',
+      roles: ['payer'],
+      privateTransactions: true,
+      tokens: [{ address, privateFor: [party], privateFrom: party }],
+    });
+    onTestFinished(() => bank.declare());
+    await expect.poll(async () => (await bank.rest('accountant', '/v1/assets')).tokens).toHaveLength(2);
+    const tab = await visit('paula', 'pay');
+    const choose = (token: string) => tab.page.getByLabel('Token', { exact: true }).selectOption(token);
+    await choose(address);
+    const [request] = await Promise.all([
+      tab.page.waitForRequest('**/v1/transfers'),
+      tab.submit({ Payee: ACME, Amount: '1', Reference: 'private/1' }),
+    ]);
+    expect(request.postDataJSON()).toMatchObject({ privateFor: [party], privateFrom: party });
+    await tab.page.getByRole('alert').waitFor();
+    await tab.audit('pay-private');
+    await choose('');
+    await tab.submit({ 'Token address': address, 'Private for': 'Bravo' });
+    await tab.sees('Each private party must be');
+    await choose('native');
+    await tab.page.getByRole('checkbox').check();
+    await tab.press('Review payment');
+    await tab.sees('Sending the reference needs a token', 'Balance: 0.00 coins');
+    await tab.audit('pay-error');
   });
 
   test('shows an accountant the payments and the statement, and downloads it', async () => {
@@ -293,6 +402,13 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     expect(await tab.sections()).toEqual(['Approvals', 'History', 'Statement']);
     await tab.sees('19.90 EURT Paid');
     await tab.audit('payments');
+    await tab.submit({ Payee: addressOf('never paid') });
+    await tab.sees('no matching payments');
+    await tab.submit({ Payee: ACME });
+    await tab.sees('19.90 EURT Paid');
+    await tab.page.getByLabel('Last day').fill('2020-01-01');
+    await tab.press('Search');
+    await tab.sees('no matching payments');
     await tab.press('Statement');
     await tab.page.getByLabel('Last day (optional)').fill('2999-11-30');
     await tab.press('Show statement');

@@ -82,6 +82,7 @@ function configuration(pageUrl: string, roles: Record<string, string[]>): Config
         grant_types: ['authorization_code', 'refresh_token', 'urn:ietf:params:oauth:grant-type:device_code'],
         id_token_signed_response_alg: KEY.alg,
         redirect_uris: [pageUrl],
+        post_logout_redirect_uris: [pageUrl],
       },
     ],
     clientBasedCORS: (_, origin) => origin === new URL(pageUrl).origin,
@@ -99,6 +100,11 @@ function configuration(pageUrl: string, roles: Record<string, string[]>): Config
     extraTokenClaims: (_, token) => ({ roles: 'accountId' in token ? roles[token.accountId] : [] }),
     features: {
       devInteractions: { enabled: false },
+      rpInitiatedLogout: {
+        logoutSource(context, form) {
+          context.body = `<body>${form}<button form="op.logoutForm" name="logout" value="yes">Yes</button></body>`;
+        },
+      },
       deviceFlow: { enabled: true },
       resourceIndicators: {
         defaultResource: () => RESOURCE,

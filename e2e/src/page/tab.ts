@@ -40,6 +40,13 @@ export class Tab {
     return new Tab(page);
   }
 
+  /** Opens another tab of the same profile. */
+  async another(url: string): Promise<Tab> {
+    const page = await this.page.context().newPage();
+    await page.goto(url);
+    return new Tab(page);
+  }
+
   button(name: string): Locator {
     return this.page.getByRole('button', { name, exact: true, disabled: false });
   }
@@ -88,12 +95,22 @@ export class Tab {
   }
 
   async sees(...texts: string[]): Promise<void> {
-    const visible = async () => (await this.page.locator('body').allInnerTexts()).join().replace(/\s+/g, ' ');
+    const visible = async () =>
+      (
+        await this.page
+          .locator('body')
+          .allInnerTexts()
+          .catch(() => [])
+      )
+        .join()
+        .replace(/\s+/g, ' ');
     for (const text of texts) await expect.poll(visible, { timeout: 40_000 }).toContain(text);
   }
 
-  sections(): Promise<string[]> {
-    return this.page.getByRole('navigation').getByRole('link').allInnerTexts();
+  async sections(): Promise<string[]> {
+    return (await this.page.getByRole('navigation').getByRole('link').allInnerTexts()).map((text) =>
+      text.replace('\n', ' '),
+    );
   }
 
   /** Lets the gateway execute the next request to a path, and drops its response. */
@@ -103,7 +120,7 @@ export class Tab {
     });
   }
 
-  /** Checks the view with axe, and that it fits both screens. QUORUM_SCREENSHOTS names a folder for its pictures. */
+  /** Checks the view with axe and for the gateway's jargon, and that it fits both screens. QUORUM_SCREENSHOTS names a folder for its pictures. */
   async audit(view: string): Promise<void> {
     const { page } = this;
     if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source);
@@ -111,6 +128,9 @@ export class Tab {
       "axe.run({ preload: false, resultTypes: ['violations'] }).then((all) => all.violations)",
     );
     expect(violations.map(({ id, nodes }) => `${view}: ${id}: ${nodes[0]?.html}`)).toEqual([]);
+    expect((await page.locator('body').allInnerTexts()).join(), view).not.toMatch(
+      /\bwei\b|base units|\b[A-Za-z][a-z]+[A-Z][a-z]+(\.\d+)?: /,
+    );
     const own = page.viewportSize()!;
     const folder = process.env.QUORUM_SCREENSHOTS;
     for (const [name, size] of Object.entries({ desktop: DESKTOP, phone: PHONE })) {
