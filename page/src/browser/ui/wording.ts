@@ -35,6 +35,7 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
   [/: Too big: expected string to have <=(\d+)/g, ': must have at most $1'],
   [/a Tessera public key \(32 bytes in base64\)/g, 'a key of 44 characters that ends with ='],
   [/\b(?:the chain's |the )?native coin\b/g, "the network's coin"],
+  [/(?<=\b(?:no|a|the) )Tessera\b/g, 'service for private payments'],
   [/\bwould revert\b/g, 'would be refused'],
   [/\bgas included\b/g, 'network fee included'],
   [/\bwith privateFrom\b/g, 'by the private sender'],
