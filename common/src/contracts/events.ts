@@ -18,7 +18,7 @@ export const EVENT_TYPES = [
 export type EventType = (typeof EVENT_TYPES)[number];
 
 const eventData = statementEntry
-  .omit({ balance: true })
+  .omit({ balanceAfter: true })
   .partial()
   .extend({
     account: z.string().meta({ description: 'The name of the key `address` in spec.keys.' }),

@@ -76,7 +76,7 @@ export async function expectStatements(treasury: Treasury, token: string, seed: 
       expect([sumOf(entries), BigInt(credits) - BigInt(debits)], about).toEqual([change, change]);
       const thefts = entries.filter(({ counterparty }) => counterparty === THIEF);
       expect(summary, about).toMatchObject({ difference: '0', reconciled: true, unrecorded: thefts.length });
-      expect((entries.at(-1) ?? opening).balance, about).toBe(closing.balance);
+      expect(entries.at(-1)?.balanceAfter ?? opening.balance, about).toBe(closing.balance);
       const paid = entries.filter(({ direction, kind }) => direction === 'debit' && kind !== 'gas');
       expect(
         paid.filter((entry) => !entry.transactionId && !entry.authorization),

@@ -38,6 +38,7 @@ const rows: Row[] = [
   ['tokenRefusesReference', errors.tokenRefusesReference(), -32000, 422, 422, 'would_revert', false],
   ['cursorLost', errors.cursorLost(), -32602, 410, 410, 'cursor_lost', false],
   ['tokenNotFollowed', errors.tokenNotFollowed('0x1'), -32602, 404, 404, 'token_not_followed', false],
+  ['noSuchDebit', errors.noSuchDebit(), -32602, 404, 404, 'no_such_debit', false],
   ['noSuchApproval', errors.noSuchApproval(), -32602, 404, 404, 'not_found', false],
   ['noSuchRecord', errors.noSuchRecord('checkpoint 9', 'Use another.'), -32602, 404, 404, 'not_found', false],
   ['approvalClosed', errors.approvalClosed('a', 'expired'), -32000, 409, 409, 'approval_closed', false],

@@ -128,10 +128,13 @@ export function balanceAt(
   owner: string,
   block: number,
 ): Promise<bigint | undefined> {
-  return readAmount(chain, token, owner, block).catch(ignoreLasting);
+  return readAmount(chain, token, owner, block).catch((error: unknown) => {
+    if (isTokenFailure(error) || (error instanceof UpstreamRpcError && isStatePruned(error))) return undefined;
+    throw error;
+  });
 }
 
-/** @returns undefined like `balanceAt` */
+/** @returns undefined if the token returns no number */
 export function allowanceAt(
   chain: ChainClient,
   token: string,
@@ -139,9 +142,5 @@ export function allowanceAt(
   spender: string,
   block: number,
 ): Promise<bigint | undefined> {
-  return readAmount(chain, token, owner, block, SELECTOR.allowance + word(owner) + word(spender)).catch(ignoreLasting);
-}
-
-function ignoreLasting(error: unknown): undefined {
-  if (!isTokenFailure(error) && !(error instanceof UpstreamRpcError && isStatePruned(error))) throw error;
+  return readAmount(chain, token, owner, block, SELECTOR.allowance + word(owner) + word(spender));
 }

@@ -7,7 +7,7 @@ import { fitTerms, linkDebits, mayBePulled, namedSpender, type SpenderEvidence, 
 import { readAuthorizations } from './authorization-rows.ts';
 import { type Approval, type Authorization, Authorizations } from './authorizations.ts';
 import { addRecords } from './entry-rows.ts';
-import { callsIn } from './read.ts';
+import { callsIn, ignoreFailedCall } from './read.ts';
 import { type Holding, NATIVE, type Posting } from './scan.ts';
 
 /** Spenders that are examined for a block besides those that its transactions name. */
@@ -89,7 +89,7 @@ async function readEvidence(
 
 async function readSpent(node: ChainClient, allowance: Authorization, block: number): Promise<bigint | undefined> {
   const at = (number: number): Promise<bigint | undefined> =>
-    allowanceAt(node, allowance.token, allowance.address, allowance.spender, number);
+    allowanceAt(node, allowance.token, allowance.address, allowance.spender, number).catch(ignoreFailedCall);
   const [before, after] = await Promise.all([
     allowance.block === block ? BigInt(allowance.amount) : at(block - 1),
     at(block),

@@ -10,6 +10,7 @@ import {
   events,
   mine,
   newToken,
+  node,
   own,
   payer,
   prune,
@@ -20,6 +21,7 @@ import {
   submit,
   token,
 } from '../../../test/statements/scan-fixture.ts';
+import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { insertSignedHashes } from '../transactions/rows.ts';
 import { insertSignedAuthorization } from './authorization-rows.ts';
 
@@ -157,6 +159,16 @@ describe('the cause of a debit', { timeout: 120_000 }, () => {
     await play('route 50', catchUp);
     await expectDebits('400 allowance, 3 ALERT, 50 allowance');
     expect((await events()).filter((line) => line.includes('unrecorded'))).toEqual(['funds.unrecorded_debit debit 3']);
+  });
+
+  test('goes on if the token makes allowance() fail in an unusual way', async () => {
+    await fund();
+    node.alter = (method, params, result) => {
+      if (!JSON.stringify(params).includes('0xdd62ed3e')) return result;
+      throw new UpstreamRpcError(method, { code: -32000, message: 'stack underflow' });
+    };
+    await play('approve 10, settle 4, seize 3', catchUp);
+    await expectDebits('4 allowance, 3 ALERT');
   });
 
   test('corrects the entries that an older gateway stored, without new events', async () => {

@@ -5,6 +5,8 @@ import type { Holding } from './scan.ts';
 /** A block's transfers that are kept one by one. Further ones are added up by transaction. */
 const MAX_TRANSFERS = 65_536;
 const MAX_ZERO_TRANSFERS = 100;
+/** Beyond this many in a block, only one Approval event of each transaction is kept. */
+const MAX_APPROVALS = 10_000;
 
 export interface BlockEvent extends TokenEvent {
   readonly hash: string;
@@ -40,7 +42,8 @@ export class BlockEvents {
     const [from, to] = [event.from, event.to].map((address) => (token.keys.has(address) ? address : ''));
     if (!from && !(to && isTransfer)) return;
     const { amount, indexed } = event;
-    const key = `${log.transactionHash}${log.address}${from}/${isTransfer ? to : event.to}/${indexed}`;
+    const party = isTransfer || this.approvals.size >= MAX_APPROVALS ? to : event.to;
+    const key = `${log.transactionHash}${log.address}${from}/${party}/${indexed}`;
     if (isTransfer) this.#addTransfer(`${key}/${amount === 0n}`, amount, () => this.#keep(event, log, index));
     else if (indexed === 2 && amount > (this.approvals.get(key)?.amount ?? -1n))
       this.approvals.set(key, this.#keep(event, log, index));

@@ -72,7 +72,7 @@ describe("another member's flood", { timeout: 120_000 }, () => {
       entries: [
         { amount: '250', counterparty: payer },
         { unrecorded: true },
-        { amount: '900', count: 900, balance: '2080' },
+        { amount: '900', count: 900, balanceAfter: '2080' },
       ],
       reconciled: true,
     });

@@ -57,6 +57,11 @@ export function atNode<T>(
   return tessera === null ? work(oneNode(chain)) : state!.atParty(tessera, work);
 }
 
+/** A token's issuer can make a call fail in any way, which must not stop the scans. */
+export function ignoreFailedCall(error: unknown): undefined {
+  if (!(error instanceof UpstreamRpcError)) throw error;
+}
+
 /** @returns undefined if the node has pruned the state, or the token cannot answer */
 export async function heldAt(
   node: ChainClient,
@@ -67,8 +72,7 @@ export async function heldAt(
     if (token === NATIVE) return await getBalance(node, address, block);
     return (await balanceAt(node, token, address, block)) ?? ((await hasCode(node, token, block)) ? undefined : 0n);
   } catch (error) {
-    if (error instanceof UpstreamRpcError) return undefined;
-    throw error;
+    return ignoreFailedCall(error);
   }
 }
 
@@ -219,9 +223,10 @@ async function addTokens(
   const at = blockIdOf(block);
   const calls = await callsIn(node, block, events.transfers);
   // The third parameter of an ERC-721 event is an ID.
-  const fungible = new Map<string, boolean>();
+  const fungible = new Map<string, boolean | undefined>();
   for (const { emitter, indexed } of events.transfers)
-    if (indexed === 3 && !fungible.has(emitter)) fungible.set(emitter, await isFungible(node, emitter));
+    if (indexed === 3 && !fungible.has(emitter))
+      fungible.set(emitter, await isFungible(node, emitter).catch(ignoreFailedCall));
   const transfers = events.transfers.filter(({ emitter, indexed }) => indexed < 3 || fungible.get(emitter));
   for (const [hash, same] of Map.groupBy(transfers, (each) => each.hash))
     for (const posting of tokenPostings(scans, at, same, calls.get(hash))) piece.postings.push(posting);

@@ -144,7 +144,7 @@ describe('statements', { timeout: 120_000 }, () => {
     expect(await statement(token, { since })).toMatchObject({
       opening: { balance: '5' },
       differences: [{ amount: '2' }],
-      entries: [{ balance: '17' }],
+      entries: [{ balanceAfter: '17' }],
     });
   });
 
@@ -186,7 +186,7 @@ describe('statements', { timeout: 120_000 }, () => {
     await catchUp();
     expect(await statement(token, { since: period!.until })).toMatchObject({
       opening: closing,
-      entries: [{ balance: '10' }],
+      entries: [{ balanceAfter: '10' }],
     });
   });
 });

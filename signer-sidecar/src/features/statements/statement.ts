@@ -76,7 +76,7 @@ export async function writeStatement(
       if (entry === undefined) continue;
       totals[entry.direction] += BigInt(entry.amount);
       if (entry.unrecorded) counts.unrecorded += entry.count ?? 1;
-      entry.balance = rowsTo(entry).at(-1)!.balance;
+      entry.balanceAfter = rowsTo(entry).at(-1)!.balance;
       if (isDecoy(posting) && !query.withDecoys) counts.hidden += entry.count ?? 1;
       else text += format.entry(withPayeeNames(context, entry));
     }
