@@ -229,7 +229,7 @@ groups:
           severity: critical
         annotations:
           summary: "The signer has no record of debits from account {{ $labels.account }} of {{ $labels.organization }} in token {{ $labels.token }}: {{ $value }}"
-          description: Funds left an account, and neither a transaction nor an [authorization](../../statements.md#debits-by-others) of the signer covers them. The alert lasts until an administrator acknowledges each debit, or for a day after the last was found. After an upgrade, or for a new key or token, the debit can be up to 30 days old.
+          description: Funds left an account, and neither a transaction nor an authorization of the signer covers them. The alert lasts until an administrator acknowledges each debit, or for a day after the last was found. After an upgrade, or for a new key or token, the debit can be up to 30 days old.
           runbook_url: docs/runbooks/alerts/QuorumUnrecordedDebit.md
       - alert: QuorumUnexplainedDebit
         expr: max by (consortium, organization, account, token) (quorum_signer_recent_unexplained_debits) > 0

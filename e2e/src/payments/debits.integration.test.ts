@@ -1,9 +1,16 @@
 /** Debits by other addresses, as an accountant and an administrator see them. */
+
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
+import { ProxyProcess } from '@quorum-operator/cli/test/proxy/clients.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { AGENT_CREATION, marketCall, marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import { MaxUint256, TypedDataEncoder, ZeroAddress } from 'ethers';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { getAddress, MaxUint256, TypedDataEncoder, ZeroAddress } from 'ethers';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { alertsOf } from './books.ts';
 import { FeedReader } from './feed.ts';
 import { PricedChain } from './priced-chain.ts';
@@ -63,16 +70,32 @@ describe.skipIf(!postgresBinaries())(`debits by others on ${CHAIN} (Postgres)`, 
     const { entries } = await reader.statement(token);
     expect(entries.slice(1)).toMatchObject([
       { amount: '700', authorization: { kind: 'permit', digest: TypedDataEncoder.hash(domain, types, message) } },
-      { amount: '90000', balance: '409300', authorization: { kind: 'allowance', spender: agent, hash } },
+      { amount: '90000', balanceAfter: '409300', authorization: { kind: 'allowance', spender: agent, hash } },
     ]);
     const events = await reader.until('funds.debited', { token, amount: '90000' });
     expect(JSON.stringify([entries, events])).not.toMatch(new RegExp(`${id}|invoice/77`));
     await reader.until('funds.debited', { transactionId: id, amount: '1', reference: 'invoice/77' });
     expect((await plugin('statement')).code).toBe(0);
-    expect([(await approve('alice', 1)).error.data.rule, (await approve('alice', 0)).error]).toEqual([
-      'tokens',
-      undefined,
-    ]);
+    expect((await approve('alice', 1)).error.data.rule).toBe('tokens');
+  });
+
+  test("a payer under token rules revokes an allowance with the runbook's command", async () => {
+    const { account, outsider } = treasury;
+    if (treasury.priced) await treasury.fund(account);
+    await outside('permit', account, outsider, 700);
+    const proxy = new ProxyProcess([...(await treasury.login('alice')), '--port', '0']);
+    onTestFinished(async () => void (await proxy.stop('SIGKILL')));
+    const runbook = readFileSync(join(repository, 'docs/runbooks/alerts/QuorumUnrecordedDebit.md'), 'utf8');
+    const values: Record<string, string> = {
+      'proxy-url': await proxy.url,
+      account,
+      token,
+      spender: getAddress(outsider),
+    };
+    const script = /```sh\n([^`]+)/.exec(runbook)![1]!.replace(/<([\w-]+)>/g, (_, name) => values[name]!);
+    const { stdout } = await promisify(execFile)('sh', ['-c', script], { env: { PATH: process.env.PATH } });
+    await treasury.chain.waitForTransaction(JSON.parse(stdout).result);
+    await expect(outside('transferFrom', account, outsider, 1)).rejects.toThrow('reverted');
   });
 
   test('an administrator ends the alert of one debit with an audited reason, and the next debit alerts again', async () => {
