@@ -53,7 +53,7 @@ test('pays a name, and shows it with the address from the dry run to the stateme
 
   await until(async () => (await json('adele', ...statement)).complete);
   expect(await text('adele', ...statement)).toMatch(new RegExp(`${PAYEE}\n +${NAME}\n`));
-  expect(await text('adele', ...statement, '-o', 'csv')).toContain(`,"${NAME}"\n`);
+  expect(await text('adele', ...statement, '-o', 'csv')).toContain(`,"${NAME}",`);
   const events = (await text('adele', 'events')).split('\n');
   for (const type of ['approval.requested', 'payment.signed', 'funds.debited'])
     expect(events.find((line) => line.includes(type))).toContain(SHOWN);

@@ -107,7 +107,8 @@ describe.skipIf(!postgresBinaries())('input to the REST API (Postgres)', () => {
     }));
     const bodies = {
       '/v1/transfers': { ...transfer, reference: undefined, account: undefined },
-      '/v1/users': { issuer: 'https://login.example', subject: 'paula', seconds: 60 },
+      '/v1/users': { issuer: 'https://login.example', subject: 'paula', name: undefined, seconds: 60 },
+      '/v1/statement/acknowledge': { block: 1, logIndex: undefined, account: undefined, reason: 'none' },
       '/v1/ledger/rescans': { from: 0, to: 0 },
       '/v1/accounts/default/unfreeze': { reason: 'none' },
     };

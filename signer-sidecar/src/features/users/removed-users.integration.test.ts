@@ -30,6 +30,8 @@ const BODIES: Record<string, object> = {
   'POST /v1/transfers': { receiver: ADDRESS, amount: '1', dryRun: true },
   'POST /v1/payment-files': { rows: [{ recipient: ADDRESS, amount: '1', reference: 'r' }], dryRun: true },
   'POST /v1/transactions/{id}/settle': { paid: true, reason: 'statement' },
+  'POST /v1/statement/acknowledge': { block: 1, reason: 'interest' },
+  'POST /v1/users/{id}/rename': { name: 'A' },
   'POST /v1/reports/sign': { sha256: '0'.repeat(64) },
   'POST /v1/ledger/rescans': { from: 0, to: 0 },
 };
@@ -186,6 +188,7 @@ test('opens only the routes that read payments to the scope signer:payments:read
     'GET /v1/events': 200,
     'GET /v1/statement': 200,
     'GET /v1/me': 200,
+    'GET /v1/assets': 200,
     'GET /v1/payees': 200,
     'GET /v1/approvals': 200,
     'GET /v1/approvals/{id}': 'not_found',
