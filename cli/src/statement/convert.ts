@@ -7,7 +7,7 @@ import type {
 import { splitLines } from '@quorum-operator/common/formats/logs/read-lines.ts';
 import { changeOf } from '@quorum-operator/common/formats/statement-rows.ts';
 
-const BATCH_CHARACTERS = 32_768;
+const BATCH_CHARACTERS = 8_192;
 
 /**
  * Converts the lines of `statementJson` to another format, without holding the entries.

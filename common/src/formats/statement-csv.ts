@@ -25,10 +25,11 @@ export function statementCsv(head: StatementHead, timeZone = 'UTC'): StatementFo
   const [period_from, period_before] = [period.since, period.until].map((time) => time && zonedTime(time, timeZone));
   const shared: Row = { account, token, symbol, decimals, period_from, period_before, time_zone: timeZone };
   const sources = COLUMNS.map((column) => [column, column.replace(/_decimal$/, '') as keyof Row] as const);
+  const defaults = COLUMNS.map((column) => csvCell(printable(String(shared[column] ?? ''))));
   const line = (row: Row): string => {
-    const cells = sources.map(([column, source]) => {
-      const value = row[source] ?? shared[source];
-      if (value === undefined) return '';
+    const cells = sources.map(([column, source], at) => {
+      const value = row[source];
+      if (value === undefined) return defaults[at];
       if (typeof value !== 'bigint') return csvCell(printable(String(value)));
       // csvCell would take the minus sign for a formula.
       if (column === source) return String(value);
@@ -64,8 +65,8 @@ function cellsOf(row: StatementRow): Row {
   const { authorization, acknowledgement, unrecorded } = row;
   const isEntry = row.kind !== 'unexplained';
   return {
-    ...row,
     row: isEntry ? 'entry' : 'unexplained',
+    ...row,
     status: (unrecorded && 'unrecorded') ?? (acknowledgement && 'acknowledged') ?? (authorization && 'authorized'),
     amount: BigInt(row.amount),
     change: isEntry ? changeOf(row) : undefined,

@@ -24,7 +24,7 @@ export function runningRows(
   let balance = BigInt(head.opening.balance);
   const book = (row: Omit<StatementRow, 'balance'>): StatementRow => {
     balance += changeOf(row);
-    return { ...row, balance: String(balance) };
+    return { balance: String(balance), ...row };
   };
   return (entry) => {
     const rows: StatementRow[] = [];
