@@ -103,12 +103,9 @@ const statementHead = z.strictObject({
     )
     .meta({ description: 'Why the statement is not complete. It then covers `opening` to `closing`.' }),
   opening: statementBalance,
-  period: z
-    .strictObject({ since: z.string(), until: z.string() })
-    .optional()
-    .meta({
-      description: 'The bounds in UTC, also where the request left one open. The next period begins with `until`.',
-    }),
+  period: z.strictObject({ since: z.string(), until: z.string() }).optional().meta({
+    description: 'The bounds in UTC, also where the request left one open. The next period begins with `until`.',
+  }),
   differences: z.array(statementDifference).optional(),
 });
 export type StatementHead = z.output<typeof statementHead>;
