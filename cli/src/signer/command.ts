@@ -170,7 +170,7 @@ async function invitationWarning(gateway: GatewayClient, { subject, name, enroll
   const advice = `Ask the user for the ID that the payments page or signer whoami shows, and run signer delete ${subject}`;
   return (
     isUuid(own?.subject ?? '') &&
-    `your own user ID is a UUID, so probably nobody can redeem an invitation for ${subject}. ${advice}`
+    `your own user ID is a UUID, so an invitation for ${subject} probably cannot be redeemed. ${advice}`
   );
 }
 

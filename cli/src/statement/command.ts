@@ -19,7 +19,7 @@ export const statement: Runnable = command({
   usage: ['[options]'],
   description: `Show an account's opening balance, credits, debits and closing balance, and whether they match the chain. The reference of a credit is the payer's text, which nothing verifies. The json and csv formats have more fields than the table. See docs/statements.md.
 
-Exit codes: 0 reconciled, 1 failed or cut off, 3 not reconciled (not ended, incomplete, unproven or with a difference), 4 has unrecorded debits that nobody has acknowledged, whether reconciled or not.
+Exit codes: 0 reconciled, 1 failed or cut off, 3 not reconciled (not ended, incomplete, unproven or with a difference), 4 has unrecorded debits that are not acknowledged, whether reconciled or not.
 
 Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scope signer:payments:read.`,
   examples: {

@@ -46,7 +46,7 @@ export const statementEntry = z
     unrecorded: z
       .literal(true)
       .optional()
-      .meta({ description: 'The signer neither made nor authorized this debit, and nobody has acknowledged it.' }),
+      .meta({ description: 'The signer neither made nor authorized this debit, and it is not acknowledged.' }),
     count: z
       .int()
       .optional()

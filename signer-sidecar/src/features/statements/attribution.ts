@@ -81,7 +81,7 @@ export function linkDebits(
     Object.assign(debit, { authorizedBy: authorization.id, authorization: viewOf(authorization) });
     return true;
   };
-  // Whoever can create an allowance can also fake the weaker signs.
+  // An attacker who can create an allowance can also forge the weaker evidence.
   for (const matches of known.foreignSpenders(block).length > 0 ? MATCHES.slice(0, 2) : MATCHES) {
     for (const evidence of spenders) {
       const last = known.allowance(evidence.spender, { block });

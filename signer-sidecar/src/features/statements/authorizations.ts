@@ -17,7 +17,7 @@ export interface Authorization extends Holding {
   /** Base units, as decimal strings. */
   readonly amount: string;
   used: string;
-  /** The Approval event. Absent for a transfer, and for a permit that nobody has submitted. */
+  /** The Approval event. Absent for a transfer, and for an unsubmitted permit. */
   block?: number | undefined;
   logIndex?: number | undefined;
   hash?: string | undefined;

@@ -8,11 +8,11 @@ import { type Holding, isSameHolding } from './scan.ts';
 const GAUGES = {
   unrecorded: [
     'quorum_signer_recent_unrecorded_debits',
-    'Debits found in the last day that the signer has no record of, and that nobody has acknowledged.',
+    'Debits found in the last day that the signer has no record of, unless acknowledged.',
   ],
   unexplained: [
     'quorum_signer_recent_unexplained_debits',
-    'Times in the last day that the balance fell without a transfer, and that nobody has acknowledged.',
+    'Times in the last day that the balance fell without a transfer, unless acknowledged.',
   ],
   lagSeconds: ['quorum_signer_statement_lag_seconds', 'Seconds since the statement last reached the newest block.'],
 } as const;

@@ -123,7 +123,7 @@ export async function rewindScan(store: Store, scan: Scan, kept: Posting | undef
 
 export interface ScanHealth extends Holding {
   readonly lagSeconds: number;
-  /** Debits that were found in the last day, and that nobody has acknowledged. */
+  /** Unacknowledged debits that were found in the last day. */
   readonly unrecorded: number;
   readonly unexplained: number;
 }

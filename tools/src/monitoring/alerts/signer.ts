@@ -207,7 +207,7 @@ export const signerAlerts: readonly Alert[] = [
       '| The account, before the signer kept statements | It may come from `eth_signTransaction`. | Look for its nonce in the [audit log](../../audit.md#export-the-log). |',
       '| The account, in a payment or call that the signer lists | The called contract took more than was signed. | As for another address. |',
       '| The account, otherwise | The key was used outside this signer. | Unless that was intended, as before an import, [rotate the account](../../hsm.md#rotate-an-account) and move its funds now. |',
-      '| Another address | A spender took more than this signer allowed, or the issuer moved the funds. | Revoke the allowance, as below. If nobody can explain it, rotate the account too. Otherwise ask the issuer. |',
+      '| Another address | A spender took more than this signer allowed, or the issuer moved the funds. | Revoke the allowance, as below. If its origin is unknown, rotate the account too. Otherwise ask the issuer. |',
       '',
       'If the statement has only an `UNEXPLAINED` row, a transaction of that block was [too large to read](../../limits.md#statements-and-events).',
       '',
