@@ -14,6 +14,8 @@ export const EVENT_TYPES = [
   ...['approval.reopened', 'approval.rejected', 'approval.withdrawn', 'approval.expired', 'approval.partly_paid'],
   ...['funds.received', 'funds.debited', 'funds.unrecorded_debit', 'funds.moved', 'funds.unexplained'],
   ...['funds.reversed', 'account.frozen', 'account.unfrozen', 'account.debit_acknowledged'],
+  ...['configuration.changed', 'user.changed'],
+  ...['change.requested', 'change.confirmed', 'change.applied', 'change.rejected', 'change.withdrawn'],
 ] as const;
 export type EventType = (typeof EVENT_TYPES)[number];
 
@@ -35,10 +37,12 @@ const eventData = statementEntry
       .meta({ description: 'Set for the approval request of a payment file.' }),
     ...fileOutcome.partial().shape,
     expiresAt: z.iso.datetime().optional(),
-    user: actor.optional().meta({ description: 'The user who requested the payment.' }),
+    user: actor.optional().meta({ description: 'The user who requested the payment, or who was changed.' }),
     by: actor
       .optional()
-      .meta({ description: 'The user who approved, rejected, withdrew, settled, froze or acknowledged.' }),
+      .meta({ description: 'The user who approved, rejected, withdrew, settled, froze, acknowledged or changed.' }),
+    changeId: z.uuid().optional(),
+    description: z.array(z.string()).optional().meta({ description: 'What a change does, for people.' }),
     reason: z.string().optional(),
     outcome: z.enum(['moved', 'not_moved', 'reverted', 'replaced', 'unconfirmed']).optional(),
     received: z.string().optional().meta({ description: 'Base units that the recipient received.' }),

@@ -32,6 +32,22 @@ export const issuersFileSchema = z.strictObject({
 
 export type IssuersFileEntry = z.output<typeof issuersFileSchema>['issuers'][number];
 
+/** Lies beside the issuers file, in which older gateways refuse new fields. */
+export const ISSUER_ORIGINS_FILE = 'origins.json';
+
+export const issuerOriginsSchema = z.array(
+  z.object({
+    issuer: z.string(),
+    /** The QuorumNode that declares the issuer. Absent if the HsmSigner does. */
+    node: z.string().optional(),
+    /** Where the current keys were fetched, if they were. `sha256` covers the whole URL and the CA certificates. */
+    keySource: z.object({ from: z.string(), sha256: z.string().optional() }).optional(),
+  }),
+);
+
+export type IssuerOrigin = z.output<typeof issuerOriginsSchema>[number];
+export type LoadedIssuer = IssuersFileEntry & IssuerOrigin;
+
 export const issuersVersion = (text: string): string => hash('sha256', text).slice(0, 16);
 
 /** `GET /issuers` on the ops port. */
@@ -40,4 +56,6 @@ export interface IssuersStatus {
   version?: string | undefined;
   /** Issuers with an unknown `kid` in a recent token. */
   wanted: string[];
+  /** The issuers in force, if the administrator quorum has not confirmed those of the file. */
+  enforced?: readonly IssuersFileEntry[] | undefined;
 }

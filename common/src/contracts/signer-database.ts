@@ -1,5 +1,6 @@
 /** Contract by which a gateway distinguishes the signer's database from any other. See docs/adr/0062-a-signer-database-has-an-identity.md. */
 import { z } from 'zod';
+import { quorumRecord } from './changes.ts';
 
 /** File beside policies.json. Absent if an operator of an earlier release wrote the ConfigMap. */
 export const DATABASE_FILE = 'database.json';
@@ -11,6 +12,8 @@ export const expectedDatabaseSchema = z.object({
   create: z.boolean(),
   /** Whether the database must accept no more writes, so that its next backup is complete. */
   closed: z.boolean(),
+  /** Applies to whichever database the gateway finds. */
+  quorum: quorumRecord.optional(),
 });
 
 export type ExpectedDatabase = z.output<typeof expectedDatabaseSchema>;

@@ -1,4 +1,6 @@
 /** Response types of the ops port (9443). The operator's client imports them. */
+
+import type { QuorumObservation } from './changes.ts';
 import type { DnsStatus } from './dns.ts';
 import type { HsmKeyAttributes } from './hsm-keys.ts';
 import type { PermissioningStatus } from './permissioning.ts';
@@ -23,6 +25,8 @@ export interface SignerStatus {
   /** Whether a session is open at this gateway and the token is logged in. */
   loggedIn: boolean;
   databaseReady: boolean;
+  /** Null while the database is unavailable. Absent from older sidecars, which ignore the quorum. */
+  quorum?: QuorumObservation | null;
   accounts: {
     name: string;
     address: string;

@@ -3,6 +3,7 @@
  * `data.reason` is a stable identifier for programs.
  */
 export * from './errors/backends.ts';
+export * from './errors/changes.ts';
 export * from './errors/methods.ts';
 export * from './errors/outcomes.ts';
 export * from './errors/payloads.ts';

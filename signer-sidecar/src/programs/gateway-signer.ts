@@ -19,9 +19,8 @@ import { dumpStore, loadStore } from '../features/backup/store-dump.ts';
 import { ChainComparison } from '../features/database/compare.ts';
 import { ReplicationWatch } from '../features/database/replication.ts';
 import { SignerDatabase } from '../features/database/signer-database.ts';
+import { insertUserEvent } from '../features/events/users.ts';
 import { ControlsWatch } from '../features/freezes/controls.ts';
-import { PolicyEngine } from '../features/policies/engine.ts';
-import { PolicyFile } from '../features/policies/file.ts';
 import type { RepairOptions } from '../features/repair/repair.ts';
 import { Tickets } from '../features/tickets/tickets.ts';
 import { KeyOpening } from '../features/unsealing/opening.ts';
@@ -29,10 +28,12 @@ import type { DisabledUsers } from '../features/users/disabled-users.ts';
 import { type Credentials, openCredentials } from '../features/users/open.ts';
 import { SeparationWatch } from '../features/users/separation-watch.ts';
 import { runSelfTests } from '../server/evidence/self-tests.ts';
+import type { FollowedIssuers } from '../server/gateway/followed-issuers.ts';
 import type { AuditSource, DumpSource, DumpTarget } from '../server/ops/server.ts';
 import { withObserved } from '../server/ops/signer-status.ts';
 import { signerRoutes } from '../server/signer/routes.ts';
 import { Signer } from '../server/signer/signer.ts';
+import { GatewayConfiguration } from './gateway-configuration.ts';
 import { accountOf, type HsmOverrides, registerAccountTokenMetrics, startTokens, type Tokens } from './gateway-hsm.ts';
 
 export interface SignerOverrides extends HsmOverrides {
@@ -74,6 +75,7 @@ interface SignerParts extends Tokens {
 export async function startSigner(
   config: GatewayConfig,
   forwarding: Forwarding,
+  issuers: FollowedIssuers,
   metrics: Metrics,
   log: Logger,
   overrides: SignerOverrides,
@@ -81,6 +83,8 @@ export async function startSigner(
   const signerConfig = config.signer!;
   const { organization } = config.node;
   const database = overrides.store === undefined ? new SignerDatabase(signerConfig, log) : undefined;
+  const configuration = new GatewayConfiguration(config, metrics, log);
+  if (database) database.beforeUse = (queries) => configuration.enforcement.read(queries);
   const store = overrides.store ?? database!.store;
   const { beforeComparison = store, forBackup = store } = database ?? {};
   // `signer` and `credentials` are created below, before the first call of the callbacks that use them.
@@ -98,9 +102,7 @@ export async function startSigner(
     log,
     overrides,
   };
-  const policies = followPolicies(signerConfig.policiesFile, metrics, log);
-  const signer: Signer = createSigner(parts, policies?.engine, () => credentials!);
-  if (policies) policies.file.onLoad = () => void signer.context.policies?.history.record().catch(() => undefined);
+  const signer: Signer = createSigner(parts, configuration, () => credentials!);
   registerAccountTokenMetrics(hsm, metrics);
   metrics.gauge('quorum_signer_database_up', '1 if the database is reachable.', () => (store.ready() ? 1 : 0));
   const credentials = startCredentials(parts, signer);
@@ -119,6 +121,7 @@ export async function startSigner(
   const routes = signerRoutes({
     context: signer.context,
     tickets,
+    changes: configuration.start(signer.context, issuers),
     users: credentials?.services,
     reportKey: service?.key,
   });
@@ -138,14 +141,14 @@ export async function startSigner(
         { organization, queries: store, chain: forwarding.nodes, key: service?.key, audit: audit(), written },
         all,
       ),
-    status: statusReader(parts, signer, policies?.file, separation, controls),
+    status: statusReader(parts, signer, configuration, separation, controls),
     async stop() {
       credentials?.stop();
       separation?.stop();
       tickets.stop();
       controls.stop();
       approvalMetrics.stop();
-      policies?.file.close();
+      await configuration.stop();
       await comparison?.stop();
       await auditing.stop();
       await signer.stop();
@@ -157,7 +160,7 @@ export async function startSigner(
 
 function createSigner(
   { config, signerConfig, forwarding, database, store, hsm, service, metrics, log, overrides }: SignerParts,
-  policies: PolicyEngine | undefined,
+  { policies, enforcement }: GatewayConfiguration,
   credentials: () => Credentials,
 ): Signer {
   const { nodes, privates, state } = forwarding;
@@ -184,6 +187,7 @@ function createSigner(
       failure: (kind) => metrics.auditFailure(kind),
     },
     policies,
+    assertMaySign: (account) => enforcement.assertMaySign(account),
     authorizers:
       accountOf(hsm) === undefined
         ? []
@@ -208,7 +212,10 @@ function startCredentials(
   const account = accountOf(hsm);
   if (account === undefined) return undefined;
   const node = { ...config.node, name: context.node };
-  return openCredentials({ node, signer: signerConfig, store, hsm: account, audit: context.audit, metrics, log });
+  return openCredentials({
+    ...{ node, signer: signerConfig, store, hsm: account, audit: context.audit, metrics, log },
+    onEntry: (queries, entry) => insertUserEvent(queries, entry, context.accounts.all()[0]!.address),
+  });
 }
 
 function startAuditing(
@@ -243,13 +250,13 @@ function createKeyOpening(
 function statusReader(
   { signerConfig: { database }, database: signerDatabase, store, hsm, overrides }: SignerParts,
   signer: Signer,
-  policies: PolicyFile | undefined,
+  configuration: GatewayConfiguration,
   separation: SeparationWatch | undefined,
   controls: ControlsWatch,
 ): () => SignerStatus {
   const replication = database.kind === 'postgres' ? new ReplicationWatch(store, overrides.replicationMs) : undefined;
   return () =>
-    withObserved(withPolicies({ ...signer.status(), controls: controls.latest() }, policies), {
+    withObserved(configuration.addTo({ ...signer.status(), controls: controls.latest() }), {
       hsm,
       database,
       identity: signerDatabase?.identity(),
@@ -257,26 +264,4 @@ function statusReader(
       replication,
       separation: separation?.latest(),
     });
-}
-
-function followPolicies(
-  path: string | undefined,
-  metrics: Metrics,
-  log: Logger,
-): { file: PolicyFile; engine: PolicyEngine } | undefined {
-  if (path === undefined) return undefined;
-  const file = new PolicyFile(path, log);
-  metrics.policies(
-    () => file.status(),
-    () => file.failures(),
-  );
-  return { file, engine: new PolicyEngine(() => file.snapshot()) };
-}
-
-/** A signer without loaded policies signs nothing, so it is not ready. */
-function withPolicies(status: SignerStatus, file: PolicyFile | undefined): SignerStatus {
-  if (file === undefined) return status;
-  const policies = file.status();
-  if (policies.hash !== undefined) return { ...status, policies };
-  return { ...status, policies, ready: false, lastError: policies.error ?? 'no policies are loaded' };
 }

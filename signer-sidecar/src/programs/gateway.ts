@@ -44,6 +44,7 @@ export interface GatewayOverrides extends SignerOverrides {
   ledgerOutput?: LineOutput;
   /** Disables the ledger observer and the statements, which send their own requests to the node. */
   ledger?: false;
+  issuersFile?: string | undefined;
   tlsPollMs?: number;
   /** Polling interval for the nodes. */
   pollMs?: number;
@@ -91,9 +92,9 @@ export async function startGateway(
   });
   const probesPort = await probes.listen(config.listen.probes);
 
+  const issuers = new FollowedIssuers(config.issuers, overrides.issuersFile ?? process.env[ISSUERS_FILE_VARIABLE], log);
   const signing =
-    config.signer === undefined ? undefined : await startSigner(config, forwarding, metrics, log, overrides);
-  const issuers = new FollowedIssuers(config.issuers, process.env[ISSUERS_FILE_VARIABLE], log);
+    config.signer === undefined ? undefined : await startSigner(config, forwarding, issuers, metrics, log, overrides);
   const parts = { config, tls: () => tls, forwarding, signing, issuers, metrics, log };
   const { listener: gateway, tracing } = createUserListener(
     parts,

@@ -13,7 +13,13 @@ export const OPENAPI_FILE = join(
 /** Routes describe themselves, so their dependencies can be empty. */
 export function openApiText(): string {
   const nothing = {} as never;
-  const routes = signerRoutes({ context: nothing, tickets: nothing, users: nothing, reportKey: nothing });
+  const routes = signerRoutes({
+    context: nothing,
+    tickets: nothing,
+    changes: nothing,
+    users: nothing,
+    reportKey: nothing,
+  });
   return `${JSON.stringify(openApiDocument(routes), null, 2)}\n`;
 }
 

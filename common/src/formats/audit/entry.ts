@@ -41,6 +41,8 @@ export type Purpose =
       session?: string;
       /** Version of the sealed credential. */
       version?: number;
+      /** Whether the caller knows the new PIN. Absent in entries of older gateways. */
+      pin?: 'random' | 'chosen';
       /** `spec.token.replacements`, the serials now in use, and the addresses that the account token must hold. */
       replacement?: {
         declared: { from: string; to: string }[];
@@ -84,6 +86,17 @@ export type Purpose =
       count: number;
       amount: string;
       reason: string;
+    }
+  /** No signature: gateways enforce other policies, payees, accounts or issuers. `verdict` names the new policies. */
+  | { kind: 'configuration'; description: string[]; previousPolicyVersion?: string | undefined }
+  /** No signature: a step of a change that needs the administrator quorum. */
+  | {
+      kind: 'change';
+      action: 'requested' | 'confirmed' | 'applied' | 'rejected' | 'withdrawn';
+      changeId: string;
+      description: string[];
+      confirmations: AuditActor[];
+      reason?: string | undefined;
     }
   /** No signature: an administrator stopped or resumed signing. */
   | { kind: 'freeze'; action: 'freeze' | 'unfreeze'; reason?: string | undefined };

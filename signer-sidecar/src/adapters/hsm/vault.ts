@@ -52,6 +52,9 @@ export class Vault {
       open: (input) => this.#open(input),
       'create-session': (input) => this.#createSession(input),
       bootstrap: (input) => this.#bootstrap(input),
+      'verify-administrator': ({ proof }) =>
+        this.#opener.with(proof, [], (opened) => ({ keyVersion: requireAdministrator(opened, proof) })),
+      'verify-pin': (input) => this.#verifyPin(input),
       invite: (input) => this.#invite(input),
       redeem: (input) => this.#redeem(input),
       'change-password': (input) => this.#changePassword(input),
@@ -116,6 +119,14 @@ export class Vault {
     }
   }
 
+  async #verifyPin(request: Request<'verify-pin'>): Promise<CredentialResults['verify-pin']> {
+    const { label: tokenLabel, serial: tokenSerial } = this.#token.token;
+    const pin = Buffer.from(request.pin);
+    const credential = { pin, tokenLabel, tokenSerial, brought: true };
+    await this.#token.login(credential, 0, this.#workHold('verify-pin')).finally(() => wipe(pin));
+    return {};
+  }
+
   #invite({ proof, invitee, expiresAt }: Request<'invite'>): Promise<CredentialResults['invite']> {
     return this.#opener.with(proof, [], (opened) => {
       const keyVersion = requireAdministrator(opened, proof);
@@ -176,7 +187,8 @@ export class Vault {
       };
       try {
         const bound = context.credential(organization, keyVersion, version);
-        return { credential: { version, keyVersion, sealed: sealCredential(opened.organizationKey, bound, next) } };
+        const sealed = sealCredential(opened.organizationKey, bound, next);
+        return { credential: { version, keyVersion, sealed, random: pin === undefined || undefined } };
       } finally {
         wipeCredential(current);
         wipeCredential(next);

@@ -14,6 +14,8 @@ export interface UserRef {
 
 /** The account token's PIN, label and serial, encrypted with the organization key. */
 export interface CredentialRow {
+  /** Set if the PIN was generated, so that no person knows it. */
+  readonly random?: true | undefined;
   readonly version: number;
   readonly keyVersion: number;
   readonly sealed: string;
@@ -95,6 +97,10 @@ export interface CredentialRequests {
     version: number;
     brought?: Brought;
   };
+  /** Verifies an administrator's proof without a login, so that it works while the token refuses the stored PIN. */
+  'verify-administrator': { proof: OpenProof };
+  /** Verifies a PIN without ending a login that was made with another one. */
+  'verify-pin': { pin: string };
   invite: { proof: OpenProof; invitee: UserRef; expiresAt: number };
   redeem: { user: UserRef; invitation: InvitationRow; code: string; password: string };
   'change-password': { proof: OpenProof; newPassword: string };
@@ -119,6 +125,8 @@ export interface CredentialResults {
     upgraded?: WrapRow | undefined;
   };
   bootstrap: { credential: CredentialRow; wrap: WrapRow };
+  'verify-administrator': { keyVersion: number };
+  'verify-pin': Record<string, never>;
   invite: { code: string; invitation: InvitationRow };
   redeem: { wrap: WrapRow };
   'change-password': { wrap: WrapRow };

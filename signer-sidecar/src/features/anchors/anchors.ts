@@ -27,6 +27,7 @@ export interface AnchorContext extends SimulationContext {
   readonly hsm: HsmClient;
   readonly signatures: Signatures;
   readonly sender: Sender;
+  readonly assertMaySign?: (() => void) | undefined;
 }
 
 export interface AnchorOptions {
@@ -60,6 +61,7 @@ export class Anchorer {
   async anchorIfDue(): Promise<(Anchor & { transaction: string }) | undefined> {
     const { hsm, store, log } = this.#context;
     if (!hsm.ready()) return undefined;
+    this.#context.assertMaySign?.();
     const anchor = await claim(store, this.#options);
     if (anchor === undefined) return undefined;
     const stored = await this.#send(anchor).catch(async (error: unknown) => {

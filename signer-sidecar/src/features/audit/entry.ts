@@ -116,7 +116,7 @@ export const OWN_ISSUER = 'quorum-operator';
 /** Origin of an action that the signer starts itself. `rule` gives the reason. */
 export function ownOrigin(
   node: string,
-  method: 'anchor' | 'checkpoint' | 'filler' | 'gap' | 'restore' | 'self-test',
+  method: 'anchor' | 'checkpoint' | 'configuration' | 'filler' | 'gap' | 'restore' | 'self-test',
   rule: string,
 ): Origin {
   const who = { issuer: OWN_ISSUER, subject: `node/${node}` };

@@ -38,6 +38,15 @@ export class Expectation {
     return { id: file?.id ?? this.#adopted, create: file?.create ?? mount === 'withoutFile', file };
   }
 
+  /** Returns the record of the administrator quorum in the last valid file. */
+  quorum(): ExpectedDatabase['quorum'] {
+    try {
+      return this.read().file?.quorum;
+    } catch {
+      return this.#file?.quorum;
+    }
+  }
+
   /** Expects this database for as long as the file names none. */
   adopt(id: string): void {
     if (this.#file?.id === undefined) this.#adopted = id;

@@ -37,6 +37,8 @@ export class SignerDatabase {
   readonly beforeComparison: Store;
   /** Also usable while the database is closed. For backups, which only read. */
   readonly forBackup: Store;
+  /** Awaited before the gateway begins to use a database, in the transaction that checks its identity. */
+  beforeUse: ((queries: Queries) => Promise<unknown>) | undefined;
   readonly #driver: Driver;
   readonly #expectation: Expectation;
   readonly #addresses: readonly string[];
@@ -148,6 +150,7 @@ export class SignerDatabase {
     if (!isKnown) {
       const applied = await migrate(queries, exec, this.#driver.kind === 'postgres');
       if (applied.length > 0) this.#log.info({ applied }, 'database migrated');
+      await this.beforeUse?.(queries);
     }
     if (decision.accept) await markAccepted(queries, decision.accept.replaces);
     if (decision.compare) await markUncompared(queries);

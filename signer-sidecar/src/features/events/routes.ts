@@ -32,7 +32,7 @@ const eventsQuery = z.strictObject({
     .max(1_024)
     .refine(
       (text) => text.split(',').every((name) => typesOf(name).length > 0),
-      'must list types such as payment.paid, or the groups payment, approval, funds and account, with commas between',
+      'must list types such as payment.paid, or groups such as payment and funds, with commas between',
     )
     .optional()
     .meta({ description: 'Return only these types or groups, such as "payment.paid,funds".' }),
@@ -63,7 +63,8 @@ export function eventRoutes(context: FeedContext): RestRoute[] {
       path: '/v1/events',
       scope: ADMIN_SCOPE,
       readerScope: PAYMENTS_SCOPE,
-      summary: 'Returns the changes of payments, approval requests, balances and freezes after a cursor.',
+      summary:
+        'Returns the changes of payments, approval requests, balances, freezes, users and the configuration after a cursor.',
       query: eventsQuery,
       responses: { 200: { description: 'The next events, in commit order.', body: eventPage } },
       handle: async (request) => ({ status: 200, body: await awaitEvents(request).catch(throwDatabaseError) }),

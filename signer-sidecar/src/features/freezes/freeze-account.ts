@@ -51,6 +51,7 @@ export async function unfreezeAccount(
     method: methodOf('unfreeze'),
   });
   await auditedChange(context, async (queries, record) => {
+    await caller.checkQuorum?.(queries, record);
     const wasFrozen = await deleteFreeze(queries, account.address);
     if (wasFrozen) await record(freezeEntry('unfreeze', account, { ...caller, rules }, reason));
   });

@@ -12,11 +12,14 @@ const LEASE_MS = 250;
 
 export class Freezes {
   readonly #store: Store;
+  readonly #assertMaySign: ((account: Account) => void) | undefined;
   #latest: { at: number; frozen: ReadonlyMap<string, Freeze> } = { at: Number.NEGATIVE_INFINITY, frozen: new Map() };
   /** The running read outside a transaction. Concurrent requests wait for it instead of each sending a query. */
   #sharedRead: Promise<unknown> | undefined;
 
-  constructor(store: Store) {
+  /** @param assertMaySign stops an account for another reason, wherever a freeze would */
+  constructor(store: Store, assertMaySign?: (account: Account) => void) {
+    this.#assertMaySign = assertMaySign;
     this.#store = store;
   }
 
@@ -24,7 +27,9 @@ export class Freezes {
    * @param queries the caller's open database transaction, whose errors are passed on unchanged
    * @throws RpcError account_frozen, or if the database is unavailable
    */
-  async check({ name, address }: Account, queries?: Queries): Promise<void> {
+  async check(account: Account, queries?: Queries): Promise<void> {
+    const { name, address } = account;
+    this.#assertMaySign?.(account);
     if (this.#hasLease(address)) return;
     // A caller in a transaction must not wait for a read that needs another connection of the same pool.
     if (queries === undefined && this.#sharedRead !== undefined) {

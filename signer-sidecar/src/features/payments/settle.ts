@@ -43,6 +43,7 @@ export async function settlePayment(
   const parties = recipient === undefined ? {} : { privateFor, privateFrom, privacyFlag, mandatoryFor };
   const outcome = paid ? 'moved' : 'not_moved';
   return auditedChange(context, async (queries, record) => {
+    await caller.checkQuorum?.(queries, record);
     if (await storeOutcome(queries, id, { outcome }, { by: caller.identity, reason })) {
       const origin = { who: caller.identity, method: METHOD, verdict: { result: 'allowed' as const, rules } };
       const payment = { token, operation, recipient, amount, reference, ...parties };

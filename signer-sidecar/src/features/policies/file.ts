@@ -2,7 +2,7 @@
  * Watches policies.json. kubelet swaps the whole directory through its `..data` symlink, so the directory is watched
  * and not the file. An invalid file leaves the previous policies in effect.
  */
-import { existsSync, type FSWatcher, readFileSync, realpathSync, watch } from 'node:fs';
+import { existsSync, type FSWatcher, readFileSync, realpathSync, statSync, watch } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { PolicyFileStatus } from '@quorum-operator/common/contracts/status.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
@@ -30,6 +30,8 @@ export class PolicyFile {
   #loadedAt: string | undefined;
   #error: string | undefined;
   #failures = 0;
+  /** Unix time, in milliseconds, at which the current policies reached the pod. */
+  arrivedAt = 0;
   /** Called after each load that changes the snapshot. */
   onLoad: (() => void) | undefined;
 
@@ -89,6 +91,7 @@ export class PolicyFile {
         ...parsed.settings,
         ...(payees !== undefined && { payees: parsePayees(payees) }),
       });
+      this.arrivedAt = this.#snapshot ? Date.now() : statSync(this.#file).ctimeMs;
       this.#snapshot = {
         ...next,
         ...(accounts !== undefined && { accounts: parseAccounts(accounts) }),

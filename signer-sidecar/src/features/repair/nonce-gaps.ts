@@ -17,6 +17,7 @@ export interface FillerTools {
   chainConfig: { chainId: number };
   audit: AuditLog;
   facts: ChainFactsCache;
+  assertMaySign?: (() => void) | undefined;
 }
 
 /**
@@ -36,12 +37,13 @@ export async function fillGaps(tools: FillerTools, account: Account, from: numbe
 }
 
 async function storeFillers(
-  { audit, hsm }: FillerTools,
+  { audit, hsm, assertMaySign }: FillerTools,
   queries: Transaction,
   account: Account,
   body: TransactionBody,
   nonces: number[],
 ): Promise<void> {
+  assertMaySign?.();
   const unsigned = nonces.map((nonce) => unsignedTransaction(body, nonce));
   const origin = ownOrigin(audit.node, 'filler', 'a nonce that was given out has no transaction');
   const entries = unsigned.map(({ nonce, digest }) =>

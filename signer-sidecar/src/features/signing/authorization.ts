@@ -21,6 +21,8 @@ const REFUSALS = new Set([
   'policy_refused',
   'approval_required',
   'account_frozen',
+  'account_not_confirmed',
+  'database_not_accepted',
   'reference_conflict',
   'requester_disabled',
 ]);

@@ -4,6 +4,11 @@ import { olderGateway } from '../../base/errors.ts';
 
 /** The features that an older gateway could get wrong. `migration` is the first one that a gateway with the feature has. */
 const FEATURES = {
+  quorum: {
+    migration: 39,
+    problem: 'the administrator quorum was not turned on: an older gateway shares the database and would ignore it',
+    action: 'Finish the upgrade of the nodes, then repeat the request.',
+  },
   freeze: {
     migration: 0,
     problem: 'the account was not frozen: an older gateway shares the database and would keep signing',
@@ -31,7 +36,10 @@ const FEATURES = {
 };
 
 /** @throws RpcError older_gateway while a gateway without the feature uses the database */
-export async function requireUpgraded(store: Store, feature: keyof typeof FEATURES): Promise<void> {
+export async function requireUpgraded(
+  store: Pick<Store, 'kind' | 'query'>,
+  feature: keyof typeof FEATURES,
+): Promise<void> {
   const { migration, problem, action } = FEATURES[feature];
   if (await hasOlderGateway(store, migration)) throw olderGateway(problem, action);
 }
@@ -41,7 +49,7 @@ export async function requireUpgraded(store: Store, feature: keyof typeof FEATUR
  * `gateways`, but queries every two seconds under its application name, which a pooler may hide.
  * @param migration also counts gateways that lack this migration, from 30 on
  */
-export async function hasOlderGateway(store: Store, migration?: number): Promise<boolean> {
+export async function hasOlderGateway(store: Pick<Store, 'kind' | 'query'>, migration?: number): Promise<boolean> {
   if (store.kind === 'embedded') return false;
   const [row] = await store.query<{ older: boolean }>(
     `SELECT EXISTS (SELECT 1 FROM gateways

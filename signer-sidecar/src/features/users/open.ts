@@ -8,7 +8,7 @@ import type { RestRoute } from '../../base/rest-route.ts';
 import type { AuditLog } from '../audit/log.ts';
 import { Access } from './access.ts';
 import { DisabledUsers } from './disabled-users.ts';
-import { Organization } from './organization.ts';
+import { Organization, type OrganizationParts } from './organization.ts';
 import { guardRoute } from './route-guard.ts';
 import type { CredentialServices } from './routes.ts';
 import { Sessions } from './sessions.ts';
@@ -24,7 +24,7 @@ export interface Credentials {
   stop(): void;
 }
 
-export interface CredentialParts {
+export interface CredentialParts extends Pick<OrganizationParts, 'onEntry'> {
   node: GatewayConfig['node'];
   signer: SignerConfig;
   store: Store;
@@ -34,7 +34,8 @@ export interface CredentialParts {
   log: Logger;
 }
 
-export function openCredentials({ node, signer, store, hsm, audit, metrics, log }: CredentialParts): Credentials {
+export function openCredentials(parts: CredentialParts): Credentials {
+  const { node, signer, store, hsm, audit, metrics, log, onEntry } = parts;
   const wrong = new Counter({
     name: 'quorum_signer_wrong_passwords_total',
     help: 'Password attempts that failed.',
@@ -47,6 +48,7 @@ export function openCredentials({ node, signer, store, hsm, audit, metrics, log 
     organization: node.organization,
     node: node.name,
     tokenLabel: signer.hsm.tokenLabel,
+    onEntry,
     store,
     hsm,
     replacement,

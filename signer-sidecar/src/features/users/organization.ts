@@ -39,6 +39,8 @@ export interface OrganizationParts {
   organization: string;
   node: string;
   tokenLabel: string;
+  /** Runs in the transaction of each audit entry. */
+  onEntry?: ((queries: Queries, entry: AuditEntry) => Promise<void>) | undefined;
   store: Store;
   hsm: AccountHsm;
   /** Intercepts requests to the HSM process after a token replacement. */
@@ -53,7 +55,7 @@ export interface OrganizationParts {
   now?: () => number;
 }
 
-export interface Requester {
+export interface Requester extends Pick<Caller, 'checkQuorum'> {
   identity: Identity;
   rules: readonly string[];
   method: string;
@@ -259,6 +261,7 @@ export class Organization {
     const result = await store.transaction((queries) =>
       work(queries, async (entry) => {
         const appended = await audit.append(queries, [entry], LANE);
+        await this.#parts.onEntry?.(queries, entry);
         committed.push(() => audit.committed(appended));
       }),
     );

@@ -71,6 +71,7 @@ async function adoptTokenPin(
 ): Promise<{ version: number }> {
   const version = Math.max(active.version, interrupted?.version ?? 0) + 1;
   const { credential } = await prepare(organization, proof, active, version, pin);
+  if (requester.checkQuorum) await organization.transaction(requester.checkQuorum);
   const applied = await organization.withPin(requester, () =>
     apply(organization, proof, [active, credential], true, true),
   );
@@ -93,6 +94,11 @@ async function resume(
   }
 }
 
+const auditedPin = ({ version, random }: CredentialRow): { version: number; pin: 'random' | 'chosen' } => ({
+  version,
+  pin: random ? 'random' : 'chosen',
+});
+
 const notInitialized = () =>
   conflict(
     'not_begun',
@@ -111,8 +117,9 @@ async function begin(
     await lockOrganization(queries, organization.name);
     await assertStillActive(organization, queries, active);
     await assertNoPendingChange(organization, queries);
+    await requester.checkQuorum?.(queries, record);
     await putCredential(queries, organization.name, 'pending', credential);
-    await record(organization.entry(requester, 'pin-begin', { version }));
+    await record(organization.entry(requester, 'pin-begin', auditedPin(credential)));
     return resumePending(queries, organization.name);
   });
   return { credential, mark: mark! };
@@ -211,7 +218,7 @@ async function finish(
     await putCredential(queries, organization.name, 'active', { ...next, archive });
     for (const session of sessions) await updateSession(queries, session);
     await deleteOutdatedSessions(queries, organization.name, version);
-    await record(organization.entry(requester, 'pin', { version }));
+    await record(organization.entry(requester, 'pin', auditedPin(next)));
   });
   return { version };
 }

@@ -24,7 +24,7 @@ export const hasFlag = (request: RestRequest, name: string) => request.query.get
 
 /** @param method the route's name in the audit log */
 export function requesterOf(method: string, { caller, remoteAddress }: RestRequest): Requester {
-  return { identity: caller.identity, rules: caller.rules, method, remoteAddress };
+  return { identity: caller.identity, rules: caller.rules, method, remoteAddress, checkQuorum: caller.checkQuorum };
 }
 
 /** @throws RpcError if the `{id}` path parameter is not a UUID */

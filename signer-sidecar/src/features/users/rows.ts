@@ -173,16 +173,23 @@ export async function putWrap(queries: Queries, userId: string, wrap: WrapRow): 
 
 /** Returns the active credential, followed by the pending one if a PIN change has begun. */
 export async function credentialRows(queries: Queries, organization: string): Promise<CredentialRow[]> {
-  const rows = await queries.query<{ version: number; key_version: number; sealed: string; archive: string | null }>(
-    `SELECT version, key_version, sealed, archive FROM credentials WHERE organization = $1
+  const rows = await queries.query<{
+    version: number;
+    key_version: number;
+    sealed: string;
+    archive: string | null;
+    random: true | null;
+  }>(
+    `SELECT version, key_version, sealed, archive, random FROM credentials WHERE organization = $1
      ORDER BY state = 'pending', version`,
     [organization],
   );
-  return rows.map(({ version, key_version, sealed, archive }) => ({
+  return rows.map(({ version, key_version, sealed, archive, random }) => ({
     version,
     keyVersion: key_version,
     sealed,
     archive: archive ?? undefined,
+    random: random ?? undefined,
   }));
 }
 
@@ -198,8 +205,8 @@ export async function putCredential(
     row.version,
   ]);
   await queries.query(
-    'INSERT INTO credentials (organization, version, key_version, state, sealed, archive) VALUES ($1, $2, $3, $4, $5, $6)',
-    [organization, row.version, row.keyVersion, state, row.sealed, row.archive ?? null],
+    'INSERT INTO credentials (organization, version, key_version, state, sealed, archive, random) VALUES ($1, $2, $3, $4, $5, $6, $7)',
+    [organization, row.version, row.keyVersion, state, row.sealed, row.archive ?? null, row.random ?? null],
   );
 }
 
@@ -230,12 +237,14 @@ export async function putInvitation(
   user: UserRef,
   codeHash: string,
   invitation: InvitationRow,
+  inviter: string,
 ): Promise<void> {
   await queries.query(
-    `INSERT INTO invitations (user_id, role, code_hash, key_version, sealed, expires_ms) VALUES ($1, $2, $3, $4, $5, $6)
-     ON CONFLICT (user_id) DO UPDATE SET role = excluded.role, code_hash = excluded.code_hash,
+    `INSERT INTO invitations (user_id, role, code_hash, key_version, sealed, expires_ms, invited_by)
+     VALUES ($1, $2, $3, $4, $5, $6, $7)
+     ON CONFLICT (user_id) DO UPDATE SET role = excluded.role, code_hash = excluded.code_hash, invited_by = $7,
        key_version = excluded.key_version, sealed = excluded.sealed, expires_ms = excluded.expires_ms, created_at = now()`,
-    [user.id, user.role, codeHash, invitation.keyVersion, invitation.sealed, invitation.expiresAt],
+    [user.id, user.role, codeHash, invitation.keyVersion, invitation.sealed, invitation.expiresAt, inviter],
   );
 }
 

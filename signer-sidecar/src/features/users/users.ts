@@ -59,6 +59,8 @@ export class Users {
       const organization = this.#organization;
       const { store, name } = organization;
       await this.#assertNoAdministrator();
+      // Before the PIN is tried on the token.
+      if (requester.checkQuorum) await organization.transaction(requester.checkQuorum);
       const [row] = await store.query<{ key_version: number }>(
         'SELECT key_version FROM organizations WHERE name = $1',
         [name],
@@ -131,10 +133,11 @@ export class Users {
         organization.requestHsm({ op: 'invite', proof, invitee, expiresAt }),
       );
       await organization.transaction(async (queries, record) => {
-        await lockOrganization(queries, name);
+        const inviter = await this.#lockAsAdministrator(queries, requester);
+        await requester.checkQuorum?.(queries, record);
         if (known === undefined) await insertUser(queries, invitee, 'invited');
         if (invited.name !== undefined) await putName(queries, name, invitee, invited.name);
-        await putInvitation(queries, invitee, secretHash('invitation', code), invitation);
+        await putInvitation(queries, invitee, secretHash('invitation', code), invitation, inviter);
         await record(organization.entry(requester, 'invite', { user: { issuer, subject }, role, name: invited.name }));
       });
       return { code, user: await this.#user(invitee.id), expiresAt };
@@ -170,6 +173,7 @@ export class Users {
         });
       await organization.transaction(async (queries, record) => {
         const keyVersion = await lockOrganization(queries, organization.name);
+        await requester.checkQuorum?.(queries, record);
         // The user may have been disabled since the invitation was read.
         const isDisabled = (await userById(queries, organization.name, user.id))?.state === 'disabled';
         if (isDisabled || keyVersion !== wrap.keyVersion || !(await useInvitation(queries, codeHash))) {
@@ -248,13 +252,8 @@ export class Users {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
       const changed = await organization.transaction(async (queries, record) => {
-        await lockOrganization(queries, organization.name);
-        // A disabled user's JWT keeps its scope until it expires, and must not enable that user or disable others.
-        const actor = await findUser(queries, organization.name, requester.identity);
-        if (actor?.state === 'disabled') throw userDisabled();
-        // Checked under the lock, so that two administrators cannot remove each other at the same time.
-        const administrators = await activeAdministrators(queries, organization.name);
-        if (actor === undefined || !administrators.includes(actor.user.id)) throw notAdministrator();
+        await this.#lockAsAdministrator(queries, requester);
+        await requester.checkQuorum?.(queries, record);
         const found = await userById(queries, organization.name, id);
         if (found === undefined) throw noSuchUser();
         const { issuer, subject } = found.user;
@@ -265,6 +264,17 @@ export class Users {
       await this.#onStateChange?.();
       return changed;
     });
+  }
+
+  /** Returns the requester's ID. The lock keeps two administrators from removing each other at the same time. */
+  async #lockAsAdministrator(queries: Queries, { identity }: Requester): Promise<string> {
+    const { name } = this.#organization;
+    await lockOrganization(queries, name);
+    // A disabled user's JWT keeps its scope until it expires.
+    const actor = await findUser(queries, name, identity);
+    if (actor?.state === 'disabled') throw userDisabled();
+    if (!actor || !(await activeAdministrators(queries, name)).includes(actor.user.id)) throw notAdministrator();
+    return actor.user.id;
   }
 
   async #assertNotLast(queries: Queries, id: string): Promise<void> {

@@ -10,11 +10,13 @@ import { badTicket, missingToken, RpcError, rateLimited } from '../../base/error
 import type { Identity } from '../../base/identity.ts';
 import { RateLimiter } from '../../base/limits.ts';
 import { PASSED_METHODS, PRIVATE_METHODS } from '../../base/methods.ts';
+import type { RestRoute } from '../../base/rest-route.ts';
 import { Scopes } from '../../base/scopes.ts';
 import type { Tickets } from '../../features/tickets/tickets.ts';
 import { Bans } from './bans.ts';
+import type { FollowedIssuers } from './followed-issuers.ts';
 import { query } from './target.ts';
-import { bearer, type TokenVerifier } from './tokens.ts';
+import { bearer } from './tokens.ts';
 
 const observing = [
   'rpc://eth_blockNumber',
@@ -39,6 +41,8 @@ const scopesByRole: Record<CertificateRole, Scopes> = {
   backup: new Scopes([]),
 };
 
+type Verifier = Pick<FollowedIssuers, 'cached' | 'claim' | 'verify'>;
+
 type Allowance = [limiter: RateLimiter, key: string];
 
 interface PresentedCredentials {
@@ -46,11 +50,12 @@ interface PresentedCredentials {
   ticket: string | undefined;
   /** Whether the connection's certificate is used if there is no token or ticket. */
   byCertificate: boolean;
+  trust: RestRoute['trust'];
 }
 
 export class Authenticator {
   readonly bans = new Bans();
-  readonly #tokens: TokenVerifier;
+  readonly #tokens: Verifier;
   readonly #tickets: Tickets | undefined;
   readonly #own: { consortium: string; organization: string };
   readonly #trusted: () => TrustedCas;
@@ -65,12 +70,7 @@ export class Authenticator {
   readonly #certificates = new WeakMap<object, Identity>();
 
   /** @param tickets absent if this gateway has no database for tickets */
-  constructor(
-    tokens: TokenVerifier,
-    tickets: Tickets | undefined,
-    node: GatewayConfig['node'],
-    trusted: () => TrustedCas,
-  ) {
+  constructor(tokens: Verifier, tickets: Tickets | undefined, node: GatewayConfig['node'], trusted: () => TrustedCas) {
     this.#tokens = tokens;
     this.#tickets = tickets;
     this.#own = { consortium: node.consortium, organization: node.organization };
@@ -81,11 +81,16 @@ export class Authenticator {
    * @param byCertificate whether the connection's client certificate may authenticate this request
    * @throws RpcError 401 or 429
    */
-  async identify(request: IncomingMessage, address: string, byCertificate: boolean): Promise<Identity> {
+  async identify(
+    request: IncomingMessage,
+    address: string,
+    byCertificate: boolean,
+    trust?: RestRoute['trust'],
+  ): Promise<Identity> {
     // Browsers cannot set WebSocket headers, so they offer the subprotocol `bearer.<JWT>` next to `quorum-rpc`.
     const token = bearer(request.headers.authorization) ?? offeredProtocol(request, 'bearer.');
     const ticket = token === undefined ? ticketOf(request) : undefined;
-    const presented: PresentedCredentials = { token, ticket, byCertificate };
+    const presented: PresentedCredentials = { token, ticket, byCertificate, trust };
     const known = this.#known(request, presented);
     if (known !== undefined) {
       this.bans.authenticated(address);
@@ -103,8 +108,11 @@ export class Authenticator {
     return ticket === undefined && byCertificate ? this.#knownCertificate(request) : undefined;
   }
 
-  async #verified(request: IncomingMessage, { token, ticket, byCertificate }: PresentedCredentials): Promise<Identity> {
-    if (token !== undefined) return this.#tokens.verify(token);
+  async #verified(
+    request: IncomingMessage,
+    { token, ticket, byCertificate, trust }: PresentedCredentials,
+  ): Promise<Identity> {
+    if (token !== undefined) return this.#tokens.verify(token, trust);
     if (ticket === undefined && !byCertificate) throw missingToken();
     if (ticket === undefined) return this.#certificate(request);
     if (this.#tickets !== undefined) return this.#tickets.identify(ticket);

@@ -1,17 +1,24 @@
 /** A token verifier that reloads its issuers from a file, and lets a token with a new key wait for that key. */
 import { hash } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import {
+  ISSUER_ORIGINS_FILE,
   type IssuersFileEntry,
   type IssuersStatus,
+  issuerOriginsSchema,
   issuersFileSchema,
   issuersVersion,
+  type LoadedIssuer,
 } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { decodeJwt, decodeProtectedHeader } from 'jose';
 import type { Logger } from 'pino';
-import { badToken, keyPending } from '../../base/errors.ts';
+import { badToken, databaseNotAccepted, databaseUnavailable, keyPending } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
+import type { RestRoute } from '../../base/rest-route.ts';
+import { isSame } from '../../features/configuration/configuration.ts';
+import type { Trust } from '../../features/configuration/trust.ts';
 import { TokenVerifier } from './tokens.ts';
 
 export interface FollowOptions {
@@ -29,6 +36,13 @@ interface KeyName {
   kid: string;
 }
 
+/** The signer of a gateway, which records the declared issuers and decides which of them count. */
+export interface IssuerSupervisor {
+  /** @param at Unix time, in milliseconds, at which the issuers reached the gateway */
+  report(declared: readonly LoadedIssuer[], at: number): void;
+  trust(declared: readonly LoadedIssuer[]): Trust | undefined;
+}
+
 export class FollowedIssuers extends TokenVerifier {
   readonly #file: string | undefined;
   readonly #log: Logger;
@@ -41,6 +55,11 @@ export class FollowedIssuers extends TokenVerifier {
   readonly #fetchRequests = new Map<string, number>();
   #issuers: readonly IssuersFileEntry[] = [];
   #version: string | undefined;
+  #origins: string | undefined;
+  #declared: { issuers: readonly LoadedIssuer[]; at: number } | undefined;
+  #supervisor: IssuerSupervisor | undefined;
+  /** Undefined while the supervisor cannot decide. */
+  #wider: { votes: TokenVerifier; recovery: TokenVerifier; awaitsDatabase?: boolean } | undefined;
 
   /** @param configured used only without a file, because this older copy may hold revoked keys */
   constructor(
@@ -53,9 +72,28 @@ export class FollowedIssuers extends TokenVerifier {
     this.#file = file;
     this.#log = log;
     this.#options = { ...defaults, ...options };
-    if (file === undefined) this.#replace(configured);
+    if (file === undefined) this.#declared = { issuers: configured, at: Date.now() };
     else this.#poll = setInterval(() => this.reload(), this.#options.pollMs).unref();
+    this.review();
     this.reload();
+  }
+
+  supervise(supervisor: IssuerSupervisor): void {
+    this.#supervisor = supervisor;
+    this.review();
+  }
+
+  /** Applies the supervisor's current decision to the declared issuers. */
+  review(): void {
+    const { issuers = [], at } = this.#declared ?? {};
+    const trust = this.#supervisor ? this.#supervisor.trust(issuers) : { all: issuers, votes: [], recovery: [] };
+    this.#replace(trust?.all ?? []);
+    this.#wider = trust && {
+      ...trust,
+      votes: new TokenVerifier(trust.votes),
+      recovery: new TokenVerifier(trust.recovery),
+    };
+    if (at !== undefined) this.#supervisor?.report(issuers, at);
   }
 
   get issuers(): IssuersFileEntry[] {
@@ -64,16 +102,24 @@ export class FollowedIssuers extends TokenVerifier {
 
   status(): IssuersStatus {
     const wanted = [...this.#fetchRequests].filter(([, until]) => until > performance.now()).map(([issuer]) => issuer);
-    return { version: this.#version, wanted };
+    const isDeclared = this.#issuers.every((entry) => this.#declared?.issuers.some((other) => isSame(entry, other)));
+    return { version: this.#version, wanted, enforced: isDeclared ? undefined : this.#issuers };
   }
 
   /** If the file is missing or invalid, the current issuers stay in effect. */
   reload(): void {
-    const text = this.#file === undefined ? undefined : readIfPresent(this.#file);
-    if (text === undefined || issuersVersion(text) === this.#version) return;
-    this.#version = issuersVersion(text);
+    const files = this.#file === undefined ? undefined : readMount(this.#file);
+    if (files === undefined || (issuersVersion(files.text) === this.#version && files.origins === this.#origins))
+      return;
+    this.#version = issuersVersion(files.text);
+    this.#origins = files.origins;
     try {
-      this.#replace(issuersFileSchema.parse(JSON.parse(text)).issuers);
+      const origins = issuerOriginsSchema.parse(JSON.parse(files.origins));
+      const issuers = issuersFileSchema
+        .parse(JSON.parse(files.text))
+        .issuers.map((entry) => ({ ...entry, ...origins.find(({ issuer }) => issuer === entry.issuer) }));
+      this.#declared = { issuers, at: this.#declared ? Date.now() : files.at };
+      this.review();
       this.#log.info({ version: this.#version, keys: keysOf(this.#issuers) }, 'issuers loaded');
     } catch (error) {
       this.#log.error(
@@ -83,10 +129,18 @@ export class FollowedIssuers extends TokenVerifier {
     }
   }
 
-  override async verify(token: string): Promise<Identity> {
+  override async verify(token: string, trust?: RestRoute['trust']): Promise<Identity> {
+    if (this.#wider === undefined) throw databaseUnavailable(new Error('the confirmed issuers have not been read'));
+    const identity = trust && (await this.#wider[trust].verify(token).catch(() => undefined));
+    if (identity !== undefined) return identity;
     const key = this.#fetchableKey(token);
     if (key !== undefined) await this.#waitFor(key);
-    return super.verify(token);
+    const { votes, awaitsDatabase } = this.#wider;
+    if (!awaitsDatabase) return super.verify(token);
+    return super.verify(token).catch(async () => {
+      await votes.verify(token);
+      throw databaseNotAccepted();
+    });
   }
 
   close(): void {
@@ -156,9 +210,14 @@ function keysOf(issuers: readonly IssuersFileEntry[]): KeyName[] {
   );
 }
 
-function readIfPresent(file: string): string | undefined {
+/** Reads both files from the same version of the mount, so that keys never get the origin of other keys. */
+function readMount(file: string): { text: string; origins: string; at: number } | undefined {
   try {
-    return readFileSync(file, 'utf8');
+    const resolved = realpathSync.native(file);
+    const path = join(dirname(resolved), ISSUER_ORIGINS_FILE);
+    // Issuers last: if the kubelet deletes this version meanwhile, the origins must not seem absent.
+    const origins = existsSync(path) ? readFileSync(path, 'utf8') : '[]';
+    return { origins, text: readFileSync(resolved, 'utf8'), at: statSync(resolved).ctimeMs };
   } catch {
     return undefined;
   }

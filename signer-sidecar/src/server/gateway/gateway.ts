@@ -177,6 +177,7 @@ export class Gateway {
         request,
         client.address,
         acceptsCertificate(config, request, client),
+        target?.route.trust,
       );
       release = this.#connections.hold(socket, identityKey(identity));
       if (target === undefined) await this.#serveRpc(request, response, client, identity);

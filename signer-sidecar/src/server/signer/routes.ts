@@ -6,6 +6,8 @@ import type { CheckpointKey } from '../../features/audit/checkpoints.ts';
 import { auditRoutes } from '../../features/audit/routes.ts';
 import { assetRoute } from '../../features/balances/asset-route.ts';
 import { balanceRoutes } from '../../features/balances/routes.ts';
+import { Quorum } from '../../features/changes/quorum.ts';
+import { type ChangeServices, changeRoutes } from '../../features/changes/routes.ts';
 import { databaseRoutes } from '../../features/database/routes.ts';
 import { eventRoutes } from '../../features/events/routes.ts';
 import { freezeRoutes } from '../../features/freezes/routes.ts';
@@ -30,6 +32,7 @@ import type { SignerServices } from './signer.ts';
 export interface RouteParts {
   readonly context: SignerServices;
   readonly tickets: Tickets;
+  readonly changes: ChangeServices;
   /** Absent if users do not unlock the account token. */
   readonly users: CredentialServices | undefined;
   /** Absent without a service token. */
@@ -37,11 +40,12 @@ export interface RouteParts {
 }
 
 /** Lists the REST routes of all features, for the gateway and for the OpenAPI document. */
-export function signerRoutes({ context, tickets, users, reportKey }: RouteParts): RestRoute[] {
+export function signerRoutes({ context, tickets, changes, users, reportKey }: RouteParts): RestRoute[] {
   const { store, organization } = context;
   const named = (feature: RestRoute[]): RestRoute[] => feature.map((route) => namingUsers(context, route));
   const authenticate = (caller: Caller, method: string): Promise<string[]> =>
     context.authorization.authenticate(caller, context.accounts.known()[0]!, { kind: 'message', method });
+  const quorum = users && new Quorum(changes, users.organization);
   // Reports, policies and the audit log get no names, because they are signed or hashed as they are.
   const routes = [
     named(accountRoutes(context)),
@@ -49,6 +53,7 @@ export function signerRoutes({ context, tickets, users, reportKey }: RouteParts)
     [assetRoute(context)],
     auditRoutes(store),
     named(balanceRoutes(context)),
+    quorum ? named(changeRoutes(changes, quorum)) : [],
     users ? named(credentialRoutes(users, authenticate)) : [],
     databaseRoutes(context),
     named(eventRoutes(context)),
@@ -64,7 +69,7 @@ export function signerRoutes({ context, tickets, users, reportKey }: RouteParts)
     ticketRoutes(tickets),
     named(transactionRoutes(context)),
     named(transferRoutes(context)),
-  ].flat();
+  ].flatMap((feature) => feature.map((route) => quorum?.protect(route) ?? route));
   routes.push(namingUsers(context, callerRoute(store, organization, routes)));
   return [...routes, openApiRoute(routes)];
 }

@@ -80,6 +80,8 @@ export interface SignerParts {
   log: Logger;
   /** Without policies, every user may sign anything. */
   policies?: PolicyEngine | undefined;
+  /** See `Enforcement`. */
+  assertMaySign?: (account?: Account) => void;
   onRefusal?: (rule: string) => void;
   /** Checked in this order before anything is signed, after the policies. */
   authorizers?: readonly Authorizer[];
@@ -154,7 +156,7 @@ export class Signer {
     const { authorizers = [], policies: engine, isValidator, onRefusal, onSignature, onForeign } = this.#parts;
     const audit = this.#audit;
     const refusals = new RefusalLog(audit, log);
-    const freezes = new Freezes(store);
+    const freezes = new Freezes(store, this.#parts.assertMaySign);
     const units = new TokenUnits(state ?? chain);
     const policies = engine && new PolicyAuthorizer(engine, new PolicyHistory(store, organization, engine), units);
     const context = {
@@ -166,6 +168,7 @@ export class Signer {
       sender: new Sender(chain, privates, store, log),
       authorization: new Authorization({ store, units, policies, authorizers, freezes, refusals, onRefusal }),
       signatures: new Signatures({ hsm, audit, freezes, onSignature }),
+      assertMaySign: this.#parts.assertMaySign,
       assertUsable: () => this.#assertUsable(),
     };
     const paying = { ...context, payments: openPayments(context, (...request) => sendTransfer(context, ...request)) };

@@ -1,0 +1,66 @@
+/** The administrator quorum, and the changes that wait for it. See docs/adr/0074-git-proposes-and-administrators-confirm.md. */
+import { z } from 'zod';
+import { actor } from './actor.ts';
+
+export const RECOVERY_HOURS = 72;
+
+export const quorumSize = z
+  .int()
+  .min(0)
+  .max(16)
+  .refine((count) => count !== 1, 'must be at least 2, or 0 to turn the quorum off')
+  .meta({ description: 'The number of administrators who must confirm a change. 0 means that the quorum is off.' });
+
+/** The part of the quorum that the operator also keeps outside the database. */
+export const quorumRecord = z.object({
+  /** Chosen when the quorum is first turned on. Revisions of different ids cannot be compared. */
+  id: z.string(),
+  required: quorumSize,
+  /** Rises with every write, so that an older copy of the database can be recognized. */
+  revision: z.int(),
+  /** Hash of the confirmed configuration. */
+  version: z.string(),
+  /** Hashes of each administrator's issuer and subject, and of their wrapped key. */
+  administrators: z.array(z.object({ identity: z.string(), credential: z.string() })),
+});
+export type QuorumRecord = z.output<typeof quorumRecord>;
+
+export const change = z
+  .strictObject({
+    id: z.uuid(),
+    kind: z.enum([
+      ...['configuration', 'database', 'quorum', 'recovery'],
+      ...['invite', 'enable', 'disable', 'delete', 'pin', 'unfreeze', 'settle'],
+    ] as const),
+    state: z.enum(['pending', 'applied', 'rejected', 'withdrawn', 'expired']),
+    description: z.array(z.string()).meta({ description: 'All that the change does, for people. It never changes.' }),
+    user: actor.optional().meta({ description: 'The requester. Absent if the change comes from the resources.' }),
+    requestedAt: z.iso.datetime(),
+    expiresAt: z.iso.datetime(),
+    dueAt: z.iso.datetime().optional().meta({ description: 'When a recovery can be completed.' }),
+    required: z.int(),
+    confirmations: z.array(actor),
+    closedBy: actor.optional(),
+    reason: z.string().optional(),
+    nextStep: z.string().optional().meta({ description: 'Set while the change waits.' }),
+  })
+  .meta({ id: 'Change' });
+export type ChangeView = z.output<typeof change>;
+export type ChangeKind = ChangeView['kind'];
+
+export const changeList = z.strictObject({
+  required: quorumSize,
+  administrators: z.array(actor).meta({ description: 'The users who can confirm.' }),
+  changes: z.array(change).meta({ description: 'The changes that wait, oldest first.' }),
+});
+export type ChangeList = z.output<typeof changeList>;
+
+/** A gateway's report to the operator. */
+export interface QuorumObservation {
+  readonly required: number;
+  /** False while nothing is signed, because the quorum has not accepted the database. */
+  readonly accepted: boolean;
+  /** Absent for a database that is not accepted, or has never had a quorum. */
+  readonly record?: QuorumRecord | undefined;
+  readonly waiting: readonly Pick<ChangeView, 'id' | 'kind' | 'dueAt'>[];
+}

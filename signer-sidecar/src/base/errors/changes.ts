@@ -1,0 +1,54 @@
+/** Errors of the administrator quorum. */
+import type { ChangeView } from '@quorum-operator/common/contracts/changes.ts';
+import { conflict, forbidden } from './kinds.ts';
+import type { RpcError } from './rpc-error.ts';
+
+const LIST = 'kubectl quorum signer changes';
+
+export const confirmationRequired = ({ id, nextStep }: Pick<ChangeView, 'id' | 'nextStep'>): RpcError =>
+  conflict(
+    'confirmation_required',
+    `nothing has changed yet: change ${id} waits for other administrators (kubectl quorum signer confirm)`,
+    nextStep!,
+    {
+      changeId: id,
+    },
+  );
+
+export const changeClosed = (state: ChangeView['state'] | 'outdated'): RpcError =>
+  conflict(
+    'change_closed',
+    `the change is ${state}`,
+    `Review the changes that wait now (${LIST}), or request it again.`,
+    { state },
+  );
+
+export const changeRefused = (problem: string, action: string): RpcError => conflict('change_refused', problem, action);
+
+export const databaseNotAccepted = (): RpcError =>
+  forbidden(
+    'database_not_accepted',
+    "the administrators have not accepted the signer's current database",
+    `Ask them to confirm it (${LIST}). If too few of them can, start a recovery (kubectl quorum signer recover).`,
+  );
+
+export const accountNotConfirmed = (name: string): RpcError =>
+  forbidden(
+    'account_not_confirmed',
+    `the administrators have not confirmed account ${name}`,
+    `Ask them to confirm it (${LIST}).`,
+  );
+
+export const tooFewAdministrators = (required: number, count: number): RpcError =>
+  conflict(
+    'too_few_administrators',
+    `a quorum of ${required} cannot be reached with ${count} enrolled ${count === 1 ? 'administrator' : 'administrators'}`,
+    'First invite another administrator and let them enroll, or choose a smaller quorum.',
+  );
+
+export const pinNotRandom = (): RpcError =>
+  conflict(
+    'pin_not_random',
+    "a person may know the account token's PIN, and could sign without the quorum",
+    'Run kubectl quorum signer pin rotate without --pin-file, then repeat the request.',
+  );

@@ -1,0 +1,81 @@
+/** What this gateway enforces: its own files, or with the administrator quorum, the confirmed configuration. */
+import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
+import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
+import { PoliciesInvalidError, parsePolicies } from '@quorum-operator/common/policies/document.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import { accountNotConfirmed, databaseNotAccepted } from '../../base/errors.ts';
+import type { Account } from '../accounts/accounts.ts';
+import { type Configuration, hasAccount, isSame, policiesIn } from '../configuration/configuration.ts';
+import { type Trust, trustAt } from '../configuration/trust.ts';
+import type { LoadedPolicies } from '../policies/engine.ts';
+import { readConfirmed } from './rows.ts';
+import { type QuorumSource, type QuorumState, readState } from './state.ts';
+
+interface Reading {
+  readonly number: number;
+  readonly state: QuorumState;
+  /** Absent while the quorum is off. */
+  readonly confirmed: Configuration | undefined;
+  readonly policies: PolicySnapshot | undefined;
+}
+
+export class Enforcement {
+  readonly source: QuorumSource;
+  /** Called when `trust` may have changed. */
+  onChange: (() => void) | undefined;
+  #reads = 0;
+  #latest: Reading | undefined;
+
+  constructor(source: QuorumSource) {
+    this.source = source;
+  }
+
+  /** Await it before a database is first used. The result stays in force while the database is unavailable. */
+  async read(queries: Queries): Promise<QuorumState> {
+    const number = ++this.#reads;
+    const state = await readState(queries, this.source);
+    if (isSame(state, this.#latest?.state)) return state;
+    const confirmed =
+      state.standing.kind === 'off' ? undefined : await readConfirmed(queries, this.source.organization);
+    if (number < (this.#latest?.number ?? 0)) return state;
+    this.#latest = { number, state, confirmed, policies: confirmed && compiled(confirmed) };
+    this.onChange?.();
+    return state;
+  }
+
+  /** The declared list of accounts still applies, because it can only stop an account. */
+  policies(declared: LoadedPolicies | undefined): LoadedPolicies | undefined {
+    const { state, policies } = this.#latest ?? {};
+    return state?.standing.kind === 'on' ? policies && { ...declared, ...policies } : declared;
+  }
+
+  /** Returns undefined while the confirmed issuers are needed and unknown. */
+  trust(node: string, declared: readonly LoadedIssuer[]): Trust | undefined {
+    const { state, confirmed } = this.#latest ?? {};
+    if (confirmed !== undefined) return trustAt(node, confirmed, declared, state?.standing.kind === 'on');
+    return !state && this.source.outsideRecord()?.required ? undefined : { all: declared, votes: [], recovery: [] };
+  }
+
+  /**
+   * @param account omitted for the signer's own transactions, which move nothing
+   * @throws RpcError if the quorum does not allow signing
+   */
+  assertMaySign(account?: Account): void {
+    const { state, confirmed } = this.#latest ?? {};
+    if (state?.standing.kind === 'unaccepted') throw databaseNotAccepted();
+    if (confirmed && account && !hasAccount(confirmed, account)) throw accountNotConfirmed(account.name);
+  }
+}
+
+/** Returns undefined, so that nothing is signed, if a newer gateway has recorded a rule that this one does not know. */
+function compiled(configuration: Configuration): PolicySnapshot | undefined {
+  if (configuration.policies === undefined) return undefined;
+  try {
+    const { payees, ...document } = policiesIn(configuration);
+    const { policies, settings } = parsePolicies(JSON.stringify({ version: 1, ...document }));
+    return compilePolicies(policies, { ...settings, payees });
+  } catch (error) {
+    if (error instanceof PoliciesInvalidError) return undefined;
+    throw error;
+  }
+}

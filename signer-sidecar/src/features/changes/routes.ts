@@ -1,0 +1,123 @@
+import {
+  type ChangeList,
+  change,
+  changeList,
+  quorumSize,
+  RECOVERY_HOURS,
+} from '@quorum-operator/common/contracts/changes.ts';
+import { z } from 'zod';
+import { invalidParams } from '../../base/errors.ts';
+import { isSameUser } from '../../base/identity.ts';
+import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
+import { reasonBody } from '../../base/rest-shared.ts';
+import { ADMIN_SCOPE } from '../../base/scopes.ts';
+import { notAdministrator, toRefusal } from '../users/refusals.ts';
+import { changeView, findChange } from './changes.ts';
+import { isRecorded, type Quorum } from './quorum.ts';
+import { type Change, readMembers, waitingChanges } from './rows.ts';
+import { type ChangeContext, readState, votersOf } from './state.ts';
+
+export interface ChangeServices extends ChangeContext {
+  /** Brings the database and this gateway up to date with each other. Never rejects. */
+  readonly refresh: () => Promise<void>;
+}
+
+const READ = { method: 'GET', scope: ADMIN_SCOPE, verifiesUser: true, trust: 'votes' } as const;
+const responses = { 200: { description: 'The change. It has taken effect if its state is `applied`.', body: change } };
+const WRITE = {
+  ...READ,
+  method: 'POST',
+  note: "Also requires the administrator's session or password.",
+  credentials: ['session', 'password'],
+  responses,
+} as const;
+
+const params = z.object({ id: z.uuid().meta({ description: 'An id from GET /v1/changes.' }) });
+
+function idOf(request: RestRequest): string {
+  const { data } = params.safeParse(request.params);
+  if (data !== undefined) return data.id.toLowerCase();
+  throw invalidParams('id: must be a UUID', { field: 'id', action: 'Use an id from GET /v1/changes.' });
+}
+
+/** @throws RpcError unless the caller is an administrator */
+async function readSetting(context: ChangeServices, request: RestRequest): Promise<Omit<ChangeList, 'changes'>> {
+  const state = await readState(context.store, context);
+  const administrators = await readMembers(context.store, context.organization, 'administrator');
+  if (!isRecorded(state, request) && !administrators.some((each) => isSameUser(each, request.caller.identity)))
+    throw notAdministrator();
+  const voters = votersOf(state, administrators).map(({ issuer, subject }) => ({ issuer, subject }));
+  return { required: state.standing.record.required, administrators: voters };
+}
+
+export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute[] {
+  const { store, organization } = context;
+  const respond = async (found: Change): Promise<RestResponse> => {
+    await context.refresh();
+    return { status: 200, body: await changeView(store, found) };
+  };
+  return [
+    route({
+      ...READ,
+      path: '/v1/changes',
+      summary: 'Returns the administrator quorum, and the changes that wait for it.',
+      responses: { 200: { description: 'The quorum and the changes.', body: changeList } },
+      async handle(request) {
+        const setting = await readSetting(context, request);
+        const changes = [];
+        for (const each of await waitingChanges(store, organization)) changes.push(await changeView(store, each));
+        return { status: 200, body: { ...setting, changes } };
+      },
+    }),
+    route({
+      ...READ,
+      path: '/v1/changes/{id}',
+      summary: 'Returns a change in any state.',
+      params,
+      responses,
+      async handle(request) {
+        await readSetting(context, request);
+        const found = await findChange({ queries: store, organization }, idOf(request));
+        return { status: 200, body: await changeView(store, found) };
+      },
+    }),
+    route({
+      ...WRITE,
+      path: '/v1/changes/{id}/confirm',
+      summary: 'Confirms a change. The last confirmation applies it, unless it is an invitation or a PIN.',
+      params,
+      handle: (request) => quorum.confirm(request, idOf(request)).then(respond),
+    }),
+    route({
+      ...WRITE,
+      path: '/v1/changes/{id}/reject',
+      summary: 'Vetoes a change or a recovery.',
+      params,
+      body: reasonBody,
+      handle: (request) => quorum.reject(request, idOf(request), request.body.reason).then(respond),
+    }),
+    route({
+      ...WRITE,
+      trust: undefined,
+      path: '/v1/quorum',
+      summary: 'Requests another size of the administrator quorum, and confirms that change for the caller.',
+      body: z.strictObject({ required: quorumSize }),
+      handle: (request) => quorum.resize(request, request.body.required).then(respond),
+    }),
+    route({
+      ...WRITE,
+      trust: 'recovery',
+      path: '/v1/quorum/recovery',
+      administrator: 'notRequired',
+      summary: `Starts a recovery. Repeated after ${RECOVERY_HOURS} hours without a veto, it turns the administrator quorum off.`,
+      note: "Also requires an administrator's session or password, or the PIN.",
+      credentials: ['session', 'password', 'none'],
+      body: z.strictObject({ pin: z.string().min(1).max(255).optional() }).prefault({}),
+      fields: { pin: "The account token's PIN. A recovery with it disables all administrators." },
+      handle: (request) => quorum.recover(request, request.body.pin).then(respond),
+    }),
+  ].map((each) => ({
+    ...each,
+    handle: (request) => each.handle(request).catch((error) => Promise.reject(toRefusal(error))),
+  }));
+}

@@ -1,0 +1,180 @@
+/** Records the configuration that this gateway loads, proposes it to the administrator quorum, and reports what waits. */
+import type { QuorumObservation } from '@quorum-operator/common/contracts/changes.ts';
+import type { Logger } from 'pino';
+import type { Registry } from 'prom-client';
+import { Repeater } from '../../base/repeater.ts';
+import { scrapedGauge } from '../../base/scraped-gauge.ts';
+import { isSame, type Report, withReport, withRotatedKeys } from '../configuration/configuration.ts';
+import { putDeclared, readDeclared } from '../configuration/rows.ts';
+import { isFor, openChange, withdrawChanges } from './changes.ts';
+import { declaredDecision, readVersions } from './decisions.ts';
+import type { Enforcement } from './enforcement.ts';
+import { type Change, readMembers, serveRecoveries, waitingChanges } from './rows.ts';
+import {
+  announceConfiguration,
+  type ChangeContext,
+  gatewayOrigin,
+  type Locked,
+  type QuorumState,
+  recordedAdministrators,
+  storeQuorum,
+  withState,
+} from './state.ts';
+
+const POLL_MS = 1_000;
+/** Reports that are kept during a database outage. Policies can take a megabyte each. */
+const MAX_UNRECORDED = 20;
+
+export class ChangeWatch {
+  readonly #context: ChangeContext;
+  readonly #enforcement: Enforcement;
+  readonly #log: Logger;
+  readonly #repeater = new Repeater();
+  readonly #loaded = new Map<Report['part'], Report>();
+  readonly #unrecorded = new Set<Report>();
+  /** The database's state after the last recording and the last reconciliation. Neither is repeated while it stays the same. */
+  #recorded: unknown;
+  #reconciled: unknown;
+  #running: Promise<void> = Promise.resolve();
+  #next: Promise<void> | undefined;
+  #latest: QuorumObservation | undefined;
+  #lastError: string | undefined;
+
+  constructor(context: ChangeContext, enforcement: Enforcement, log: Logger) {
+    this.#context = context;
+    this.#enforcement = enforcement;
+    this.#log = log;
+  }
+
+  start(): void {
+    this.#repeater.start(() => this.refresh(), POLL_MS);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#repeater.stop(), this.#running]);
+  }
+
+  latest(): QuorumObservation | undefined {
+    return this.#context.store.ready() ? this.#latest : undefined;
+  }
+
+  report(report: Report): void {
+    if (isSame(report.value, this.#loaded.get(report.part)?.value)) return;
+    this.#loaded.set(report.part, report);
+    if (this.#unrecorded.size < MAX_UNRECORDED) this.#unrecorded.add(report);
+    this.#recorded = undefined;
+    void this.refresh();
+  }
+
+  /** Resolves after a pass that began after the call. Never rejects. */
+  refresh(): Promise<void> {
+    this.#next ??= this.#running.then(async () => {
+      this.#next = undefined;
+      if (!this.#context.store.ready() || this.#repeater.stopped) return;
+      await this.#pass().catch((err: Error) => {
+        if (err.message !== this.#lastError) this.#log.warn({ err }, 'failed to record the configuration; retrying');
+        this.#lastError = err.message;
+      });
+    });
+    this.#running = this.#next;
+    return this.#next;
+  }
+
+  async #pass(): Promise<void> {
+    const { store } = this.#context;
+    let state = await this.#enforcement.read(store);
+    if (this.#unrecorded.size > 0 || !isSame(this.#recorded, [state.database, state.declaredVersion])) {
+      this.#recorded = [state.database, state.declaredVersion];
+      // The current parts are offered again, because the database may be another one, or may have lost a commit.
+      for (const report of this.#loaded.values()) this.#unrecorded.add(report);
+      for (const report of this.#unrecorded) {
+        await this.#locked((locked) => recordReport(locked, report));
+        this.#unrecorded.delete(report);
+      }
+      this.#reconciled = undefined;
+      state = await this.#enforcement.read(store);
+    }
+    const { kind, record } = state.standing;
+    const waiting = kind === 'off' ? [] : await this.#reconcile(state);
+    this.#latest = {
+      required: record.required,
+      accepted: kind !== 'unaccepted',
+      record: kind === 'unaccepted' ? undefined : state.stored?.record,
+      waiting: waiting.map(({ id, kind, dueAt }) => ({ id, kind, dueAt: dueAt?.toISOString() })),
+    };
+    this.#lastError = undefined;
+  }
+
+  async #reconcile(state: QuorumState): Promise<Change[]> {
+    const { store, organization } = this.#context;
+    const waiting = await waitingChanges(store, organization);
+    if (waiting.some(({ kind }) => kind === 'recovery')) await serveRecoveries(store, organization);
+    const members = await readMembers(store, organization, state.standing.kind === 'on' ? 'administrator' : undefined);
+    const inputs = [state, members, waiting.map(({ id }) => id)];
+    if (isSame(inputs, this.#reconciled)) return waiting;
+    await this.#locked(reconcile);
+    this.#reconciled = inputs;
+    return waitingChanges(store, organization);
+  }
+
+  #locked(work: (locked: Locked) => Promise<void>): Promise<void> {
+    return withState(this.#context, gatewayOrigin(this.#context), work);
+  }
+}
+
+async function recordReport(locked: Locked, report: Report): Promise<void> {
+  const before = await readDeclared(locked.queries, locked);
+  const after = withReport(before, report);
+  if (isSame(before, after)) return;
+  await putDeclared(locked.queries, locked, after);
+  // The first report of a part is no change.
+  if (locked.standing.kind === 'off' && report.part in before.times)
+    await announceConfiguration(locked, before.configuration, after.configuration);
+}
+
+/** Keeps the quorum's record current, and exactly one change open for what the resources propose. */
+async function reconcile(locked: Locked): Promise<void> {
+  const { standing } = locked;
+  if (standing.kind === 'on') {
+    const { confirmed, declared } = await readVersions(locked);
+    const rotated = withRotatedKeys(confirmed, declared);
+    if (!isSame([confirmed, standing.record.administrators], [rotated, recordedAdministrators(locked.voters)]))
+      await storeQuorum(locked, rotated);
+    await announceConfiguration(locked, confirmed, rotated);
+  }
+  const decision = await declaredDecision(locked);
+  const kind = standing.kind === 'on' ? 'configuration' : 'database';
+  await withdrawChanges(
+    locked,
+    (change) => change.kind === kind && change.signer === locked.signer && !isFor(change, decision),
+  );
+  if (decision !== undefined) await openChange(locked, decision);
+}
+
+export function registerQuorumMetrics(registry: Registry, latest: () => QuorumObservation | undefined): void {
+  const gauge = (name: string, help: string, read: (observation: QuorumObservation) => number): void =>
+    scrapedGauge(registry, name, help, () => {
+      const observation = latest();
+      return observation && read(observation);
+    });
+  gauge(
+    'quorum_signer_administrator_quorum',
+    'Administrators who must confirm a change, or 0.',
+    ({ required }) => required,
+  );
+  gauge(
+    'quorum_signer_changes_waiting',
+    'Changes that wait for the administrator quorum.',
+    ({ waiting }) => waiting.filter(({ dueAt }) => !dueAt).length,
+  );
+  gauge(
+    'quorum_signer_recoveries_waiting',
+    'Recoveries that no administrator has vetoed.',
+    ({ waiting }) => waiting.filter(({ dueAt }) => dueAt).length,
+  );
+  gauge(
+    'quorum_signer_database_accepted',
+    '0 until the administrator quorum accepts another database.',
+    ({ accepted }) => Number(accepted),
+  );
+}

@@ -1,0 +1,142 @@
+import { policy } from '@quorum-operator/common/api/policies.ts';
+import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
+import { COIN } from '@quorum-operator/common/ethereum/amounts.ts';
+import { canonicalPolicies } from '@quorum-operator/common/policies/document.ts';
+import { describe, expect, test } from 'vitest';
+import {
+  type Configuration,
+  hasAccount,
+  issuerName,
+  NO_CONFIGURATION,
+  type Report,
+  versionOf,
+  withReport,
+} from './configuration.ts';
+import { describeDifference } from './describe.ts';
+import { trustAt } from './trust.ts';
+
+const [TOKEN, PAYEE] = [`0x${'70'.repeat(20)}`, `0x${'ac'.repeat(20)}`];
+const provider = { keySource: { from: 'provider' } };
+
+/** Each letter is a key. All keys have the same kid. */
+const entry = (keys: string, more = {}): LoadedIssuer => ({
+  issuer: 'sso',
+  audience: 'alpha',
+  jwks: { keys: [...keys].map((x) => ({ kty: 'EC', kid: 'one', x })) },
+  ...more,
+});
+const keysOf = (entries: readonly LoadedIssuer[]) =>
+  entries.flatMap(({ jwks }) => jwks.keys.map(({ x }) => x)).join('');
+const withIssuers = (...entries: LoadedIssuer[]): Configuration => ({
+  issuers: Object.fromEntries(entries.map((each) => [issuerName(each), each])),
+});
+
+describe("the gateways' reports", () => {
+  const from = (node: string, at: number, ...value: LoadedIssuer[]): Report => ({ part: 'issuers', node, at, value });
+
+  test.each<[string, Report[], string]>([
+    ['a later report replaces an entry', [from('two', 5, entry('b'))], 'b'],
+    ['a lagging gateway does not undo a change', [from('one', 5, entry('b')), from('two', 2, entry('a'))], 'b'],
+    ['a lagging gateway does not undo a removal', [from('one', 5), from('two', 2, entry('a'))], ''],
+    ["a node's entry leaves the signer's", [from('two', 5, entry('b', { node: 'two' }))], 'ab'],
+    ["a gateway leaves another node's entry", [from('two', 5, entry('b', { node: 'two' })), from('one', 6)], 'b'],
+    ['keys that are yet to be read remove none', [from('two', 5, entry(''))], 'a'],
+  ])('%s', (_, reports, keys) => {
+    const { configuration } = [from('one', 1, entry('a')), ...reports].reduce(withReport, {
+      configuration: NO_CONFIGURATION,
+      times: {},
+    });
+    expect(keysOf(Object.values(configuration.issuers))).toBe(keys);
+  });
+});
+
+describe('with the quorum on', () => {
+  test.each<[string, LoadedIssuer, LoadedIssuer, string, boolean]>([
+    ['an added key', entry('a'), entry('ab'), 'a', true],
+    ['a removed key', entry('ab'), entry('a'), 'a', true],
+    ["a provider's rotation", entry('a', provider), entry('b', provider), 'b', false],
+    ['another CA', entry('a', provider), entry('ab', { keySource: { from: 'provider', sha256: '1' } }), 'a', true],
+    ['a supplied key instead of fetched ones', entry('a', provider), entry('b'), '', true],
+    ['fetched keys without a source', entry('a', { fetched: true }), entry('ab', { fetched: true }), 'a', true],
+    ["a node's override", entry('a'), entry('ab', { node: 'one' }), 'a', true],
+    ['a key that is confirmed for another node', entry('a', { node: 'two' }), entry('a', { node: 'one' }), '', true],
+  ])('%s', (_, confirmed, declared, trusted, needsConfirmation) => {
+    expect(keysOf(trustAt('one', withIssuers(confirmed), [declared], true).all)).toBe(trusted);
+    expect(versionOf(withIssuers(confirmed)) !== versionOf(withIssuers(declared))).toBe(needsConfirmation);
+  });
+
+  test.each([{}, provider])('unconfirmed claims and grants do not apply to keys of %j', (source) => {
+    const edited = entry('a', {
+      ...source,
+      claims: { subject: 'nickname' },
+      grants: [{ subjects: ['eve'], scopes: ['signer:admin'] }],
+    });
+    const { all, votes } = trustAt('one', withIssuers(entry('a', source)), [edited], true);
+    expect([...all, ...votes].filter(({ claims, grants }) => claims ?? grants)).toEqual([]);
+    expect(keysOf(all)).toBe('a');
+  });
+
+  test.each([
+    [{}, {}, true],
+    [{}, { address: TOKEN }, false],
+    [{}, { name: 'petty-cash' }, false],
+    [{}, { succeeds: 'other' }, false],
+    [{ succeeds: 'other' }, {}, true],
+    [{ retired: true }, {}, false],
+  ])('an account that was confirmed as %j and is declared as %j may sign: %s', (confirmed, declared, result) => {
+    const account = { name: 'treasury', address: PAYEE };
+    expect(hasAccount({ issuers: {}, accounts: [{ ...account, ...confirmed }] }, { ...account, ...declared })).toBe(
+      result,
+    );
+  });
+});
+
+describe('the description of a change', () => {
+  const units = { read: async (token?: string) => (token ? { symbol: 'EURT', decimals: 2 } : COIN) };
+  const approval = { above: '100000', count: 1, roles: ['approver'] };
+  const pay = (token = {}, more = {}) => ({
+    name: 'pay',
+    roles: ['payer'],
+    tokens: [{ address: TOKEN, approval, ...token }],
+    ...more,
+  });
+  const configured = (list: object[], settings = {}, issuer = entry('a')): Configuration => ({
+    ...withIssuers(issuer),
+    accounts: [{ name: 'default', address: PAYEE }],
+    policies: canonicalPolicies(
+      list.map((each) => policy.parse(each)),
+      settings,
+    ),
+  });
+
+  test.each<[string, Configuration, RegExp]>([
+    [
+      'a threshold',
+      configured([pay({ approval: { ...approval, above: '5000000' } })]),
+      /1,000.00 EURT to 50,000.00 EURT/,
+    ],
+    ['a removed rule', configured([pay({ approval: undefined })]), /approval: removed.*1,000.00 EURT/],
+    ['a mint without limits', configured([pay({ mint: {} })]), /mint: added/],
+    ['a limit of the coin', configured([pay({}, { maxValuePerDay: '7' })]), /max value per day: added.* 7 wei/],
+    ['a role', configured([pay({}, { roles: ['payer', 'a, b'] })]), /roles: adds "a, b"/],
+    ['the default', configured([pay()], { policyDefault: 'Deny' }), /Allow to Deny/],
+    ['an account that loses its last policy', configured([]), /Account default.*sign anything/],
+    ['a payee', configured([pay()], { payees: [{ name: 'A "B"', address: PAYEE }] }), /"A \\"B\\"": added.*0xacac/],
+    ['another key with the same kid', configured([pay()], {}, entry('b')), /keys: adds .* removes/],
+    [
+      'a grant',
+      configured([pay()], {}, entry('a', { grants: [{ subjects: ['eve'], scopes: ['signer:admin'] }] })),
+      /eve.*signer:admin/,
+    ],
+  ])('names %s', async (_, after, line) => {
+    expect(await describeDifference(units, configured([pay()]), after)).toContainEqual(expect.stringMatching(line));
+  });
+
+  test('names a new order of policies, and nothing if they are the same', async () => {
+    const list = [pay(), pay({}, { name: 'other' })];
+    expect(await describeDifference(units, configured(list), configured(list))).toEqual([]);
+    expect(await describeDifference(units, configured(list), configured(list.toReversed()))).toEqual([
+      expect.stringContaining('"other, pay"'),
+    ]);
+  });
+});

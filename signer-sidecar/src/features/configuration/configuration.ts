@@ -1,0 +1,101 @@
+/** A signer's configuration is all that decides who can sign what. Each gateway reports the parts that it loads. */
+import { hash } from 'node:crypto';
+import type { Policy } from '@quorum-operator/common/api/policies.ts';
+import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
+import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
+import type { PolicySettings } from '@quorum-operator/common/policies/document.ts';
+import type { Account } from '../accounts/accounts.ts';
+
+export type DeclaredAccount = Pick<Account, 'name' | 'address' | 'succeeds' | 'retired'>;
+
+export interface Configuration {
+  /** The `document` of a policy snapshot, which includes the payees. */
+  readonly policies?: string;
+  readonly accounts?: readonly DeclaredAccount[];
+  /** By `issuerName`. */
+  readonly issuers: Readonly<Record<string, LoadedIssuer>>;
+}
+
+export const NO_CONFIGURATION: Configuration = { issuers: {} };
+
+export interface Declared {
+  readonly configuration: Configuration;
+  /** The `at` of the report that last changed each part or issuer. */
+  readonly times: Readonly<Record<string, number>>;
+}
+
+/** `at` is the Unix time, in milliseconds, at which the part reached the gateway. */
+export type Report = { readonly at: number } & (
+  | { readonly part: 'policies'; readonly value: string }
+  | { readonly part: 'accounts'; readonly value: readonly DeclaredAccount[] }
+  | { readonly part: 'issuers'; readonly value: readonly LoadedIssuer[]; readonly node: string }
+);
+
+export const isSame = (one: unknown, other: unknown): boolean => sortedJson(one) === sortedJson(other);
+
+export const issuerName = ({ issuer, node }: Pick<LoadedIssuer, 'issuer' | 'node'>): string =>
+  node === undefined ? issuer : `${issuer} at QuorumNode ${node}`;
+
+/** Kubelets update their pods' files up to a minute apart, so a report never replaces a later one. */
+export function withReport(declared: Declared, report: Report): Declared {
+  const { configuration } = declared;
+  const times = { [report.part]: report.at, ...declared.times };
+  const latest = <Value>(name: string, stored: Value, reported: Value): Value => {
+    if (isSame(stored, reported) || report.at <= (declared.times[name] ?? 0)) return stored;
+    times[name] = report.at;
+    return reported;
+  };
+  if (report.part !== 'issuers') {
+    const value = latest(report.part, configuration[report.part], report.value);
+    return { configuration: { ...configuration, [report.part]: value }, times };
+  }
+  const stored = new Map(Object.entries(configuration.issuers));
+  const reported = new Map(report.value.map((entry) => [issuerName(entry), entry]));
+  const issuers = [...new Map([...stored, ...reported])].flatMap(([name, entry]) => {
+    const kept = isKnownTo(report, entry)
+      ? latest(`issuer ${name}`, stored.get(name), reported.get(name))
+      : stored.get(name);
+    return kept === undefined ? [] : [[name, kept] as const];
+  });
+  return { configuration: { ...configuration, issuers: Object.fromEntries(issuers) }, times };
+}
+
+/** A gateway knows nothing of another node's entries, of one that its node overrides, or of keys that are yet to be read. */
+function isKnownTo(report: Extract<Report, { part: 'issuers' }>, { issuer, node, jwks }: LoadedIssuer): boolean {
+  if (jwks.keys.length === 0) return false;
+  return node === undefined ? !report.value.some((own) => own.issuer === issuer && own.node) : node === report.node;
+}
+
+function mapIssuers(configuration: Configuration, map: (entry: LoadedIssuer) => LoadedIssuer): Configuration {
+  const entries = Object.entries(configuration.issuers).map(([name, entry]) => [name, map(entry)]);
+  return { ...configuration, issuers: Object.fromEntries(entries) };
+}
+
+/** Returns the hash that administrators confirm. For fetched keys, it covers their source instead. */
+export function versionOf(configuration: Configuration): string {
+  const fixed = mapIssuers(configuration, (entry) => (entry.keySource ? { ...entry, jwks: { keys: [] } } : entry));
+  return hash('sha256', sortedJson(fixed));
+}
+
+export const hasSameSource = (confirmed: LoadedIssuer, declared: LoadedIssuer | undefined): declared is LoadedIssuer =>
+  confirmed.keySource !== undefined && isSame(confirmed.keySource, declared?.keySource);
+
+/** Takes over the keys that confirmed providers have rotated. */
+export function withRotatedKeys(confirmed: Configuration, declared: Configuration): Configuration {
+  return mapIssuers(confirmed, (entry) => {
+    const current = declared.issuers[issuerName(entry)];
+    return hasSameSource(entry, current) ? { ...entry, jwks: current.jwks } : entry;
+  });
+}
+
+export function policiesIn({ policies = '[]' }: Configuration): PolicySettings & { policies: Policy[] } {
+  const parsed = JSON.parse(policies);
+  return Array.isArray(parsed) ? { policies: parsed } : parsed;
+}
+
+/** Retiring a key or removing its `succeeds` only stops payments, so neither waits for a confirmation. */
+export function hasAccount({ accounts = [] }: Configuration, account: DeclaredAccount): boolean {
+  const known = accounts.find(({ name, address }) => name === account.name && address === account.address);
+  if (known === undefined || (known.retired && !account.retired)) return false;
+  return account.succeeds === undefined || account.succeeds === known.succeeds;
+}

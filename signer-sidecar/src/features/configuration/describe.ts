@@ -1,0 +1,119 @@
+/** Puts the difference between two configurations into words. It walks every field, so that a new field cannot go unmentioned. */
+import { hash } from 'node:crypto';
+import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
+import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
+import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import { type Configuration, isSame, issuerName, policiesIn } from './configuration.ts';
+
+type Tree = Record<string, unknown>;
+
+interface Difference {
+  readonly path: readonly string[];
+  readonly before: unknown;
+  readonly after: unknown;
+}
+
+interface Units {
+  /** @param token undefined for the coin */
+  read(token: string | undefined): Promise<Unit | undefined>;
+}
+
+const TOKEN = 'token ';
+const AMOUNT_FIELD = /^(above$|max(Value)?Per)/;
+
+/** Quotes text that could pass for a part of the sentence. */
+export const quoted = (text: string): string => (/^[\w@:/.*+=-]+$/.test(text) ? text : JSON.stringify(text));
+
+/** Writes a field's name as words. Other keys contain a space, and stay as they are. */
+const inWords = (key: string): string => (key.includes(' ') ? key : key.replace(/[A-Z]/g, ' $&').toLowerCase());
+
+export async function describeDifference(units: Units, before: Configuration, after: Configuration): Promise<string[]> {
+  const found = [...differences([], treeOf(before), treeOf(after)), ...orderDifference(before, after)];
+  const lines = await Promise.all(found.map((difference) => sentence(units, difference)));
+  return lines.length > 0 || isSame(before, after) ? lines : ['Only the order or the spelling of entries changes.'];
+}
+
+function treeOf(configuration: Configuration): Tree {
+  const { policies, payees = [], policyDefault = 'Allow', ...settings } = policiesIn(configuration);
+  const isOpen = (name: string): boolean =>
+    policyDefault === 'Allow' && !policies.some(({ accounts }) => accounts.includes('*') || accounts.includes(name));
+  return Object.fromEntries([
+    ...Object.values(configuration.issuers).map((entry) => [`Issuer ${issuerName(entry)}`, issuerTree(entry)]),
+    ...(configuration.accounts ?? []).map(({ name, ...account }) => [
+      `Account ${name}`,
+      { ...account, access: isOpen(name) ? 'every user can sign anything' : 'limited by policies' },
+    ]),
+    ...Object.entries({ policyDefault, ...settings }).map(([name, value]) => [`Setting ${inWords(name)}`, value]),
+    ...policies.map(({ name, tokens = [], ...rules }) => [
+      `Policy ${name}`,
+      { ...rules, ...Object.fromEntries(tokens.map(({ address, ...own }) => [TOKEN + address.toLowerCase(), own])) },
+    ]),
+    ...payees.map(({ name, ...payee }) => [`Payee ${JSON.stringify(name)}`, payee]),
+  ]);
+}
+
+/** A key's `kid` is only a label, so its hash is shown too. */
+function issuerTree({
+  issuer: _issuer,
+  node: _node,
+  fetched: _fetched,
+  jwks,
+  keySource,
+  ...rules
+}: LoadedIssuer): Tree {
+  return {
+    ...rules,
+    'source of keys': keySource && { from: keySource.from, 'hash of URL and CA': keySource.sha256 },
+    keys: jwks.keys.map((key) => ({ kid: key.kid, sha256: hash('sha256', sortedJson(key)).slice(0, 32) })),
+  };
+}
+
+/** The order decides which policy's daily limit a payment uses first. */
+function orderDifference(one: Configuration, other: Configuration): Difference[] {
+  const [earlier = [], later = []] = [one, other].map((each) => policiesIn(each).policies.map(({ name }) => name));
+  const before = earlier.filter((name) => later.includes(name)).join(', ');
+  const after = later.filter((name) => earlier.includes(name)).join(', ');
+  return differences(['Order of policies'], before, after);
+}
+
+const isTree = (value: unknown): value is Tree => typeof value === 'object' && value !== null && !Array.isArray(value);
+
+function differences(path: readonly string[], before: unknown, after: unknown): Difference[] {
+  if (isSame(before, after)) return [];
+  if (isTree(before) && isTree(after))
+    return Object.keys({ ...after, ...before }).flatMap((key) => differences([...path, key], before[key], after[key]));
+  if (!Array.isArray(before) || !Array.isArray(after)) return [{ path, before, after }];
+  const [removed, added] = [without(before, after), without(after, before)];
+  return removed.length + added.length === 0 ? [] : [{ path, before: removed, after: added }];
+}
+
+function without(list: readonly unknown[], others: readonly unknown[]): unknown[] {
+  const known = new Set(others.map(sortedJson));
+  return list.filter((item) => !known.has(sortedJson(item)));
+}
+
+async function sentence(units: Units, { path, before, after }: Difference): Promise<string> {
+  const subject = path.map(inWords).join(', ');
+  const [earlier, later] = await Promise.all([before, after].map((value) => textOf(units, path, value)));
+  if (before === undefined) return `${subject}: added${later && `, with ${later}`}.`;
+  if (after === undefined) return `${subject}: removed${earlier && `. It had ${earlier}`}.`;
+  if (!Array.isArray(before)) return `${subject}: changes from ${earlier} to ${later}.`;
+  return `${subject}: ${[later && `adds ${later}`, earlier && `removes ${earlier}`].filter(Boolean).join(', and ')}.`;
+}
+
+async function textOf(units: Units, path: readonly string[], value: unknown): Promise<string> {
+  const nested = async (inner: readonly string[], item: unknown): Promise<string> => {
+    const text = await textOf(units, inner, item);
+    return isTree(item) ? `(${text || 'no rules'})` : text || 'none';
+  };
+  if (Array.isArray(value)) return (await Promise.all(value.map((item) => nested(path, item)))).join(', ');
+  if (isTree(value)) {
+    const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+    return (
+      await Promise.all(fields.map(async ([key, field]) => `${inWords(key)} ${await nested([...path, key], field)}`))
+    ).join('; ');
+  }
+  if (typeof value !== 'string') return String(value ?? '');
+  if (!AMOUNT_FIELD.test(path.at(-1)!)) return quoted(value);
+  return formatAmount(BigInt(value), await units.read(path.find((key) => key.startsWith(TOKEN))?.slice(TOKEN.length)));
+}

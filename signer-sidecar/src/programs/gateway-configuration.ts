@@ -1,0 +1,89 @@
+/** Connects a signing gateway's policies, accounts and issuers to the record of changes and the administrator quorum. */
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import type { PolicyFileStatus, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { Logger } from 'pino';
+import type { Metrics } from '../base/metrics.ts';
+import { Enforcement } from '../features/changes/enforcement.ts';
+import type { ChangeServices } from '../features/changes/routes.ts';
+import { ChangeWatch, registerQuorumMetrics } from '../features/changes/watch.ts';
+import { Expectation } from '../features/database/expectation.ts';
+import { PolicyEngine } from '../features/policies/engine.ts';
+import { PolicyFile } from '../features/policies/file.ts';
+import type { FollowedIssuers } from '../server/gateway/followed-issuers.ts';
+import type { SignerServices } from '../server/signer/signer.ts';
+
+export class GatewayConfiguration {
+  readonly enforcement: Enforcement;
+  /** Absent without a policies file. */
+  readonly policies: PolicyEngine | undefined;
+  readonly #file: PolicyFile | undefined;
+  readonly #node: string;
+  #watch: ChangeWatch | undefined;
+
+  constructor({ node, signer }: GatewayConfig, metrics: Metrics, log: Logger) {
+    const { name, policiesFile } = signer!;
+    const expectation = new Expectation(policiesFile);
+    this.#node = node.name;
+    this.enforcement = new Enforcement({
+      organization: node.organization,
+      signer: name,
+      outsideRecord: () => expectation.quorum(),
+    });
+    registerQuorumMetrics(metrics.registry, () => this.#watch?.latest());
+    if (policiesFile === undefined) return;
+    const file = new PolicyFile(policiesFile, log);
+    this.#file = file;
+    this.policies = new PolicyEngine(() => this.enforcement.policies(file.snapshot()));
+    metrics.policies(
+      () => this.#policyStatus(file),
+      () => file.failures(),
+    );
+  }
+
+  start(
+    { store, audit, node, accounts, units, policies, log }: SignerServices,
+    issuers: FollowedIssuers,
+  ): ChangeServices {
+    const { enforcement } = this;
+    const context = { ...enforcement.source, store, audit, node, accounts, units };
+    const watch = new ChangeWatch(context, enforcement, log);
+    const keys = accounts.all().map(({ name, address, succeeds, retired }) => ({ name, address, succeeds, retired }));
+    watch.report({ part: 'accounts', value: keys, at: Date.now() });
+    const file = this.#file;
+    if (file !== undefined) {
+      file.onLoad = () => {
+        const value = file.snapshot()?.document;
+        if (value !== undefined) watch.report({ part: 'policies', value, at: file.arrivedAt });
+        policies?.history.record().catch(() => undefined);
+      };
+      file.onLoad();
+    }
+    issuers.supervise({
+      report: (value, at) => watch.report({ part: 'issuers', value, at, node: this.#node }),
+      trust: (declared) => enforcement.trust(this.#node, declared),
+    });
+    enforcement.onChange = () => issuers.review();
+    watch.start();
+    this.#watch = watch;
+    return { ...context, refresh: () => watch.refresh() };
+  }
+
+  /** A signer without loaded policies signs nothing, so it is not ready. */
+  addTo(signer: SignerStatus): SignerStatus {
+    const status = { ...signer, quorum: this.#watch?.latest() ?? null };
+    if (this.#file === undefined) return status;
+    const policies = this.#policyStatus(this.#file);
+    if (policies.hash !== undefined) return { ...status, policies };
+    return { ...status, policies, ready: false, lastError: policies.error ?? 'no policies are loaded' };
+  }
+
+  #policyStatus(file: PolicyFile): PolicyFileStatus {
+    const enforced = this.policies?.snapshot();
+    return { ...file.status(), hash: enforced?.hash, count: enforced?.policies.length ?? 0 };
+  }
+
+  async stop(): Promise<void> {
+    this.#file?.close();
+    await this.#watch?.stop();
+  }
+}
