@@ -198,6 +198,31 @@ groups:
           summary: Account {{ $labels.account }} of {{ $labels.organization }} is frozen
           description: An administrator has frozen the account. It signs nothing for users until it is unfrozen.
           runbook_url: docs/runbooks/alerts/QuorumAccountFrozen.md
+      - alert: QuorumChangesPending
+        expr: max by (consortium, organization) (quorum_signer_changes_waiting) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Changes of {{ $labels.organization }} wait for its administrators
+          description: A change has no effect until the administrator quorum confirms it.
+          runbook_url: docs/runbooks/alerts/QuorumChangesPending.md
+      - alert: QuorumDatabaseNotAccepted
+        expr: min by (consortium, organization) (quorum_signer_database_accepted) == 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The signer of {{ $labels.organization }} has another database
+          description: Nothing is signed until the administrator quorum accepts the database.
+          runbook_url: docs/runbooks/alerts/QuorumDatabaseNotAccepted.md
+      - alert: QuorumRecoveryRequested
+        expr: max by (consortium, organization) (quorum_signer_recoveries_waiting) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The administrator quorum of {{ $labels.organization }} is about to be turned off
+          description: One person can take over the signer unless an administrator vetoes it.
+          runbook_url: docs/runbooks/alerts/QuorumRecoveryRequested.md
       - alert: QuorumApprovalExpiring
         expr: max by (consortium, organization, account) (quorum_signer_approvals_expiring) > 0
         labels:

@@ -3,6 +3,7 @@ import { CONSORTIUMS, QUORUMBACKUPS } from '@quorum-operator/common/api/resource
 import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { dnsFailureIn } from '@quorum-operator/common/contracts/dns.ts';
+import { DATABASE_FILE } from '@quorum-operator/common/contracts/signer-database.ts';
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
 import { gasHasPrice } from '@quorum-operator/common/ethereum/gas-price.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
@@ -22,6 +23,7 @@ import { isStuckWithOldSettings, jobProblem, lastTerminationMessage } from '../.
 import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { mergePodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import { apiServerAddresses } from './api-server.ts';
+import { DATABASE_ANNOTATION } from './database/record.ts';
 import { readPassword } from './database-password.ts';
 import { readDeployment } from './deployment/observe.ts';
 import { importRefusal } from './imported-keys.ts';
@@ -81,6 +83,10 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
     pin,
     token,
     tokenSecret: tokenSecret && { kind: SECRETS.kind, metadata: tokenSecret.metadata },
+    quorumCopies: {
+      delivered: cached(CONFIGMAPS, objectNames.policies(name))?.data?.[DATABASE_FILE],
+      ofToken: token.kind === 'made' ? recordsOfToken(deps, signer, token.file) : [],
+    },
     nodes: nodesOfSigner(deps.informers, signer),
     restoreSource: restore && cached(QUORUMBACKUPS, restore.backupRef.name),
     apiServer: jobNeeded({ signer, token, pin }) ? await apiServerAddresses(deps.client) : [],
@@ -95,6 +101,22 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
       pod: await withMissingClass(deps, cached(PODS, podName(objectNames.postgres(name)))),
     },
   };
+}
+
+/** Reads only the signer's namespace, so that another organization cannot stop it with a forged Secret. */
+function recordsOfToken({ informers }: GatherDeps, { metadata }: HsmSigner, own: TokenFile): string[] {
+  const isSameToken = ({ label, serial, keys }: TokenFile): boolean =>
+    (serial !== '' && serial === own.serial && label === own.label) ||
+    keys.some(({ address }) => own.keys.some((key) => key.address === address));
+  return informers
+    .of(SECRETS)
+    .list(metadata.namespace)
+    .flatMap((secret) => {
+      const record = secret.metadata.annotations?.[DATABASE_ANNOTATION];
+      if (record === undefined || secret.metadata.name === objectNames.token(metadata.name)) return [];
+      const token = readToken(secret, false);
+      return token.kind === 'made' && isSameToken(token.file) ? [record] : [];
+    });
 }
 
 async function readUserCertificate(

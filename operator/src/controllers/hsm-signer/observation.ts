@@ -53,6 +53,8 @@ export interface SignerObservation {
   readonly pin: PinReading;
   readonly token: TokenReading;
   readonly tokenSecret?: ObjectHead | undefined;
+  /** The current database.json, and the database records of other HsmSigners on the token, including deleted ones. */
+  readonly quorumCopies?: { readonly delivered: string | undefined; readonly ofToken: readonly string[] };
   /** Names of the QuorumNodes that reference the signer, oldest first. */
   readonly nodes?: readonly string[] | undefined;
   /** The QuorumBackup that `spec.database.restore` names. */

@@ -23,7 +23,7 @@ export interface GatewayPolicies {
   /** Absent if the gateway is unreachable or reports no policies. */
   readonly policies?: SignerStatus['policies'] | undefined;
   readonly signing?:
-    | (Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys' | 'controls'> &
+    | (Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys' | 'controls' | 'quorum'> &
         Partial<Pick<SignerStatus, 'policies' | 'database' | 'databaseReady' | 'identity' | 'uncompared' | 'stuck'>>)
     | undefined;
   readonly dns?: DnsReport;
@@ -85,7 +85,9 @@ export function policyStatus(
     doors: [...gateways]
       .sort((a, b) => (a.node < b.node ? -1 : 1))
       .map(({ node, policies, signing, error }) => {
-        const message = error ?? policies?.error ?? (policies?.hash === hash ? undefined : lagOf(policies?.hash));
+        const waits = signing?.quorum?.waiting.some(({ kind }) => kind === 'configuration');
+        const lag = waits ? 'waits for the administrator quorum' : lagOf(policies?.hash);
+        const message = error ?? policies?.error ?? (policies?.hash === hash ? undefined : lag);
         return {
           node,
           ...(policies?.hash === undefined ? {} : { hash: policies.hash }),

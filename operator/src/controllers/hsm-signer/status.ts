@@ -23,6 +23,8 @@ import {
 import { type NewCondition, readyFrom, removeCondition, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { headline } from '../../runtime/finding.ts';
 import { accountsVerdict, withSigning } from './account-signing.ts';
+import { decideDatabase } from './database/decide.ts';
+import { CHANGES_CONFIRMED, quorumCondition } from './database/quorum.ts';
 import { databaseStatus, identityVerdict } from './database/status.ts';
 import type { TokenStep } from './decide.ts';
 import { remnantProblem } from './decide-remnants.ts';
@@ -120,6 +122,8 @@ export function status(
   for (const type of WARNING_TYPES) {
     if (!warnings.some((warning) => warning.type === type)) conditions = removeCondition(conditions, type);
   }
+  const quorum = decideDatabase(observation).record.quorum?.required;
+  if (!quorum) conditions = removeCondition(conditions, CHANGES_CONFIRMED);
   const domain = [
     ...domainConditions(observation, findings, step),
     ...keyBackup,
@@ -128,6 +132,7 @@ export function status(
     ...certificateCondition(observation, now),
     ...(policies ? [policiesCondition(signer, policies, observation.gateways)] : []),
     ...warnings,
+    ...(quorum ? quorumCondition(observation, quorum) : []),
   ];
   for (const condition of domain) {
     conditions = setCondition(conditions, { ...condition, observedGeneration: generation }, now);

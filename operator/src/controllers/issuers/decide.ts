@@ -25,7 +25,13 @@ export function nextIssuers(read: readonly ReadIssuer[], stored: StoredIssuers):
     .flatMap(({ spec: { issuer }, result }) =>
       result ? outcome(issuer, result) : (entryFor(stored.fetches, issuer) ?? []),
     );
-  return { issuers, fetches };
+  // Stored keys keep their source. Otherwise a failing fetch would pass an editor's keys off as the provider's.
+  const origins = read.map(({ spec: { issuer }, node, result }) => ({
+    issuer,
+    node,
+    keySource: (result?.kind === 'ok' ? result : entryFor(stored.origins ?? [], issuer))?.keySource,
+  }));
+  return { issuers, origins, fetches };
 }
 
 function outcome(issuer: string, result: KeysResult): FetchOutcome {

@@ -1,9 +1,11 @@
+import { hash } from 'node:crypto';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { type Dispatcher, EnvHttpProxyAgent, request } from 'undici';
 import type { ReadClient } from '../../domain/deps.ts';
 import { type IssuerSpec, readConfigMapText } from '../../domain/gateway/issuers.ts';
 import type { Jwks } from '../../domain/gateway/jwks.ts';
 import { allowedUrl, discoveryUrl, displayUrl, FetchError, jwksUriOf, signatureKeysOf } from './documents.ts';
+import type { Keys } from './key-sources.ts';
 
 /** Total timeout of one fetch, including discovery and redirects. */
 const TIMEOUT_MS = 10_000;
@@ -24,8 +26,8 @@ export async function fetchKeys(
   namespace: string,
   spec: IssuerSpec,
   allowedHosts: readonly string[],
-): Promise<Jwks> {
-  if (spec.kubernetes) return fetchClusterKeys(client, spec.issuer);
+): Promise<Keys> {
+  if (spec.kubernetes) return { jwks: await fetchClusterKeys(client, spec.issuer), keySource: { from: 'kubernetes' } };
   const reference = spec.caConfigMapRef;
   const ca = reference && (await readConfigMapText(client, namespace, reference))?.trim();
   if (reference && !ca?.includes('-----BEGIN CERTIFICATE-----')) {
@@ -33,7 +35,9 @@ export async function fetchKeys(
       `ConfigMap ${reference.name}, key ${reference.key}, is missing or contains no PEM certificate`,
     );
   }
-  return fetchOverHttps(spec, { allowedHosts, ca });
+  const jwks = await fetchOverHttps(spec, { allowedHosts, ca });
+  const url = spec.jwksUri ?? discoveryUrl(spec.issuer);
+  return { jwks, keySource: { from: displayUrl(new URL(url)), sha256: hash('sha256', JSON.stringify([url, ca])) } };
 }
 
 /** Ignores the document's `jwks_uri`, so the operator's credentials go to the API server only. */

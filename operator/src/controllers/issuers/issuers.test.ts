@@ -99,7 +99,7 @@ describe('a key source', () => {
   test('reads the source once per interval for any number of callers, and sooner after a failure', async () => {
     let now = 0;
     const sources = new KeySources(() => now);
-    const read = vi.fn(async () => set('a'));
+    const read = vi.fn(async () => ({ jwks: set('a') }));
     const readsAt = async (time: number, everyMs: number) => {
       now = time;
       await Promise.all([1, 2, 3].map(() => sources.get('one', everyMs, read)));
@@ -114,18 +114,18 @@ describe('a key source', () => {
 
   test('does not block its caller or start a second read while a read hangs', async () => {
     const sources = new KeySources(() => 0, 1);
-    const response = Promise.withResolvers<Jwks>();
+    const response = Promise.withResolvers<{ jwks: Jwks }>();
     const read = vi.fn(() => response.promise);
     expect(await sources.get('one', 0, read)).toBeUndefined();
     expect(await sources.get('one', 0, read)).toBeUndefined();
-    response.resolve(set('a'));
+    response.resolve({ jwks: set('a') });
     expect(await sources.get('one', 0, read)).toEqual({ kind: 'ok', jwks: set('a') });
     expect(read).toHaveBeenCalledOnce();
   });
 });
 
 describe('the issuers Secret', () => {
-  const empty: StoredIssuers = { issuers: [], fetches: [] };
+  const empty: StoredIssuers = { issuers: [], origins: [], fetches: [] };
   const spec = issuerSchema.parse({ issuer, discovery: {}, rolePrefix: 'sso:' });
   const next = (stored: StoredIssuers, result: KeysResult | undefined) =>
     nextIssuers([{ spec, audience: 'a', field: 'f', result }], stored);
@@ -137,6 +137,16 @@ describe('the issuers Secret', () => {
     const owner = { apiVersion: 'v1', kind: 'X', metadata: { name: 'x', namespace: 'n', uid: 'u' } };
     expect(storedIssuers(issuersSecret(owner, {}, good))).toEqual(good);
   });
+
+  test.each([undefined, { from: 'https://editor.example/keys' }])(
+    'keeps the source %j of stored keys until a fetch replaces them',
+    (keySource) => {
+      const edited = next(good, { kind: 'ok', jwks: set('editor'), keySource });
+      for (const result of [failure, undefined]) expect(next(edited, result).origins).toEqual([{ issuer, keySource }]);
+      const fetched = { kind: 'ok', jwks: set('a'), keySource: { from: 'discovery' } } as const;
+      expect(next(edited, fetched).origins).toEqual([{ issuer, keySource: { from: 'discovery' } }]);
+    },
+  );
 
   test('keeps the last good keys while a fetch fails or is in progress', () => {
     expect(next(good, failure).issuers).toEqual(good.issuers);

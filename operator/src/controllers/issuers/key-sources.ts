@@ -1,10 +1,11 @@
 /** Rate-limits reads of each key source, regardless of how many gateways use it. */
 import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
+import type { IssuerOrigin } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { Jwks } from '../../domain/gateway/jwks.ts';
 
-export type KeysResult =
-  | { readonly kind: 'ok'; readonly jwks: Jwks }
-  | { readonly kind: 'failed'; readonly error: Error };
+export type Keys = { readonly jwks: Jwks } & Pick<IssuerOrigin, 'keySource'>;
+
+export type KeysResult = ({ readonly kind: 'ok' } & Keys) | { readonly kind: 'failed'; readonly error: Error };
 
 /** Milliseconds from the end of one read of a source to the start of the next. */
 export const READ_EVERY_MS = { fetched: 60_000, failed: 15_000, supplied: 1_500, wanted: 5_000 } as const;
@@ -30,7 +31,7 @@ export class KeySources {
   }
 
   /** @returns the latest result, after a new read if one is due. Undefined until the first read finishes. */
-  async get(id: string, everyMs: number, read: () => Promise<Jwks>): Promise<KeysResult | undefined> {
+  async get(id: string, everyMs: number, read: () => Promise<Keys>): Promise<KeysResult | undefined> {
     const now = this.#now();
     for (const [other, { requestedAt }] of this.#sources)
       if (now - requestedAt > FORGET_MS) this.#sources.delete(other);
@@ -46,9 +47,9 @@ export class KeySources {
     return source.last?.result;
   }
 
-  async #read(source: Source, read: () => Promise<Jwks>): Promise<void> {
+  async #read(source: Source, read: () => Promise<Keys>): Promise<void> {
     const result = await read().then(
-      (jwks): KeysResult => ({ kind: 'ok', jwks }),
+      (keys): KeysResult => ({ kind: 'ok', ...keys }),
       (error: Error): KeysResult => ({ kind: 'failed', error }),
     );
     source.last = { result, at: this.#now() };

@@ -9,7 +9,6 @@ import { Counter } from 'prom-client';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { type DeclaredIssuer, type IssuerSpec, isFetched, readSuppliedKeys } from '../../domain/gateway/issuers.ts';
 import { ISSUERS_KEY, issuersSecret, storedIssuers } from '../../domain/gateway/issuers-secret.ts';
-import type { Jwks } from '../../domain/gateway/jwks.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { followNamespace } from '../../domain/workload/children/follow.ts';
 import { type ChildIdentity, childLabels } from '../../domain/workload/children/labels.ts';
@@ -18,7 +17,7 @@ import type { Outcome } from '../../runtime/controller.ts';
 import { fetchEvents, nextIssuers } from './decide.ts';
 import { fetchKeys } from './fetch.ts';
 import { queryGateways, refreshMount } from './gateways.ts';
-import { KeySources, type KeysResult, READ_EVERY_MS } from './key-sources.ts';
+import { KeySources, type Keys, type KeysResult, READ_EVERY_MS } from './key-sources.ts';
 
 /** Requeue delays in seconds. Fetched issuers use `soon`: a gateway may hold a request until the operator polls. */
 const REQUEUE_SECONDS = { soon: 2, later: 10 } as const;
@@ -88,18 +87,18 @@ export class IssuersReconciler {
   }
 
   /** Reads user-supplied keys. The resource's own controller reports any problem with them. */
-  async #supplied(namespace: string, spec: IssuerSpec): Promise<Jwks> {
+  async #supplied(namespace: string, spec: IssuerSpec): Promise<Keys> {
     const reading = await readSuppliedKeys(this.#deps.client, namespace, spec);
     if (reading.kind !== 'ok') throw new Error(`the JWK Set is ${reading.kind}`);
-    return reading.jwks;
+    return { jwks: reading.jwks };
   }
 
-  async #fetch(namespace: string, spec: IssuerSpec): Promise<Jwks> {
+  async #fetch(namespace: string, spec: IssuerSpec): Promise<Keys> {
     const count = (result: string) => this.#fetches.inc({ namespace, issuer: spec.issuer, result });
     try {
-      const jwks = await fetchKeys(this.#deps.client, namespace, spec, this.#deps.config.issuerHosts);
+      const keys = await fetchKeys(this.#deps.client, namespace, spec, this.#deps.config.issuerHosts);
       count('success');
-      return jwks;
+      return keys;
     } catch (error) {
       count('failure');
       throw error;

@@ -2,7 +2,13 @@
 
 import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import { type IssuersFileEntry, issuersFileSchema } from '@quorum-operator/common/contracts/issuers-file.ts';
+import {
+  ISSUER_ORIGINS_FILE,
+  type IssuerOrigin,
+  type IssuersFileEntry,
+  issuerOriginsSchema,
+  issuersFileSchema,
+} from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
 import { z } from 'zod';
@@ -23,12 +29,17 @@ export type FetchOutcome = z.output<typeof fetchOutcome>;
 
 export interface StoredIssuers {
   readonly issuers: readonly IssuersFileEntry[];
+  readonly origins?: readonly IssuerOrigin[] | undefined;
   readonly fetches: readonly FetchOutcome[];
 }
 
 export function issuersSecret(owner: Namespaced, labels: Record<string, string>, stored: StoredIssuers): Secret {
   const { name, namespace } = owner.metadata;
-  const files = { [ISSUERS_KEY]: stableJson({ issuers: stored.issuers }), [FETCHES_KEY]: stableJson(stored.fetches) };
+  const files = {
+    [ISSUERS_KEY]: stableJson({ issuers: stored.issuers }),
+    [FETCHES_KEY]: stableJson(stored.fetches),
+    [ISSUER_ORIGINS_FILE]: stableJson(stored.origins ?? []),
+  };
   return manifest(
     { kind: 'Secret', name: objectNames.issuers(name), namespace, labels, owner },
     { type: 'Opaque', data: secretData(files) },
@@ -40,5 +51,6 @@ export function storedIssuers(secret: Secret | undefined): StoredIssuers {
   const read = (key: string): unknown => parseJson(secretText(secret, key) ?? '');
   const issuers = issuersFileSchema.safeParse(read(ISSUERS_KEY)).data?.issuers;
   const fetches = z.array(fetchOutcome).safeParse(read(FETCHES_KEY)).data;
-  return issuers && fetches ? { issuers, fetches } : { issuers: [], fetches: [] };
+  const origins = issuerOriginsSchema.safeParse(read(ISSUER_ORIGINS_FILE)).data;
+  return issuers && fetches ? { issuers, origins, fetches } : { issuers: [], fetches: [] };
 }

@@ -14,6 +14,8 @@ export type IssuerSpec = QuorumNode['spec']['rpc']['issuers'][number];
 export interface DeclaredIssuer {
   readonly spec: IssuerSpec;
   readonly audience: string;
+  /** The QuorumNode that declares the issuer. Absent if an HsmSigner does. */
+  readonly node?: string;
   /** Field that names the issuer, for messages. */
   readonly field: string;
 }
@@ -35,7 +37,10 @@ export function nodeIssuers(node: QuorumNode, signer: HsmSigner | undefined): De
   const own = declared(node, node.spec.rpc.issuers, (index) => `spec.rpc.issuers[${index}]`);
   const field = (index: number) => `spec.issuers[${index}] of HsmSigner ${signer?.metadata.name}`;
   const ofSigner = declared(node, signer?.spec.issuers ?? [], field);
-  return [...own, ...ofSigner.filter(({ spec }) => !own.some((other) => other.spec.issuer === spec.issuer))];
+  return [
+    ...own.map((entry) => ({ ...entry, node: node.metadata.name })),
+    ...ofSigner.filter(({ spec }) => !own.some((other) => other.spec.issuer === spec.issuer)),
+  ];
 }
 
 export function signerIssuers(signer: HsmSigner): DeclaredIssuer[] {

@@ -86,6 +86,13 @@ export const reasons = {
   /** An account's transaction has not been mined for three minutes. */
   TransactionStuck: 'TransactionStuck',
 
+  ChangesConfirmed: 'ChangesConfirmed',
+  /** A change waits for the administrator quorum. */
+  ChangesPending: 'ChangesPending',
+  DatabaseNotAccepted: 'DatabaseNotAccepted',
+  /** One person has asked to turn off the administrator quorum. */
+  RecoveryRequested: 'RecoveryRequested',
+
   /** Events only. */
   TokenMade: 'TokenMade',
   TokenReplaced: 'TokenReplaced',

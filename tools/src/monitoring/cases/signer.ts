@@ -123,6 +123,27 @@ export const signerCases: Readonly<Record<string, Case>> = {
     summary: 'Account 0xab of alpha is frozen',
     quiet: { [`quorum_signer_account_frozen{${nodeLabels},account="0xab"}`]: '0x44' },
   },
+  QuorumChangesPending: {
+    fires: { [`quorum_signer_changes_waiting{${nodeLabels}}`]: '0x4 1x40' },
+    at: '11m',
+    labels: { consortium: 'demo', organization: 'alpha' },
+    summary: 'Changes of alpha wait for its administrators',
+    quiet: { [`quorum_signer_changes_waiting{${nodeLabels}}`]: '0x44' },
+  },
+  QuorumDatabaseNotAccepted: {
+    fires: { [`quorum_signer_database_accepted{${nodeLabels}}`]: '1x4 0x40' },
+    at: '5m',
+    labels: { consortium: 'demo', organization: 'alpha' },
+    summary: 'The signer of alpha has another database',
+    quiet: { [`quorum_signer_database_accepted{${nodeLabels}}`]: '1x44' },
+  },
+  QuorumRecoveryRequested: {
+    fires: { [`quorum_signer_recoveries_waiting{${nodeLabels}}`]: '0x4 1x40' },
+    at: '5m',
+    labels: { consortium: 'demo', organization: 'alpha' },
+    summary: 'The administrator quorum of alpha is about to be turned off',
+    quiet: { [`quorum_signer_recoveries_waiting{${nodeLabels}}`]: '0x44' },
+  },
   QuorumApprovalExpiring: {
     fires: atTwoGateways('quorum_signer_approvals_expiring', '0x4 2x40'),
     at: '5m',

@@ -2,6 +2,7 @@ import { type Control, fail, listed, MAX_AGE, pass, pending, unknown, type Verdi
 import type { GatewayObservation, Observations, SignerObservation } from '../observations.ts';
 import { formatCall, hasResponse, noResponse, readGatewayEvidence } from './client-authorization.ts';
 import { withSignerSecrets } from './key-access.ts';
+import { reported } from './lookups.ts';
 import { verdictOfAll } from './processes.ts';
 import { sharedAudience } from './shared-audience.ts';
 
@@ -61,5 +62,15 @@ function refusesForeignToken(observed: GatewayObservation): Verdict {
   const remedy = 'Check spec.issuers and the configuration of the gateway.';
   if (foreignToken.status !== 401)
     return fail('a gateway accepts a token of an unknown issuer', remedy, evidence, gateway.at);
-  return pass('tokens of other issuers are refused', evidence, gateway.at);
+  return pass(
+    'tokens of other issuers are refused',
+    `${evidence}; administrator quorum: ${quorumText(observed)}`,
+    gateway.at,
+  );
+}
+
+function quorumText(gateway: GatewayObservation): string {
+  const { signer } = reported(gateway);
+  if (signer === undefined || signer.quorum === null) return 'unknown';
+  return signer.quorum?.required ? `on, ${signer.quorum.required} must confirm` : 'off';
 }

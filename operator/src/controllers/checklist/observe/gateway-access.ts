@@ -81,7 +81,8 @@ async function loadedIssuers(
   { informers, gateways }: Deps,
   { owner, target }: RunningGateway,
 ): Promise<readonly IssuersFileEntry[]> {
-  const { version } = await gateways.issuers(target);
+  const { version, enforced } = await gateways.issuers(target);
+  if (enforced !== undefined) return enforced;
   if (version === undefined) return [];
   const name = objectNames.issuers(owner.metadata.name);
   const text = secretText(informers.of(SECRETS).get({ namespace: owner.metadata.namespace, name }), ISSUERS_KEY);

@@ -6,6 +6,7 @@ import { createdToken, job, knownStatus, observation, signer } from '../../../..
 import type { SignerObservation } from '../observation.ts';
 import type { GatewayPolicies } from '../policies.ts';
 import { decideDatabase } from './decide.ts';
+import { quorumCondition } from './quorum.ts';
 import { DATABASE_ANNOTATION, type DatabaseRecord, type Place } from './record.ts';
 import { databaseStatus, identityVerdict } from './status.ts';
 
@@ -250,5 +251,68 @@ describe('abandoning the database', () => {
     const input = { record: {}, gateways: [gateway(onA, empty)] };
     expect(identityVerdict(given(input))?.message).toContain(`${ABANDON_DATABASE}=unknown`);
     expect(decide({ ...input, annotations: { [ABANDON_DATABASE]: 'unknown' } }).expected.create).toBe(true);
+  });
+});
+
+describe('the administrator quorum', () => {
+  const quorum = (required: number, revision: number, more = {}) => ({
+    id: 'q',
+    required,
+    revision,
+    version: '',
+    administrators: [],
+    ...more,
+  });
+  const [on, off, inherited] = [quorum(2, 4), quorum(0, 5), quorum(2, 4, { inherited: true })];
+  const stored = (own?: typeof on) => ({ record: { id: 'one', place: onA, quorum: own } });
+  const copies = (delivered: object | undefined, ...others: object[]) => ({
+    quorumCopies: {
+      delivered: JSON.stringify({ quorum: delivered }),
+      ofToken: others.map((each) => JSON.stringify({ quorum: each })),
+    },
+  });
+  function reporting(report: object | null, id = 'one'): Given {
+    const { node, signing } = gateway(onA, serving(id));
+    return {
+      gateways: [
+        { node, signing: { ...signing!, quorum: report && { required: 2, accepted: true, waiting: [], ...report } } },
+      ],
+    };
+  }
+
+  test.each<[string, Given, object | undefined]>([
+    ['is recorded from a gateway', reporting({ record: on }), on],
+    ['is turned off by a later revision', { ...stored(on), ...reporting({ record: off }) }, off],
+    ['ignores an earlier revision', { ...stored(on), ...reporting({ record: quorum(0, 3) }) }, on],
+    ['ignores an unrelated quorum', { ...stored(on), ...reporting({ record: { ...off, id: 'x' } }) }, on],
+    ['ignores another database', { ...stored(on), ...reporting({ record: off }, 'two') }, on],
+    [
+      'outlasts a fresh start',
+      { ...stored(on), annotations: { [ABANDON_DATABASE]: 'one' }, gateways: [gateway(onA, empty)] },
+      on,
+    ],
+    ['outlasts a restore', { ...stored(on), gateways: [gateway(onA, serving('two', 'one'))] }, on],
+    ['outlasts an older token Secret', copies(on), on],
+    ['passes to a second signer on the token', copies(undefined, off, on), inherited],
+    [
+      'ends for that signer when the first turns it off',
+      { ...stored(inherited), ...copies(inherited, off) },
+      { ...off, inherited: true },
+    ],
+    ['is not turned off by a second signer', { ...stored(on), ...copies(on, off) }, on],
+  ])('%s', (_, input, expected) => {
+    const decision = decide(input);
+    expect([decision.record.quorum, decision.expected.quorum]).toEqual([expected, expected]);
+  });
+
+  test.each<[string | undefined, Given]>([
+    ['ChangesConfirmed', reporting({})],
+    ['ChangesPending', reporting({ waiting: [{ id: '1', kind: 'configuration' }] })],
+    ['DatabaseNotAccepted', reporting({ accepted: false })],
+    ['RecoveryRequested', reporting({ accepted: false, waiting: [{ id: '1', kind: 'recovery' }] })],
+    ['GatewayOutdated', { gateways: [gateway(onA, serving('one'))] }],
+    [undefined, reporting(null)],
+  ])('has the reason %s', (reason, input) => {
+    expect(quorumCondition(given(input), 2)[0]?.reason).toBe(reason);
   });
 });

@@ -7,6 +7,7 @@ import type { DatabaseIdentity, ExpectedDatabase } from '@quorum-operator/common
 import { databaseNode } from '../../../domain/gateway/database-node.ts';
 import { signerDatabase } from '../../../domain/gateway/signer.ts';
 import type { SignerObservation } from '../observation.ts';
+import { nextQuorum } from './quorum.ts';
 import { type DatabaseRecord, knownRecord, nodeOf, type Place } from './record.ts';
 
 /** Value of the abandon annotation for a database whose identity no gateway has reported. */
@@ -40,7 +41,9 @@ export function decideDatabase(observation: SignerObservation): DatabaseDecision
   const known = knownRecord(observation);
   const place = declaredPlace(observation, known);
   const reports = reportsOf(observation, place);
-  const record = nextRecord(known, reports, metadata.annotations?.[ABANDON_DATABASE]);
+  const identity = nextRecord(known, reports, metadata.annotations?.[ABANDON_DATABASE]);
+  const quorum = nextQuorum(observation, identity.id);
+  const record = { ...identity, ...(quorum && { quorum }) };
   const closed = record.id !== undefined && metadata.annotations?.[CLOSE_DATABASE] === record.id;
   const movedFrom = place && !isDeepStrictEqual(record.place, place) ? record.place : undefined;
   const { restore } = spec.database;
@@ -51,7 +54,7 @@ export function decideDatabase(observation: SignerObservation): DatabaseDecision
   const loads = mayLoad && !isForeign && !signsElsewhere(observation, record);
   const found = stateOf(observation, record, reports);
   const state = found !== 'Missing' ? found : create ? undefined : loads ? 'Loading' : found;
-  return { record, expected: { id: record.id, create, closed }, place, movedFrom, state, isForeign };
+  return { record, expected: { id: record.id, create, closed, quorum }, place, movedFrom, state, isForeign };
 }
 
 function declaredPlace({ signer, nodes = [] }: SignerObservation, known: DatabaseRecord): Place | undefined {

@@ -5,6 +5,7 @@
 
 import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { GROUP } from '@quorum-operator/common/base/names.ts';
+import { quorumRecord } from '@quorum-operator/common/contracts/changes.ts';
 import { z } from 'zod';
 import { wasCreatedFor } from '../../../domain/retention/remnants.ts';
 import type { SignerObservation } from '../observation.ts';
@@ -16,7 +17,16 @@ const placeSchema = z.union([
   z.object({ host: z.string(), port: z.number(), name: z.string() }),
 ]);
 
+/** `inherited` marks the quorum of another HsmSigner on the token, which has not accepted this one. */
+const recordedQuorum = quorumRecord.extend({ inherited: z.literal(true).optional() });
+export type RecordedQuorum = z.output<typeof recordedQuorum>;
+
+/** Reads the administrator quorum in the annotation or in database.json. */
+export const quorumIn = (text: string | undefined): RecordedQuorum | undefined =>
+  z.object({ quorum: recordedQuorum }).safeParse(parseJson(text ?? '')).data?.quorum;
+
 const recordSchema = z.object({
+  quorum: recordedQuorum.optional(),
   id: z.string().optional(),
   /** Where a gateway last found the database. */
   place: placeSchema.optional(),
