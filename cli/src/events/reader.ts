@@ -86,6 +86,7 @@ function eventLine({ timestamp, type, data }: SignerEvent): string {
     counterparty &&
       `${direction === 'credit' ? 'from' : 'to'} ${withName(counterparty, data.counterpartyName ?? data.recipientName)}`,
     type === 'funds.unrecorded_debit' && `in ${data.hash}`,
+    data.description?.join(' '),
     ...Object.entries({ by: by && personText(by), reason, reference }).map(
       ([name, text]) => text && `${name} ${JSON.stringify(text)}`,
     ),

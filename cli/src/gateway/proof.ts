@@ -39,6 +39,17 @@ export async function withProof<T>(
   );
 }
 
+/** Asks for the password only if the gateway does. */
+export function withProofIfNeeded<T>(
+  values: ProofValues,
+  call: (headers?: Record<string, string>) => Promise<T>,
+): Promise<T> {
+  return call().catch((error: unknown) => {
+    if (error instanceof GatewayError && error.reason === 'session_required') return withProof(values, call);
+    throw error;
+  });
+}
+
 export async function readSession(file: string): Promise<string> {
   const secret = decodeTrimmed(await readFile(file).catch(fileError('--session-file', file)));
   if (/^[\w-]{20,200}$/.test(secret)) return secret;

@@ -6,10 +6,11 @@ import { printable, printableJson } from '../base/printable.ts';
 import { readNewSecret, readSecret } from '../base/secrets.ts';
 import { explainMissingRoute, type GatewayClient } from '../gateway/client.ts';
 import { withGateway } from '../gateway/options.ts';
-import { passwordOf, withPassword, withProof } from '../gateway/proof.ts';
+import { passwordOf, withPassword, withProof, withProofIfNeeded } from '../gateway/proof.ts';
 import { claimsOf } from '../login/token.ts';
+import { changeCommands } from './changes.ts';
 import { check } from './check.ts';
-import { signerOptions, sourceOf, type Values } from './options.ts';
+import { type Run, signerOptions, sourceOf, type Values } from './options.ts';
 import { currentPin } from './pin.ts';
 
 interface User {
@@ -31,14 +32,6 @@ interface Session {
   expiresAt: string;
 }
 
-interface Run {
-  readonly values: Values;
-  readonly rest: string[];
-  readonly gateway: GatewayClient;
-  readonly token: string;
-  print(value: unknown, ...lines: string[]): void;
-}
-
 const commands: Record<string, (run: Run) => Promise<void>> = {
   init,
   invite,
@@ -50,6 +43,7 @@ const commands: Record<string, (run: Run) => Promise<void>> = {
   users,
   whoami,
   rename,
+  ...changeCommands,
   disable: (run) => changeUser(run, 'disable'),
   enable: (run) => changeUser(run, 'enable'),
   delete: (run) => changeUser(run, 'delete'),
@@ -57,7 +51,7 @@ const commands: Record<string, (run: Run) => Promise<void>> = {
 
 export const signer: Runnable = command({
   name: 'signer',
-  description: `Check a signer's PKCS#11 module, and manage its users, their sessions and the account token's PIN.
+  description: `Check a signer's PKCS#11 module, and manage its users, their sessions, the account token's PIN and the administrator quorum.
 
 Administrative actions need the JWT of an active administrator, with the scope signer:admin. Passwords, PINs and codes are read from files or the terminal, because other processes can read command-line arguments.
 
@@ -85,6 +79,12 @@ Permissions: access to the gateway (docs/gateway-access.md). init also needs get
     'disable SUBJECT|ID': 'Disable a user. They can no longer sign, send or read private data.',
     'enable SUBJECT|ID': 'Enable a user.',
     'delete SUBJECT|ID': 'Delete a user. They can no longer sign, send or read private data.',
+    'quorum COUNT|off':
+      'Request that COUNT administrators must confirm changes of policies, payees, issuers and users.',
+    'changes [ID]': 'Show the administrator quorum and the changes that wait for it, or one change.',
+    'confirm ID': 'Show a change, and confirm it.',
+    'reject ID': 'Veto a change or a recovery.',
+    recover: 'Start to recover from a quorum that cannot be reached. Repeat it after 72 hours to turn the quorum off.',
   },
   options: signerOptions,
   async run(values, [name = '', ...rest]) {
@@ -296,8 +296,11 @@ async function changeUser(run: Run, action: 'disable' | 'enable' | 'delete'): Pr
   const { values, gateway, print } = run;
   const user = await namedUser(run, action);
   const force = values.force ? '?force=true' : '';
-  if (action === 'delete') await gateway.call('DELETE', `/v1/users/${user.id}${force}`);
-  else await gateway.call('POST', `/v1/users/${user.id}/${action}${force}`);
+  const call = (proof?: Record<string, string>): Promise<unknown> =>
+    action === 'delete'
+      ? gateway.call('DELETE', `/v1/users/${user.id}${force}`, undefined, proof)
+      : gateway.call('POST', `/v1/users/${user.id}/${action}${force}`, undefined, proof);
+  await withProofIfNeeded(values, call);
   const done = { disable: 'disabled, and their sessions are closed', enable: 'enabled', delete: 'deleted' }[action];
   print({ id: user.id, action }, `${personText(user)} is ${done}.`);
 }

@@ -1,6 +1,7 @@
 import type { ValuesOf } from '../base/command-line.ts';
 import { IN_SECONDS } from '../base/durations.ts';
 import { outputOption } from '../base/options.ts';
+import type { GatewayClient } from '../gateway/client.ts';
 import { gatewayOptions } from '../gateway/options.ts';
 import { proofOptions } from '../gateway/proof.ts';
 
@@ -10,7 +11,7 @@ export const signerOptions = {
   ...proofOptions,
   '--new-password-file <FILE>': 'For enrol, init and password: file that contains the new password',
   '--pin-file <FILE>':
-    'For init: file with the current PIN, instead of the PIN in the Secret. For pin rotate: file with the new PIN, instead of a random one',
+    'For init and recover: file with the current PIN. init defaults to the PIN in the Secret. For pin rotate: file with the new PIN, instead of a random one',
   '--pin-encoding <ENCODING>':
     'For init and --changed-at-token: text, or raw if an earlier version set the PIN from a file with a byte order mark',
   '--changed-at-token': 'For pin rotate: the HSM token already has the PIN in --pin-file',
@@ -20,6 +21,8 @@ export const signerOptions = {
   '--name <NAME>': 'For invite and rename: the name that colleagues see beside the subject',
   '--role <ROLE>': ['For invite: role of the user, either user or administrator', 'user'],
   '--seconds <DURATION>': `For invite and session: lifetime of the invitation or session, ${IN_SECONDS}`,
+  '--yes': 'For confirm: do not ask before confirming',
+  '--reason <TEXT>': 'For reject: a note for the audit log',
   '--all': 'For sessions: list the sessions of all users',
   '--force':
     'For disable and delete: allow removing the last administrator. The organization must then run init again with the PIN',
@@ -28,6 +31,14 @@ export const signerOptions = {
 } as const;
 
 export type Values = ValuesOf<typeof signerOptions>;
+
+export interface Run {
+  readonly values: Values;
+  readonly rest: string[];
+  readonly gateway: GatewayClient;
+  readonly token: string;
+  print(value: unknown, ...lines: string[]): void;
+}
 
 type SecretOption = 'new-password-file' | 'pin-file' | 'code-file';
 

@@ -12,6 +12,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'AttestationEnding',
   'BreakGlassOpened',
   'CertificateExpiring',
+  'ChangesPending',
   'CpuDefaultsMissing',
   'GethFlagUnknown',
   'KeyHasOwner',

@@ -143,7 +143,18 @@ function loaded(signer: HsmSigner): StepResult {
   if (spec.policies.length === 0 || hash === undefined) return { done: true };
   const lagging = gateways.filter((gateway) => gateway.hash !== hash).map(({ node }) => node);
   if (lagging.length === 0) return { done: true };
-  return { done: false, detail: `Waiting for ${lagging.join(', ')}. This can take up to two minutes.` };
+  return (
+    unconfirmed(signer) ?? {
+      done: false,
+      detail: `Waiting for ${lagging.join(', ')}. This can take up to two minutes.`,
+    }
+  );
+}
+
+/** A new key signs nothing, and new policies do not apply, until the administrator quorum has confirmed them. */
+function unconfirmed({ status }: HsmSigner): StepResult | undefined {
+  const waiting = status?.conditions?.find(({ type, status }) => type === 'ChangesConfirmed' && status === 'False');
+  return waiting && { done: false, detail: waiting.message };
 }
 
 /** Names the gateways whose account names satisfy `test`. An unreachable gateway reports no accounts and is skipped. */
@@ -158,7 +169,7 @@ function verified(signer: HsmSigner, { to }: Rotation): StepResult {
     return { done: false, detail: `Account ${to} cannot sign: ${problem} Send no assets to it.` };
   const lagging = gatewaysWhere(signer, (accounts) => !accounts.includes(to));
   if (lagging !== '') return { done: false, detail: `Waiting for ${lagging} to restart with the new key.` };
-  if (done) return { done };
+  if (done) return unconfirmed(signer) ?? { done };
   return {
     done,
     detail:

@@ -10,6 +10,7 @@ import { Text } from '../ui/text.tsx';
 import { Accounts } from '../views/accounts.tsx';
 import { Approval } from '../views/approval.tsx';
 import { Approvals } from '../views/approvals.tsx';
+import { Change, Changes, WaitingChanges } from '../views/changes.tsx';
 import { PayFile } from '../views/file.tsx';
 import { Invitation, OwnId } from '../views/invitation.tsx';
 import { Pay } from '../views/pay.tsx';
@@ -33,6 +34,7 @@ function sectionsOf({ can }: App): Section[] {
     { path: 'approvals', label: 'Approvals', isAllowed: can.approvals, View: Approvals, Item: Approval },
     { path: 'payments', label: 'History', isAllowed: can.payments, View: Payments, Item: Payment },
     { path: 'statement', label: 'Statement', isAllowed: can.readAll, View: Statement },
+    { path: 'changes', label: 'Changes', isAllowed: can.changes, View: Changes, Item: Change },
   ].filter(({ isAllowed }) => isAllowed);
 }
 
@@ -149,6 +151,7 @@ function Content({ app, section, id }: { app: App; section: Section | undefined;
           <OwnId subject={me.subject} />
         </Notice>
       )}
+      {can.changes && View !== Changes && <WaitingChanges />}
       {View !== Pay && openAttempt(me).read() && (
         <Notice tone="warn">
           The outcome of your last payment is unknown. <a href="#/pay">Check it</a>

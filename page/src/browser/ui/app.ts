@@ -5,7 +5,7 @@ import type { Schemas } from '../api/types.ts';
 
 /** Decides only what the page shows. The gateway checks every request. */
 export type Permissions = Record<
-  'balances' | 'pay' | 'payments' | 'approvals' | 'readAll' | 'freeze' | 'enrol',
+  'balances' | 'pay' | 'payments' | 'approvals' | 'readAll' | 'changes' | 'freeze' | 'enrol',
   boolean
 >;
 
@@ -18,6 +18,7 @@ export function permissionsOf({ scopes, enrolled }: Schemas['Caller'], readOnly 
     payments: isReader || has('rpc://eth_getTransactionByHash'),
     approvals: isReader || (enrolled && has('rpc://eth_getTransactionByHash')),
     readAll: isReader || has('signer:admin'),
+    changes: has('signer:admin'),
     freeze: !readOnly && has('signer:admin'),
     enrol: !readOnly && has('rpc://eth_accounts'),
   };

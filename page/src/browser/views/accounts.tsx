@@ -1,6 +1,7 @@
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { problemOf } from '../api/errors.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input } from '../ui/form.tsx';
@@ -112,7 +113,14 @@ function Freeze({ account: { name, address, frozen }, reload }: Props): VNode {
   const verb = frozen ? 'Unfreeze' : 'Freeze';
   const change = ({ reason }: Fields) => {
     const input = { params: { account: address }, body: { reason }, signs: frozen !== undefined };
-    return api.call('post', `/v1/accounts/{account}/${frozen ? 'unfreeze' : 'freeze'}`, input).finally(reload);
+    return api
+      .call('post', `/v1/accounts/{account}/${frozen ? 'unfreeze' : 'freeze'}`, input)
+      .catch((error: unknown) => {
+        const changeId = problemOf(error)?.changeId;
+        if (changeId === undefined) throw error;
+        location.hash = `#/changes/${changeId}`;
+      })
+      .finally(reload);
   };
   return (
     <>

@@ -1,0 +1,90 @@
+/** The actions of `signer` for the administrator quorum. */
+import { type ChangeList, type ChangeView, change as changeSchema } from '@quorum-operator/common/contracts/changes.ts';
+import { personText } from '@quorum-operator/common/formats/person.ts';
+import { printable } from '../base/printable.ts';
+import { readSecret } from '../base/secrets.ts';
+import { explainMissingRoute } from '../gateway/client.ts';
+import { withProof, withProofIfNeeded } from '../gateway/proof.ts';
+import { confirm as ask } from '../payments/confirm.ts';
+import { type Run, sourceOf } from './options.ts';
+
+export const changeCommands: Record<string, (run: Run) => Promise<void>> = {
+  quorum,
+  changes,
+  confirm,
+  reject,
+  recover,
+};
+
+const call = <T = ChangeView>({ gateway }: Run, ...request: Parameters<Run['gateway']['call']>): Promise<T> =>
+  gateway.call<T>(...request).catch(explainMissingRoute('the administrator quorum'));
+
+function pathOf({ rest: [id] }: Run): string {
+  if (changeSchema.shape.id.safeParse(id).success) return `/v1/changes/${id}`;
+  throw new Error('expected the ID of a change. List them with kubectl quorum signer changes');
+}
+
+const stateLine = ({ id, state, nextStep = '' }: ChangeView): string => `Change ${id} is ${state}. ${nextStep}`.trim();
+
+function linesOf(change: ChangeView): string[] {
+  const { state, user, requestedAt, description, confirmations, closedBy, reason } = change;
+  return [
+    stateLine(change),
+    ...description.map((line) => `  ${line}`),
+    `Requested at ${requestedAt} by ${user ? personText(user) : "an edit of the signer's resources"}.`,
+    ...confirmations.map((each) => `Confirmed by ${personText(each)}.`),
+    ...(state === 'rejected'
+      ? [`Rejected by ${personText(closedBy!)}${reason ? `: ${JSON.stringify(reason)}` : '.'}`]
+      : []),
+  ];
+}
+
+const show = ({ print }: Run, change: ChangeView): void => print(change, ...linesOf(change));
+
+async function quorum(run: Run): Promise<void> {
+  const [count = ''] = run.rest;
+  if (!/^(off|[1-9]\d?)$/.test(count))
+    throw new Error('usage: kubectl quorum signer quorum COUNT|off. To see the current quorum, run signer changes');
+  const body = { required: count === 'off' ? 0 : Number(count) };
+  show(run, await withProof(run.values, (proof) => call(run, 'POST', '/v1/quorum', body, proof)));
+}
+
+async function changes(run: Run): Promise<void> {
+  if (run.rest.length > 0) return show(run, await call(run, 'GET', pathOf(run)));
+  const list = await call<ChangeList>(run, 'GET', '/v1/changes');
+  const lines = list.changes.flatMap((change) => ['', ...linesOf(change)]);
+  run.print(
+    list,
+    `The administrator quorum is ${list.required || 'off'}. Administrators: ${list.administrators.map(personText).join(', ') || 'none'}.`,
+    ...(lines.length > 0 ? lines : ['No change waits.']),
+  );
+}
+
+async function confirm(run: Run): Promise<void> {
+  const path = pathOf(run);
+  const shown = await call(run, 'GET', path);
+  process.stderr.write(`${linesOf(shown).map(printable).join('\n')}\n`);
+  if (!run.values.yes && shown.nextStep) await ask('confirm this change', 'the change was not confirmed');
+  const change = await withProof(run.values, (proof) => call(run, 'POST', `${path}/confirm`, undefined, proof));
+  run.print(change, stateLine(change));
+}
+
+async function reject(run: Run): Promise<void> {
+  const [path, body] = [`${pathOf(run)}/reject`, { reason: run.values.reason }];
+  const change = await withProofIfNeeded(run.values, (proof) => call(run, 'POST', path, body, proof));
+  run.print(change, stateLine(change));
+}
+
+async function recover(run: Run): Promise<void> {
+  const { values } = run;
+  const path = '/v1/quorum/recovery';
+  const pin = values['pin-file'] && (await readSecret(sourceOf(values, 'pin-file', 'PIN'))).trim();
+  const change = await (pin
+    ? call(run, 'POST', path, { pin })
+    : withProof(values, (proof) => call(run, 'POST', path, {}, proof)));
+  if (change.state !== 'applied') return show(run, change);
+  const first = pin
+    ? 'Run kubectl quorum signer init, rotate the PIN, invite all users'
+    : 'Replace the lost administrators';
+  run.print(change, `The administrator quorum is off. ${first}, and turn the quorum on again.`);
+}
