@@ -14,6 +14,8 @@ export const expectedDatabaseSchema = z.object({
   closed: z.boolean(),
   /** Applies to whichever database the gateway finds. */
   quorum: quorumRecord.optional(),
+  /** The QuorumNodes whose gateways sign with the database. */
+  nodes: z.array(z.string()).readonly().optional(),
 });
 
 export type ExpectedDatabase = z.output<typeof expectedDatabaseSchema>;

@@ -17,17 +17,18 @@ export class GatewayConfiguration {
   /** Absent without a policies file. */
   readonly policies: PolicyEngine | undefined;
   readonly #file: PolicyFile | undefined;
+  readonly #expectation: Expectation;
   readonly #node: string;
   #watch: ChangeWatch | undefined;
 
   constructor({ node, signer }: GatewayConfig, metrics: Metrics, log: Logger) {
     const { name, policiesFile } = signer!;
-    const expectation = new Expectation(policiesFile);
+    this.#expectation = new Expectation(policiesFile);
     this.#node = node.name;
     this.enforcement = new Enforcement({
       organization: node.organization,
       signer: name,
-      outsideRecord: () => expectation.quorum(),
+      outsideRecord: () => this.#expectation.lastValid()?.quorum,
     });
     registerQuorumMetrics(metrics.registry, () => this.#watch?.latest());
     if (policiesFile === undefined) return;
@@ -43,12 +44,13 @@ export class GatewayConfiguration {
   start(
     { store, audit, node, accounts, units, policies, log }: SignerServices,
     issuers: FollowedIssuers,
+    configuredAt: number = Date.now(),
   ): ChangeServices {
     const { enforcement } = this;
     const context = { ...enforcement.source, store, audit, node, accounts, units };
     const watch = new ChangeWatch(context, enforcement, log);
     const keys = accounts.all().map(({ name, address, succeeds, retired }) => ({ name, address, succeeds, retired }));
-    watch.report({ part: 'accounts', value: keys, at: Date.now() });
+    watch.report({ part: 'accounts', value: keys, at: configuredAt });
     const file = this.#file;
     if (file !== undefined) {
       file.onLoad = () => {
@@ -63,7 +65,10 @@ export class GatewayConfiguration {
       trust: (declared) => enforcement.trust(this.#node, declared),
     });
     enforcement.onChange = () => issuers.review();
-    watch.start();
+    watch.start(() => {
+      const expected = this.#expectation.lastValid();
+      return expected?.nodes && { part: 'nodes', value: expected.nodes, at: expected.modifiedAt };
+    });
     this.#watch = watch;
     return { ...context, refresh: () => watch.refresh() };
   }

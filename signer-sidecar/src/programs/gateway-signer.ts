@@ -43,6 +43,8 @@ export interface SignerOverrides extends HsmOverrides {
   checkpoints?: CheckpointOptions;
   /** The process's hash-chained log. Its head is signed if the gateway has a signer. */
   chained?: ChainedLog;
+  /** Unix time, in milliseconds, at which the pod got its configuration. A container that restarts has no newer one. */
+  configuredAt?: number;
   replicationMs?: number;
 }
 
@@ -121,7 +123,7 @@ export async function startSigner(
   const routes = signerRoutes({
     context: signer.context,
     tickets,
-    changes: configuration.start(signer.context, issuers),
+    changes: configuration.start(signer.context, issuers, overrides.configuredAt),
     users: credentials?.services,
     reportKey: service?.key,
   });

@@ -1,4 +1,5 @@
 /** The `door` subcommand. */
+import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { GATEWAY } from '@quorum-operator/common/base/names.ts';
 import { type GatewayConfig, readGatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
@@ -182,6 +183,7 @@ export async function runGateway(configFile: string): Promise<void> {
   const drain = { ...defaultDrainTimes, minMs: config.upstream === null ? ENDPOINT_REMOVAL_MS : 0, quietMs: QUIET_MS };
   const gateway = await startGateway(config, log, {
     chained,
+    configuredAt: statSync(configFile).ctimeMs,
     ledgerOutput: chained.output,
     drain,
     warmUpMs: WARM_UP_MS,

@@ -67,10 +67,11 @@ export async function applyBaseObjects(deps: ChildDeps, observation: SignerObser
   const files = policiesProblem(observation.signer) === undefined ? policyFiles(observation.signer.spec) : live?.data;
   if (!files) return;
   const { minGasPrice, gatewayPods } = observation;
+  const nodes = observation.signer.spec.placement === 'Deployment' ? [] : observation.nodes;
   await applyChild(
     deps,
     CONFIGMAPS,
-    policiesConfigMap(parent, files, decideDatabase(observation).expected, minGasPrice),
+    policiesConfigMap(parent, files, { ...decideDatabase(observation).expected, nodes }, minGasPrice),
   );
   if (minGasPrice === undefined || minGasPrice === live?.data?.[MIN_GAS_PRICE_FILE]) return;
   // Validators restart with a new minimum within seconds. The kubelet refreshes a mount at once only if its pod changes.

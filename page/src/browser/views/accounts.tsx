@@ -7,6 +7,7 @@ import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { Badge, Dialog, Facts, Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { replaceView } from '../ui/navigation.ts';
 import { Address, counted, Figure, Text, Time } from '../ui/text.tsx';
 import { plainAmounts, sentences } from '../ui/wording.ts';
 import { limitFacts } from './terms.tsx';
@@ -118,7 +119,7 @@ function Freeze({ account: { name, address, frozen }, reload }: Props): VNode {
       .catch((error: unknown) => {
         const changeId = problemOf(error)?.changeId;
         if (changeId === undefined) throw error;
-        location.hash = `#/changes/${changeId}`;
+        replaceView(`changes/${changeId}`);
       })
       .finally(reload);
   };

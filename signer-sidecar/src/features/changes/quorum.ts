@@ -133,7 +133,7 @@ export class Quorum {
       const target = locked.administrators.find(
         (each) => each.id === (JSON.parse(change.terms) as ActionTerms).params?.id,
       );
-      if (target && isSameUser(target, locked.origin.who) && !isSameUser(target, change.requester))
+      if (target && isSameUser(target, locked.origin.who))
         throw changeRefused('you cannot veto your own removal', 'Ask another administrator to reject it.');
       return closeChange(locked, change, 'rejected', reason);
     };

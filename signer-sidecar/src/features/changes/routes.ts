@@ -7,11 +7,11 @@ import {
 } from '@quorum-operator/common/contracts/changes.ts';
 import { z } from 'zod';
 import { invalidParams } from '../../base/errors.ts';
-import { isSameUser } from '../../base/identity.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { reasonBody } from '../../base/rest-shared.ts';
 import { ADMIN_SCOPE } from '../../base/scopes.ts';
-import { notAdministrator, toRefusal } from '../users/refusals.ts';
+import { notAdministrator, toRefusal, userDisabled } from '../users/refusals.ts';
+import { findUser } from '../users/rows.ts';
 import { changeView, findChange } from './changes.ts';
 import { isRecorded, type Quorum } from './quorum.ts';
 import { type Change, readMembers, waitingChanges } from './rows.ts';
@@ -40,14 +40,29 @@ function idOf(request: RestRequest): string {
   throw invalidParams('id: must be a UUID', { field: 'id', action: 'Use an id from GET /v1/changes.' });
 }
 
-/** @throws RpcError unless the caller is an administrator */
-async function readSetting(context: ChangeServices, request: RestRequest): Promise<Omit<ChangeList, 'changes'>> {
-  const state = await readState(context.store, context);
-  const administrators = await readMembers(context.store, context.organization, 'administrator');
-  if (!isRecorded(state, request) && !administrators.some((each) => isSameUser(each, request.caller.identity)))
-    throw notAdministrator();
-  const voters = votersOf(state, administrators).map(({ issuer, subject }) => ({ issuer, subject }));
-  return { required: state.standing.record.required, administrators: voters };
+/** Replaces the route guard, which would refuse the PIN's holder, and administrators whom another database lacks. */
+function guarded(context: ChangeServices, route: RestRoute): RestRoute {
+  const { store, organization } = context;
+  const handle = async (request: RestRequest): Promise<RestResponse> => {
+    const hasPin = (request.body as { pin?: string } | undefined)?.pin !== undefined;
+    if (!hasPin && !isRecorded(await readState(store, context), request)) {
+      const found = await findUser(store, organization, request.caller.identity);
+      if (found?.state === 'disabled') throw userDisabled();
+      if (found?.state !== 'active' || found.user.role !== 'administrator') throw notAdministrator();
+    }
+    return route.handle(request);
+  };
+  return { ...route, handle: (request) => handle(request).catch((error) => Promise.reject(toRefusal(error))) };
+}
+
+async function readList(context: ChangeServices): Promise<ChangeList> {
+  const { store, organization } = context;
+  const state = await readState(store, context);
+  const voters = votersOf(state, await readMembers(store, organization, 'administrator'));
+  const changes = [];
+  for (const each of await waitingChanges(store, organization)) changes.push(await changeView(store, each));
+  const administrators = voters.map(({ issuer, subject }) => ({ issuer, subject }));
+  return { required: state.standing.record.required, administrators, changes };
 }
 
 export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute[] {
@@ -62,12 +77,7 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
       path: '/v1/changes',
       summary: 'Returns the administrator quorum, and the changes that wait for it.',
       responses: { 200: { description: 'The quorum and the changes.', body: changeList } },
-      async handle(request) {
-        const setting = await readSetting(context, request);
-        const changes = [];
-        for (const each of await waitingChanges(store, organization)) changes.push(await changeView(store, each));
-        return { status: 200, body: { ...setting, changes } };
-      },
+      handle: async () => ({ status: 200, body: await readList(context) }),
     }),
     route({
       ...READ,
@@ -76,7 +86,6 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
       params,
       responses,
       async handle(request) {
-        await readSetting(context, request);
         const found = await findChange({ queries: store, organization }, idOf(request));
         return { status: 200, body: await changeView(store, found) };
       },
@@ -116,8 +125,5 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
       fields: { pin: "The account token's PIN. A recovery with it disables all administrators." },
       handle: (request) => quorum.recover(request, request.body.pin).then(respond),
     }),
-  ].map((each) => ({
-    ...each,
-    handle: (request) => each.handle(request).catch((error) => Promise.reject(toRefusal(error))),
-  }));
+  ].map((each) => guarded(context, each));
 }

@@ -46,8 +46,13 @@ export class ChangeWatch {
     this.#log = log;
   }
 
-  start(): void {
-    this.#repeater.start(() => this.refresh(), POLL_MS);
+  /** @param poll returns a part that has no file watcher */
+  start(poll: () => Report | undefined): void {
+    this.#repeater.start(() => {
+      const report = poll();
+      if (report) this.report(report);
+      return this.refresh();
+    }, POLL_MS);
   }
 
   async stop(): Promise<void> {

@@ -116,7 +116,12 @@ describe('the description of a change', () => {
       /1,000.00 EURT to 50,000.00 EURT/,
     ],
     ['a removed rule', configured([pay({ approval: undefined })]), /approval: removed.*1,000.00 EURT/],
-    ['a mint without limits', configured([pay({ mint: {} })]), /mint: added/],
+    ['a mint without limits', configured([pay({ mint: {} })]), /mint: added.*approval none/],
+    [
+      'a policy that loses its token rules',
+      configured([pay({}, { tokens: undefined })]),
+      /to "without limits or approval/,
+    ],
     ['a limit of the coin', configured([pay({}, { maxValuePerDay: '7' })]), /max value per day: added.* 7 wei/],
     ['a role', configured([pay({}, { roles: ['payer', 'a, b'] })]), /roles: adds "a, b"/],
     ['the default', configured([pay()], { policyDefault: 'Deny' }), /Allow to Deny/],
@@ -130,6 +135,11 @@ describe('the description of a change', () => {
     ],
   ])('names %s', async (_, after, line) => {
     expect(await describeDifference(units, configured([pay()]), after)).toContainEqual(expect.stringMatching(line));
+  });
+
+  test('says that a removed list of recipients allows all', async () => {
+    const lines = await describeDifference(units, configured([pay({ recipients: [PAYEE] })]), configured([pay()]));
+    expect(lines).toEqual([expect.stringContaining('recipients: no longer restricted')]);
   });
 
   test('names a new order of policies, and nothing if they are the same', async () => {

@@ -28,6 +28,8 @@ export interface Declared {
 export type Report = { readonly at: number } & (
   | { readonly part: 'policies'; readonly value: string }
   | { readonly part: 'accounts'; readonly value: readonly DeclaredAccount[] }
+  /** The nodes that sign. A deleted node cannot report that its own issuers are gone. */
+  | { readonly part: 'nodes'; readonly value: readonly string[] }
   | { readonly part: 'issuers'; readonly value: readonly LoadedIssuer[]; readonly node: string }
 );
 
@@ -45,12 +47,12 @@ export function withReport(declared: Declared, report: Report): Declared {
     times[name] = report.at;
     return reported;
   };
-  if (report.part !== 'issuers') {
+  if (report.part === 'policies' || report.part === 'accounts') {
     const value = latest(report.part, configuration[report.part], report.value);
     return { configuration: { ...configuration, [report.part]: value }, times };
   }
   const stored = new Map(Object.entries(configuration.issuers));
-  const reported = new Map(report.value.map((entry) => [issuerName(entry), entry]));
+  const reported = new Map(report.part === 'issuers' ? report.value.map((entry) => [issuerName(entry), entry]) : []);
   const issuers = [...new Map([...stored, ...reported])].flatMap(([name, entry]) => {
     const kept = isKnownTo(report, entry)
       ? latest(`issuer ${name}`, stored.get(name), reported.get(name))
@@ -61,7 +63,11 @@ export function withReport(declared: Declared, report: Report): Declared {
 }
 
 /** A gateway knows nothing of another node's entries, of one that its node overrides, or of keys that are yet to be read. */
-function isKnownTo(report: Extract<Report, { part: 'issuers' }>, { issuer, node, jwks }: LoadedIssuer): boolean {
+function isKnownTo(
+  report: Extract<Report, { part: 'issuers' | 'nodes' }>,
+  { issuer, node, jwks }: LoadedIssuer,
+): boolean {
+  if (report.part === 'nodes') return node !== undefined && !report.value.includes(node);
   if (jwks.keys.length === 0) return false;
   return node === undefined ? !report.value.some((own) => own.issuer === issuer && own.node) : node === report.node;
 }

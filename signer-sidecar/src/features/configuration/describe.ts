@@ -1,5 +1,6 @@
 /** Puts the difference between two configurations into words. It walks every field, so that a new field cannot go unmentioned. */
 import { hash } from 'node:crypto';
+import type { Policy } from '@quorum-operator/common/api/policies.ts';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
@@ -20,6 +21,8 @@ interface Units {
 
 const TOKEN = 'token ';
 const AMOUNT_FIELD = /^(above$|max(Value)?Per)/;
+/** Lists without which everything is allowed. */
+const ALLOW_LIST = /^(recipients|receivers|selectors|verifyingContracts|primaryTypes|hours|privateFor)$/;
 
 /** Quotes text that could pass for a part of the sentence. */
 export const quoted = (text: string): string => (/^[\w@:/.*+=-]+$/.test(text) ? text : JSON.stringify(text));
@@ -44,12 +47,19 @@ function treeOf(configuration: Configuration): Tree {
       { ...account, access: isOpen(name) ? 'every user can sign anything' : 'limited by policies' },
     ]),
     ...Object.entries({ policyDefault, ...settings }).map(([name, value]) => [`Setting ${inWords(name)}`, value]),
-    ...policies.map(({ name, tokens = [], ...rules }) => [
-      `Policy ${name}`,
-      { ...rules, ...Object.fromEntries(tokens.map(({ address, ...own }) => [TOKEN + address.toLowerCase(), own])) },
-    ]),
+    ...policies.map((policy) => [`Policy ${policy.name}`, policyTree(policy)]),
     ...payees.map(({ name, ...payee }) => [`Payee ${JSON.stringify(name)}`, payee]),
   ]);
+}
+
+/** Removing the last token rule reads like a restriction, but lifts them all. */
+function policyTree({ name: _name, tokens, roles, users, everyone, ...rules }: Policy): Tree {
+  return {
+    ...{ roles, users, everyone },
+    tokenPayments: tokens ? 'only listed tokens' : 'without limits or approval',
+    ...Object.fromEntries((tokens ?? []).map(({ address, ...own }) => [TOKEN + address.toLowerCase(), own])),
+    ...rules,
+  };
 }
 
 /** A key's `kid` is only a label, so its hash is shown too. */
@@ -96,7 +106,8 @@ async function sentence(units: Units, { path, before, after }: Difference): Prom
   const subject = path.map(inWords).join(', ');
   const [earlier, later] = await Promise.all([before, after].map((value) => textOf(units, path, value)));
   if (before === undefined) return `${subject}: added${later && `, with ${later}`}.`;
-  if (after === undefined) return `${subject}: removed${earlier && `. It had ${earlier}`}.`;
+  const removed = ALLOW_LIST.test(path.at(-1)!) ? 'no longer restricted' : 'removed';
+  if (after === undefined) return `${subject}: ${removed}${earlier && `. It had ${earlier}`}.`;
   if (!Array.isArray(before)) return `${subject}: changes from ${earlier} to ${later}.`;
   return `${subject}: ${[later && `adds ${later}`, earlier && `removes ${earlier}`].filter(Boolean).join(', and ')}.`;
 }
@@ -108,11 +119,15 @@ async function textOf(units: Units, path: readonly string[], value: unknown): Pr
   };
   if (Array.isArray(value)) return (await Promise.all(value.map((item) => nested(path, item)))).join(', ');
   if (isTree(value)) {
-    const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+    const hasPayments = path.at(-1) === 'mint' || path.at(-1)!.startsWith(TOKEN);
+    const fields = Object.entries({ ...(hasPayments && { approval: 'none' }), ...value }).filter(
+      ([, field]) => field !== undefined,
+    );
     return (
       await Promise.all(fields.map(async ([key, field]) => `${inWords(key)} ${await nested([...path, key], field)}`))
     ).join('; ');
   }
+  if (typeof value === 'boolean') return value ? 'yes' : 'no';
   if (typeof value !== 'string') return String(value ?? '');
   if (!AMOUNT_FIELD.test(path.at(-1)!)) return quoted(value);
   return formatAmount(BigInt(value), await units.read(path.find((key) => key.startsWith(TOKEN))?.slice(TOKEN.length)));

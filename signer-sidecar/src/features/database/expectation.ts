@@ -38,12 +38,12 @@ export class Expectation {
     return { id: file?.id ?? this.#adopted, create: file?.create ?? mount === 'withoutFile', file };
   }
 
-  /** Returns the record of the administrator quorum in the last valid file. */
-  quorum(): ExpectedDatabase['quorum'] {
+  /** Returns the last valid file. */
+  lastValid(): Expected['file'] {
     try {
-      return this.read().file?.quorum;
+      return this.read().file;
     } catch {
-      return this.#file?.quorum;
+      return this.#file;
     }
   }
 

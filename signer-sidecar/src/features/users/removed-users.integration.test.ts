@@ -27,6 +27,7 @@ const PASSWORD = 'correct horse battery staple';
 const ADDRESS = `0x${'33'.repeat(20)}`;
 /** Valid bodies, so that a request reaches the check of its user. */
 const BODIES: Record<string, object> = {
+  'POST /v1/quorum': { required: 2 },
   'POST /v1/transfers': { receiver: ADDRESS, amount: '1', dryRun: true },
   'POST /v1/payment-files': { rows: [{ recipient: ADDRESS, amount: '1', reference: 'r' }], dryRun: true },
   'POST /v1/transactions/{id}/settle': { paid: true, reason: 'statement' },
