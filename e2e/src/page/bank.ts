@@ -21,7 +21,14 @@ import { id, parseEther, toBeHex } from 'ethers';
 import { CLIENT_ID, startProvider } from './provider.ts';
 
 export const PASSWORD = 'correct horse battery staple';
-const ROLES = { paula: ['payer'], anna: ['approver'], nina: ['payer'], adele: ['admin'], accountant: ['books'] };
+const ROLES = {
+  paula: ['payer'],
+  anna: ['approver'],
+  nina: ['payer'],
+  adele: ['admin'],
+  boris: ['admin'],
+  accountant: ['books'],
+};
 const PAYEES = ['Acme Supplies', 'Example Freight', 'Example Energy'];
 
 export const addressOf = (payee: string): string => id(payee).slice(0, 42);
@@ -111,8 +118,8 @@ export async function startBank(stack: AsyncDisposableStack) {
     await provider.token('adele'),
     readFileSync(hsm.pinFile, 'utf8').trim(),
   );
-  const invite = async (subject: string): Promise<string> =>
-    (await rest('adele', '/v1/users', { issuer, subject }, { 'quorum-session': session })).code;
+  const invite = async (subject: string, role?: string): Promise<string> =>
+    (await rest('adele', '/v1/users', { issuer, subject, role }, { 'quorum-session': session })).code;
   for (const user of ['paula', 'anna'])
     await rest(user, '/v1/enrolments', { code: await invite(user), password: PASSWORD });
 

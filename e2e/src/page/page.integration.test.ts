@@ -443,4 +443,43 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.sees(MOVED);
     expect(await received()).toBe(parseEther('11000'));
   });
+
+  test('shows a change in token units, which applies after the second administrator, as an unfreeze does', async () => {
+    const administer = (user: string, path: string, body: object) =>
+      bank.rest(user, path, body, { 'quorum-password': encodeURIComponent(PASSWORD) });
+    await bank.rest('boris', '/v1/enrolments', {
+      code: await bank.invite('boris', 'administrator'),
+      password: PASSWORD,
+    });
+    await administer('adele', '/v1/pin', {});
+    for (const user of ['adele', 'boris']) await administer(user, '/v1/quorum', { required: 2 });
+    const received = await bank.watch(ACME);
+    bank.declare({
+      name: 'large',
+      roles: ['payer'],
+      tokens: [{ address: bank.token, maxPerDay: String(parseEther('50000')) }],
+    });
+    const first = await visit('adele', 'changes');
+    await first.sees('Rules, payees or sign-in');
+    await first.audit('changes');
+    await first.press('Rules, payees or sign-in');
+    await first.pressAndSign('Confirm');
+    await first.sees('1 more administrator');
+    expect((await transfer('20000', 'acme/4750')).state).toBe('awaiting_approval');
+    const second = await (await Tab.open(browser, first.page.url(), PHONE)).signIn('boris');
+    await second.sees('50,000.00 EURT');
+    await second.audit('change');
+    await second.pressAndSign('Confirm');
+    await second.sees('was applied');
+    await transfer('21000', 'acme/4751');
+    await expect.poll(received).toBe(parseEther('21000'));
+
+    await bank.rest('adele', '/v1/accounts/default/freeze', {});
+    for (const name of ['Accounts', 'Unfreeze', 'Unfreeze account']) await first.press(name);
+    await first.sees('Not in effect yet');
+    for (const name of ['Accounts', 'Review it', 'Unfreeze an account', 'Reject', 'Reject change'])
+      await second.press(name);
+    await second.sees('was rejected');
+    expect((await bank.rest('adele', '/v1/accounts')).accounts[0].frozen).toBeDefined();
+  });
 });

@@ -1,8 +1,9 @@
 /** Two gateways that share Postgres and one SoftHSM account, with enrolled users. The chain is GoQuorum or anvil. */
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import type { DatabaseConfig, GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { ISSUER_ORIGINS_FILE, type IssuerOrigin } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { DATABASE_FILE, type ExpectedDatabase } from '@quorum-operator/common/contracts/signer-database.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
@@ -101,6 +102,9 @@ export class Treasury {
   store!: PostgresStore;
   chain!: JsonRpcProvider;
   hsm!: TestToken;
+  issuer!: Awaited<ReturnType<typeof makeIssuer>>;
+  /** The HsmSigner of the gateways that start next, if not the usual one. */
+  signerName: string | undefined;
   /** Set before `start` to run the observer, whose lease statements and outcome events need. */
   follows = false;
   /** Gateways that start while this is set are processes of their own. They follow, and `stop` sends them SIGKILL. */
@@ -108,7 +112,6 @@ export class Treasury {
   readonly #cleanUps: (() => unknown)[] = [];
   readonly #sessions = new Map<User, string>();
   readonly #timeZone = noonZone();
-  #issuer!: Awaited<ReturnType<typeof makeIssuer>>;
   #users!: TestUsers;
   #url!: string;
   #database: DatabaseConfig | undefined;
@@ -141,7 +144,7 @@ export class Treasury {
   }
 
   async start(): Promise<void> {
-    [this.pki, this.#issuer, this.hsm, this.postgres, this.#url] = await Promise.all([
+    [this.pki, this.issuer, this.hsm, this.postgres, this.#url] = await Promise.all([
       TestPki.create(),
       makeIssuer(),
       makeTestToken(KEYS),
@@ -163,9 +166,10 @@ export class Treasury {
       () => this.#agent.destroy(),
     );
     this.#write(policiesDocument([]));
+    this.declareIssuers(this.issuer.config!);
     await Promise.all([0, 1].map((index) => this.#startGateway(index)));
     const pin = readFileSync(this.hsm.pinFile, 'utf8').trim();
-    const users = await TestUsers.bootstrap(this.port(0), this.pki, this.#issuer.token, pin);
+    const users = await TestUsers.bootstrap(this.port(0), this.pki, this.issuer.token, pin);
     this.#users = users;
     this.#sessions.set('adele', users.administrator.session);
     const enrol = async (user: User, index: number) =>
@@ -200,19 +204,21 @@ export class Treasury {
         const { id, address } = this.hsm.record.keys.find((held) => held.name === key.name)!;
         return { ...key, address, keyId: id };
       }),
+      ...(this.signerName && { name: this.signerName }),
       database: this.#database ?? this.postgres.config,
       policiesFile: this.pki.file('policies.json'),
     });
     signer.hsm.softhsm = { ...signer.hsm.softhsm!, directory: `${this.hsm.directory}/${name}` };
     const config = testConfig(this.pki, {
       node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' },
-      issuers: this.#issuer.config,
+      issuers: this.issuer.config,
       upstream: { http: url },
       limits: { requestsPerSecond: 1_000, burst: 1_000 },
       signer,
     });
     if (this.spawns) return this.#spawnGateway(index, config);
-    this.gateways[index] = await startGateway(config, log, this.follows ? {} : { ledger: false });
+    const issuersFile = this.pki.file(`issuers-${index}/issuers.json`);
+    this.gateways[index] = await startGateway(config, log, { issuersFile, ...(!this.follows && { ledger: false }) });
   }
 
   async #spawnGateway(index: number, config: GatewayConfig): Promise<void> {
@@ -311,12 +317,28 @@ export class Treasury {
     renameSync(this.pki.file('policies.new'), this.pki.file(file));
   }
 
-  /** Returns the version, once both gateways enforce it. */
-  async declare(list: z.input<typeof policy>[], settings?: PolicySettings): Promise<string> {
+  /** Replaces the gateways' mounted issuers in one step, as the kubelet does. */
+  declareIssuers(issuers: readonly object[], origins: readonly IssuerOrigin[] = [], gateways = [0, 1]): void {
+    const directory = mkdtempSync(this.pki.file('mount-'));
+    writeFileSync(`${directory}/issuers.json`, JSON.stringify({ issuers }));
+    writeFileSync(`${directory}/${ISSUER_ORIGINS_FILE}`, JSON.stringify(origins));
+    for (const index of gateways) {
+      symlinkSync(directory, this.pki.file('link.new'));
+      renameSync(this.pki.file('link.new'), this.pki.file(`issuers-${index}`));
+    }
+  }
+
+  /** Writes the policies, and returns their version. */
+  propose(list: z.input<typeof policy>[], settings?: PolicySettings): string {
     const parsed = list.map((each) => policy.parse({ timeZone: this.#timeZone, ...each }));
-    const version = policiesHash(parsed, settings);
     if (settings?.payees) this.#write(JSON.stringify(settings.payees), PAYEES_FILE);
     this.#write(policiesDocument(parsed, settings));
+    return policiesHash(parsed, settings);
+  }
+
+  /** Returns the version, once both gateways enforce it. */
+  async declare(list: z.input<typeof policy>[], settings?: PolicySettings): Promise<string> {
+    const version = this.propose(list, settings);
     for (const index of [0, 1]) await until(async () => (await this.status(index)).policies?.hash === version);
     return version;
   }
@@ -336,7 +358,7 @@ export class Treasury {
   ): Promise<Record<string, string>> {
     const scopes = user === 'adele' ? `${SCOPES} signer:admin audit:read` : SCOPES;
     return {
-      authorization: `Bearer ${await this.#issuer.token(jwt.subject ?? user, jwt.scopes ?? scopes, { roles })}`,
+      authorization: `Bearer ${await this.issuer.token(jwt.subject ?? user, jwt.scopes ?? scopes, { roles })}`,
       ...(session === false ? {} : { 'quorum-session': this.#sessions.get(user)! }),
       ...(key === undefined ? {} : { 'idempotency-key': key }),
     };
