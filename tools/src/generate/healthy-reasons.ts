@@ -14,6 +14,7 @@ export const HEALTHY_REASONS: Readonly<Record<string, string>> = {
     'The node has had no chain reorganization since it started. The count (`chain_reorg_executes`) does not survive restarts, so retain the events or the metric.',
   CertificatesValid:
     'Every certificate in `status.certificates` is valid; on a Consortium, every CA for more than 90 days. The message also reports a `quorum-operator.io/certificate-life` annotation outside `5m` to `365d`.',
+  ChangesConfirmed: 'The administrator quorum is on, and no change waits.',
   ConfigurationMatches:
     'The chain configuration that the node reports matches `config` in the genesis, which the genesis hash does not cover.',
   Connected: 'The node has at least one peer from the member directory, or the directory lists no other node.',
