@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { address, dnsLabel, integer, listAtomic, listMap, listSet, NAME_LENGTH, rules, text } from './common.ts';
-import { policyTokens } from './policy-tokens.ts';
+import { approval, policyTokens } from './policy-tokens.ts';
 
 /**
  * Signing policies. The HsmSigner CRD and the gateways' policy file share this schema, so gateways evaluate exactly
@@ -136,6 +136,11 @@ export const policy = rules(
     maxValuePerUserAndDay: wei
       .optional()
       .describe('Like maxValuePerDay, but counted per user. In wei, as a decimal string.'),
+    valueApproval: approval
+      .optional()
+      .describe(
+        'Makes large transfers of the native coin wait for the approval of other users. `above` is in wei, and excludes gas. A contract call or creation with more value is refused.',
+      ),
     hours: listAtomic(z.array(window).min(1).max(16))
       .optional()
       .describe('Time windows in which the policy allows signing. If omitted, any time is allowed.'),
@@ -166,6 +171,12 @@ export const policy = rules(
     rule: "!has(self.tokens) || 'eth_sendTransaction' in self.methods || 'eth_signTransaction' in self.methods",
     message: 'tokens applies only to transactions: add eth_sendTransaction to methods, or remove the field',
     check: (self) => self.tokens === undefined || self.methods.some((method) => /Transaction$/.test(method)),
+  },
+  {
+    rule: "!has(self.valueApproval) || (!has(self.tokens) && 'eth_sendTransaction' in self.methods)",
+    message: 'valueApproval needs a policy that can send the coin: one with eth_sendTransaction, and without tokens',
+    check: (self) =>
+      self.valueApproval === undefined || (self.tokens === undefined && self.methods.includes('eth_sendTransaction')),
   },
   {
     rule: '!has(self.tokens) || self.privateTransactions || !self.tokens.exists(t, has(t.privateFor) || has(t.privateFrom))',

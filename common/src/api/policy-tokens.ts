@@ -5,7 +5,7 @@ import { addressOrPayee } from './payees.ts';
 /** 78 digits hold any value below 2^256. */
 const baseUnits = text(78).regex(/^(0|[1-9][0-9]*)$/);
 
-const approval = z.strictObject({
+export const approval = z.strictObject({
   above: baseUnits
     .default('0')
     .describe('Amounts of more than this many base units need approval. By default, every amount does.'),

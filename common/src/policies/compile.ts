@@ -43,6 +43,7 @@ export interface CompiledPolicy {
   maxValuePerTransaction?: bigint | undefined;
   maxValuePerDay?: bigint | undefined;
   maxValuePerUserAndDay?: bigint | undefined;
+  valueApproval?: TokenRules['approval'];
   hours?: readonly Window[] | undefined;
   /** The hours as declared, for messages. */
   hoursText: string;
@@ -93,6 +94,7 @@ function compile(policy: Policy): CompiledPolicy {
     maxValuePerTransaction: amount(maxValuePerTransaction),
     maxValuePerDay: amount(maxValuePerDay),
     maxValuePerUserAndDay: amount(maxValuePerUserAndDay),
+    valueApproval: compileApproval(policy.valueApproval),
     hours:
       policy.hours &&
       hours.map(({ days, from, to }) => ({ days: new Set(days), from: minutes(from), to: minutes(to) })),
@@ -132,8 +134,12 @@ function compileLimits(declared: NonNullable<PolicyToken['mint']>): TokenRules {
     maxPerTransaction: amount(maxPerTransaction),
     maxPerDay: amount(maxPerDay),
     maxPerUserAndDay: amount(maxPerUserAndDay),
-    approval: approval && { ...approval, above: BigInt(approval.above) },
+    approval: compileApproval(approval),
   };
+}
+
+function compileApproval(approval: PolicyToken['approval']): TokenRules['approval'] {
+  return approval && { ...approval, above: BigInt(approval.above) };
 }
 
 /** Returns the selector of a function signature. A selector is returned unchanged. */

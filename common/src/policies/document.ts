@@ -88,7 +88,7 @@ const hasSettings = (settings: PolicySettings): boolean => Object.values(setting
 
 /** Whether gateways of release 0.2.0 and earlier cannot load the file. */
 export function needsPaymentControls(list: readonly Policy[], { payees: _, ...settings }: PolicySettings): boolean {
-  return hasSettings(settings) || list.some(({ tokens, primaryTypes }) => (tokens ?? primaryTypes) !== undefined);
+  return hasSettings(settings) || list.some((each) => each.tokens ?? each.primaryTypes ?? each.valueApproval);
 }
 
 /** The text that the hash covers: the list, or with settings an object that contains it. */

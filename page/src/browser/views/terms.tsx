@@ -31,7 +31,7 @@ export function Terms({ of: payment, more }: { of: Payment; more?: More }): VNod
 }
 
 export function Token({ of, symbol }: { of: string | undefined; symbol?: string }): VNode {
-  return of === undefined ? <span>Network coin</span> : <Address of={of} name={symbol} />;
+  return of === undefined || of === 'native' ? <span>Network coin</span> : <Address of={of} name={symbol} />;
 }
 
 /** The terms that all rows of a file share. */

@@ -13,7 +13,7 @@ export const approvalRequired = (approval: ApprovalRule): RpcError =>
   forbidden(
     'approval_required',
     `policy ${approval.policy}, approval: this transfer needs the approval of ${approval.count} other user${approval.count === 1 ? '' : 's'}; send it with POST /v1/transfers`,
-    'Send the transfer with POST /v1/transfers or kubectl quorum pay. For a mint, add operation "mint" or --mint. It then waits for its approvals.',
+    'Send the transfer with POST /v1/transfers or kubectl quorum pay. For a mint, add operation "mint" or --mint. It then waits for its approvals. A contract call or creation with value cannot wait, and needs a policy that allows it without approval.',
     { policy: approval.policy, rule: 'approval', approval },
   );
 

@@ -61,7 +61,7 @@ export function requestApproval(
       const granted = await context.policies!.choose(locked, caller, account, intent);
       if ((await countPending(queries, identity)) >= MAX_PENDING_PER_USER) throw tooManyApprovals(MAX_PENDING_PER_USER);
       const { expiresAfterMinutes, ...required } = granted.approval ?? rule;
-      const parties = { address: account.address, token: transfer.token!, requester: participantOf(caller) };
+      const parties = { address: account.address, requester: participantOf(caller) };
       const approval = { ...fields, ...parties, id: randomUUID(), required };
       await insertApproval(queries, context.organization, { ...approval, idempotencyKey, expiresAfterMinutes });
       await insertWarnings(queries, approval.id, warnings);

@@ -6,7 +6,7 @@ import type { PrivateArgs, PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
 import type { Transfer } from '../payments/transfer.ts';
 import { mayBeMined } from '../transactions/rows.ts';
-import { FILE, MINT } from '../upgrades/older-rows.ts';
+import { FILE, MINT, NATIVE } from '../upgrades/older-rows.ts';
 
 export const APPROVAL_STATES = ['pending', 'signed', 'rejected', 'withdrawn', 'expired'] as const;
 export type ApprovalState = (typeof APPROVAL_STATES)[number];
@@ -26,7 +26,6 @@ export interface NewApproval extends Omit<Transfer, 'account'> {
   readonly id: string;
   /** The paying account. */
   readonly address: string;
-  readonly token: string;
   readonly requester: Participant;
   readonly required: Requirement;
   /** Set for a payment file. `amount` is then the total of `token`, and `recipient` means nothing. */
@@ -140,7 +139,7 @@ function approvalOf(row: Row): Approval {
   return {
     id,
     address,
-    token: token.slice(-42),
+    token: token.endsWith(NATIVE) ? undefined : token.slice(-42),
     file: row.file ?? undefined,
     operation: token.startsWith(MINT) ? 'mint' : undefined,
     recipient,
@@ -233,7 +232,7 @@ export async function insertApproval(
   approval: NewApproval & { readonly idempotencyKey: string | undefined; readonly expiresAfterMinutes: number },
 ): Promise<void> {
   const { id, address, recipient, amount, reference, privacy, requester, required } = approval;
-  const token = (approval.file ? FILE : approval.operation === 'mint' ? MINT : '') + approval.token;
+  const token = (approval.file ? FILE : approval.operation === 'mint' ? MINT : '') + (approval.token ?? NATIVE);
   await queries.query(
     `WITH sent AS (INSERT INTO sent_references SELECT $5::uuid WHERE $17)
      INSERT INTO approvals (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,

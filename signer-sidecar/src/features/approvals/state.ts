@@ -7,7 +7,7 @@ import { candidateKeys } from '../payments/paying-key.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import { policiesOf } from '../policies/check.ts';
 import { DaySpending } from '../policies/spending.ts';
-import { ruledTransfer } from '../policies/token-rules.ts';
+import { approvalTerms } from '../policies/token-rules.ts';
 import type { ApprovalContext } from './context.ts';
 import { withRows } from './file-rows.ts';
 import { currentRequirement, fileRequirement } from './requirement.ts';
@@ -98,8 +98,10 @@ export async function visibleApprovals(context: ApprovalContext, page: ApprovalP
 }
 
 function isApprover({ policies }: ApprovalContext, user: Participant): boolean {
-  const tokens = policies?.engine.snapshot()?.policies.flatMap((policy) => [...(policy.tokens?.values() ?? [])]) ?? [];
-  return tokens.flatMap((rules) => [rules, rules.mint]).some((rules) => hasAnyRole(user, rules?.approval?.roles ?? []));
+  return (policies?.engine.snapshot()?.policies ?? []).some(({ tokens, valueApproval }) => {
+    const ofTokens = [...(tokens?.values() ?? [])].flatMap(({ approval, mint }) => [approval, mint?.approval]);
+    return [valueApproval, ...ofTokens].some((approval) => hasAnyRole(user, approval?.roles ?? []));
+  });
 }
 
 /** @param totals daily totals by account, so that a list reads each total once */
@@ -157,7 +159,7 @@ function declaredRequirement(
   const intent = transferIntent(transfer);
   const named = snapshot.policies.filter(({ name }) => name === required.policy);
   for (const policy of [...named, ...policiesOf(snapshot, { identity: requester }, transfer.account)]) {
-    const { approval, maxPerTransaction = transfer.amount } = ruledTransfer(policy, intent)?.rules ?? {};
+    const { approval, maxPerTransaction = transfer.amount } = approvalTerms(policy, intent);
     // The approvers of a lower tier must not inherit a larger payment.
     if (approval === undefined || (!named.includes(policy) && transfer.amount > maxPerTransaction)) continue;
     return { policy: policy.name, count: approval.count, roles: approval.roles };

@@ -6,7 +6,7 @@ import { userSchema } from '../../base/rest-shared.ts';
 import { countOf, rowView, totalViews } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
-import { review, reviewFields, unitView, withReview } from '../payments/readable.ts';
+import { review, reviewFields, unitView } from '../payments/readable.ts';
 import {
   type ResponseOptions,
   type TransferFields,
@@ -16,6 +16,7 @@ import {
 } from '../payments/response.ts';
 import { similarPaymentWarnings } from '../payments/similar-payments.ts';
 import type { ReviewedTransfer, Warning } from '../payments/warnings.ts';
+import { NATIVE } from '../upgrades/older-rows.ts';
 import type { ApprovalContext } from './context.ts';
 import { fileOutcomeOf, readFileOutcome } from './file-outcome.ts';
 import { unsignedTotals, withRows } from './file-rows.ts';
@@ -35,7 +36,7 @@ export const approvalSchema = z
     id: z.uuid(),
     state: z.enum(APPROVAL_STATES),
     account: z.string(),
-    token: z.string(),
+    token: z.string().meta({ description: `The token's address, or "${NATIVE}" for the chain's coin.` }),
     recipient: z
       .string()
       .meta({ description: 'Empty for a payment file. `token` and `amount` are then one of `file.totals`.' }),
@@ -109,15 +110,19 @@ async function reviewed(
   view: ApprovalView,
   readFile: (context: ApprovalContext, approval: Approval) => Promise<Partial<RequestedFile> | undefined>,
 ): Promise<ApprovalView> {
-  const { id, file, unit } = approval;
-  if (file === undefined) return withWarnings(context, await withReview(context, view, unit)).catch(throwDatabaseError);
+  const { id, file, token, unit } = approval;
+  if (file === undefined) {
+    const { warnings, ...readable } = await review(context, { ...view, token, unit });
+    const more = await pendingWarnings(context, approval).catch(throwDatabaseError);
+    return { ...view, ...readable, warnings: [...warnings, ...more] };
+  }
   const totals = await totalViews(context, file.totals);
   const details = await readFile(context, approval);
   const count = countOf(totals);
   const signed = details?.signed ?? count - countOf(await unsignedTotals(context.store, id).catch(throwDatabaseError));
   return {
     ...view,
-    ...unitView(view.token, context.units.known(view.token)),
+    ...unitView(token, context.units.known(token)),
     recipient: '',
     transactionId: undefined,
     // A client that knows no files shows only this text.
@@ -128,13 +133,12 @@ async function reviewed(
   };
 }
 
-async function withWarnings(context: ApprovalContext, view: ApprovalView): Promise<ApprovalView> {
-  if (view.state !== 'pending') return view;
-  const similar = await similarPaymentWarnings(context, { ...view, address: view.account, isPrivate: view.private });
-  return {
-    ...view,
-    warnings: [...view.warnings!, ...(await storedWarnings<Warning>(context.store, view.id)), ...similar],
-  };
+async function pendingWarnings(context: ApprovalContext, approval: Approval): Promise<Warning[]> {
+  const { id, state, amount, privacy } = approval;
+  if (state !== 'pending') return [];
+  const terms = { ...approval, amount: String(amount), isPrivate: privacy !== undefined };
+  const similar = await similarPaymentWarnings(context, terms);
+  return [...(await storedWarnings<Warning>(context.store, id)), ...similar];
 }
 
 /** Simulates only the requests that have all their approvals, and none after a node has failed, so that a list stays fast. */
@@ -158,7 +162,7 @@ function viewOf(approval: CurrentApproval, obstacle: RpcError | undefined): Appr
     id,
     state,
     account: address,
-    token,
+    token: token ?? NATIVE,
     recipient,
     amount: amount.toString(),
     reference,

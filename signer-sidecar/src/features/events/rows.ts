@@ -98,7 +98,7 @@ export async function readTerms(queries: Queries, ids: readonly string[]): Promi
        FROM payments LEFT JOIN (SELECT issuer, subject FROM transactions WHERE id = wanted
          UNION ALL SELECT issuer, subject FROM signed_transfers WHERE id = wanted LIMIT 1) AS sender ON true
        WHERE transaction_id = wanted
-       UNION ALL SELECT NULL, id, right(token, 42), CASE WHEN token NOT LIKE '${FILE}%' THEN recipient END, amount::text, reference,
+       UNION ALL SELECT NULL, id, substring(token FROM '0x.*'), CASE WHEN token NOT LIKE '${FILE}%' THEN recipient END, amount::text, reference,
          CASE WHEN strpos(token, '${MINT}') > 0 THEN 'mint' END, NULL, issuer, subject, expires_at,
          (SELECT summary -> 'totals' FROM approval_files WHERE approval_id = id)
        FROM approvals WHERE id = wanted LIMIT 1) AS terms`,

@@ -28,7 +28,7 @@ export interface Due {
   readonly approval: TransactionIntent['approval'];
 }
 
-export type FileRule = ApprovalRule & { readonly token: string };
+export type FileRule = ApprovalRule & Pick<Transfer, 'token'>;
 
 export interface Verdict {
   readonly errors: FileProblem[];
@@ -98,7 +98,7 @@ async function checkPolicies(
       const granted = await policies?.choose(unlocked, payer, account, intent);
       await freezes.check(account);
       if (granted) unlocked.spending.charge(String(group[0]!.line), granted);
-      if (granted?.approval) rules.push({ ...granted.approval, token: group[0]!.token! });
+      if (granted?.approval) rules.push({ ...granted.approval, token: group[0]!.token });
     };
     const refused = await (audit
       ? authorization.auditingRefusals(payer, account, intentOf(group[0]!), check)

@@ -72,14 +72,6 @@ export async function review(
   };
 }
 
-export async function withReview<View extends ReviewedTransfer>(
-  context: ViewContext,
-  view: View,
-  unit?: Unit,
-): Promise<View> {
-  return { ...view, ...(await review(context, { ...view, unit })) };
-}
-
 function readable({ token, amount, received, debited }: Amounts, unit: Unit | undefined): Readable {
   return {
     amountText: formatAmount(BigInt(amount!), unit),

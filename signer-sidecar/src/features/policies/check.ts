@@ -58,7 +58,8 @@ export function checkPolicies(
     if (passed === -1) allowing.push({ permit: permitOf(policy, intent, limits), limits });
     else refusals.push({ refusal: refusalOf(policy, rules[passed]!(policy, intent, facts)!), passed });
   }
-  if (allowing.length > 0) return { kind: 'allowed', permits: loosestFirst(allowing) };
+  const paysCoin = intent.kind === 'transaction' && intent.value > 0n;
+  if (allowing.length > 0) return { kind: 'allowed', permits: loosestFirst(allowing, paysCoin) };
   const nearest = refusals.sort((a, b) => b.passed - a.passed);
   return { kind: 'refused', refusals: nearest.map(({ refusal }) => refusal) };
 }

@@ -7,14 +7,19 @@ interface Tier {
   readonly limits: readonly Limit[];
 }
 
-/** Policies that need no approval come first, and keep their declared order. The order of the others does not depend on it. */
-export function loosestFirst<T extends Tier>(tiers: readonly T[]): T['permit'][] {
+/**
+ * Policies that need no approval come first, and keep their declared order. The order of the others does not depend on it.
+ * @param paysCoin whether the limits in wei bound the payment, and not only its gas
+ */
+export function loosestFirst<T extends Tier>(tiers: readonly T[], paysCoin: boolean): T['permit'][] {
   const approvals = tiers.flatMap(({ permit }) => permit.approval ?? []);
   const rank = ({ permit: { approval, budgets }, limits }: Tier): (number | string)[] => {
     if (approval === undefined) return [0, budgets.length === 0 ? 0 : 1];
     const looser = approvals.filter((other) => other.count === approval.count && acceptsMoreRoles(other, approval));
     // Roles have no rank, so the policy for smaller amounts is taken as the lower tier.
-    const ceiling = Math.min(...limits.flatMap(({ token, limit }) => (token === undefined ? [] : Number(limit))));
+    const ceiling = Math.min(
+      ...limits.flatMap(({ token, limit }) => (token === undefined && !paysCoin ? [] : Number(limit))),
+    );
     return [approval.count, looser.length, ceiling, approval.policy];
   };
   return tiers.toSorted((a, b) => compare(rank(a), rank(b))).map(({ permit }) => permit);

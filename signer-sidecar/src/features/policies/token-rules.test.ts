@@ -223,3 +223,33 @@ test.each<[string, object, Partial<TransactionIntent>]>([
 ])('approve(spender, 0) gives %s under %j (case %#)', (expected, rules, changes) => {
   expect(outcome([payments(rules)], send(0n, { data: revocation, ...changes }))).toBe(expected);
 });
+
+const coin = (value: bigint, changes: Partial<TransactionIntent> = {}) =>
+  send(0n, { to: PAYEE, data: '0x', value, ...changes });
+const coinPolicy = {
+  name: 'coin',
+  roles: ['payer'],
+  contractCreation: true,
+  valueApproval: { above: '5', roles: ['approver'] },
+};
+const repricing = (isApproved: boolean) => ({ replaces: { addedCost: 1n, feeOnly: false, isApproved } });
+
+test.each([
+  ['the threshold plus gas', 'allowed', coin(5n, { cost: 9n })],
+  ['more than the threshold', 'needs approval', coin(6n)],
+  ['a token call with value', 'needs approval', send(1n, { value: 6n })],
+  ['a creation with value', 'needs approval', coin(6n, { to: undefined })],
+  ['a small row of a large file', 'needs approval', coin(1n, { file: { total: 6n, rows: 1 } })],
+  ['a file of tokens', 'allowed', send(6n, { file: { total: 6n, rows: 1 } })],
+  ['repricing an unapproved transfer', 'needs approval', coin(6n, repricing(false))],
+  ['repricing an approved transfer', 'allowed', coin(6n, repricing(true))],
+])('applies valueApproval to %s: %s', (_, expected, intent) => {
+  expect(outcome([coinPolicy], intent)).toBe(expected);
+});
+
+test('prefers the approval tier with the lower limit in wei for the coin', () => {
+  const lower = { ...coinPolicy, name: 'lower', maxValuePerDay: '10' };
+  expect(engine([coinPolicy, lower]).check(alice, account, coin(6n)).verdict).toMatchObject({
+    permits: [{ policy: 'lower' }, { policy: 'coin' }],
+  });
+});

@@ -2,7 +2,7 @@ import type { CompiledPolicy, TokenRules } from '@quorum-operator/common/policie
 import { mistakenRecipient, RECIPIENT_NAMES } from '@quorum-operator/common/policies/recipients.ts';
 import { isExactTokenCall, isRevocation, type TokenCall, tokenCall } from '../../adapters/geth/erc20.ts';
 import type { ApprovalRule } from '../../base/errors.ts';
-import type { Intent } from '../../base/intent.ts';
+import type { Intent, TransactionIntent } from '../../base/intent.ts';
 
 export interface Denial {
   rule: string;
@@ -92,16 +92,24 @@ export function tokenParties(policy: CompiledPolicy, intent: Intent): Denial | u
     : { rule: 'privateFrom', message: `the payment must be sent with privateFrom ${privateFrom}` };
 }
 
+/** Returns the amount of the coin or token that a transaction pays, and the policy's rules that select its approvers. */
+export function approvalTerms(
+  policy: CompiledPolicy,
+  intent: TransactionIntent,
+): Pick<TokenRules, 'approval' | 'maxPerTransaction'> & { amount: bigint } {
+  // A policy with token rules allows no value, so at most one approval rule applies.
+  if (intent.value > 0n)
+    return { amount: intent.value, approval: policy.valueApproval, maxPerTransaction: policy.maxValuePerTransaction };
+  const ruled = ruledTransfer(policy, intent);
+  return { ...ruled?.rules, amount: ruled?.transfer.amount ?? 0n };
+}
+
 /** Returns the policy's approval rule, unless the transfer is small enough or has its approvals. */
 export function missingApproval(policy: CompiledPolicy, intent: Intent): ApprovalRule | undefined {
   if (intent.kind !== 'transaction' || intent.replaces?.isApproved) return undefined;
-  const ruled = ruledTransfer(policy, intent);
-  if (
-    ruled?.rules.approval === undefined ||
-    (intent.file?.total ?? ruled.transfer.amount) <= ruled.rules.approval.above
-  )
-    return undefined;
-  const { count, roles, expiresAfterMinutes } = ruled.rules.approval;
+  const { amount, approval } = approvalTerms(policy, intent);
+  if (approval === undefined || (intent.file?.total ?? amount) <= approval.above) return undefined;
+  const { count, roles, expiresAfterMinutes } = approval;
   const approvers = intent.approval?.approvers ?? [];
   const qualified = approvers.filter((approver) => approver.roles.some((role) => roles.includes(role)));
   return qualified.length >= count ? undefined : { policy: policy.name, count, roles, expiresAfterMinutes };

@@ -14,6 +14,9 @@ export const MINT = 'mint:';
 /** Like `MINT`, for a payment file. */
 export const FILE = 'file:';
 
+/** Stands for the coin where earlier releases require a token: in `approvals.token`, and in an approval request's view. */
+export const NATIVE = 'native';
+
 /** Decodes a transaction that was stored without a row in `payments`. `tokensOnly` ignores its coin. */
 export function decodePayment(raw: string, privateSend?: PrivateSend, tokensOnly = false): Payment | undefined {
   const { to, value, data } = Transaction.from(raw);
