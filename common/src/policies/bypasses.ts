@@ -1,5 +1,6 @@
-/** Finds ways to move tokens that a policy's `selectors` or `tokens` are meant to prevent. */
+/** Finds ways to move funds that a policy's `selectors`, `tokens` or approval rules are meant to prevent. */
 import type { Policy } from '../api/policies.ts';
+import type { PolicyToken } from '../api/policy-tokens.ts';
 import { selectorOf } from './compile.ts';
 
 /** Typed data that authorizes a transfer: EIP-2612 and Permit2, EIP-3009, and meta-transactions (EIP-2771). */
@@ -10,9 +11,19 @@ const PAYMENT_SELECTORS = ['transfer(address,uint256)', 'mint(address,uint256)']
 export interface Bypass {
   /** The policy that sets the limits. */
   readonly policy: string;
-  readonly kind: 'typedData' | 'contractCreation' | 'offlineSigning' | 'unlimitedCalls' | 'anyParties' | 'unlimitedGas';
+  readonly kind:
+    | 'typedData'
+    | 'contractCreation'
+    | 'offlineSigning'
+    | 'unlimitedCalls'
+    | 'anyParties'
+    | 'unlimitedGas'
+    | 'splitPayments'
+    | 'unlimitedTier';
   /** The policy that allows the bypass. Often the same one. */
   readonly through: string;
+  /** The payments that an approval rule fails to cover. */
+  readonly payments?: string;
 }
 
 export function findBypasses(policies: readonly Policy[]): Bypass[] {
@@ -30,12 +41,76 @@ export function findBypasses(policies: readonly Policy[]): Bypass[] {
 /** Finds policies that restrict calls, but let their users spend all of the coin on gas. */
 export function findUnlimitedGas(policies: readonly Policy[]): Bypass[] {
   return policies
-    .filter(
-      ({ selectors, tokens, methods }) => (selectors ?? tokens) && methods.some((one) => one.endsWith('Transaction')),
-    )
+    .filter((one) => (one.selectors ?? one.tokens ?? one.valueApproval) && signsTransactions(one))
     .filter((one) => (one.maxValuePerTransaction ?? one.maxValuePerDay ?? one.maxValuePerUserAndDay) === undefined)
     .map(({ name }) => ({ policy: name, kind: 'unlimitedGas', through: name }));
 }
+
+/** A policy's rules for one kind of payment. */
+type Tier = NonNullable<PolicyToken['mint']> & { readonly policy: Policy; readonly payments: string };
+
+/**
+ * Finds approval rules that a user avoids by splitting a payment.
+ * @param policies with addresses in place of payees' names
+ */
+export function findSplitting(policies: readonly Policy[]): Bypass[] {
+  const tiers = policies.filter(signsTransactions).flatMap(tiersOf);
+  return tiers.flatMap((tier): Bypass[] => {
+    const { policy, payments, approval, maxPerTransaction, maxPerDay, maxPerUserAndDay } = tier;
+    if (maxPerTransaction === '0') return [];
+    const daily = [maxPerDay, maxPerUserAndDay].filter((limit) => limit !== undefined);
+    const above = BigInt(approval?.above ?? 0);
+    const found = { through: policy.name, payments };
+    if (above > 0n && daily.every((limit) => BigInt(limit) > above))
+      return [{ ...found, kind: 'splitPayments', policy: policy.name }];
+    const stricter = daily.length === 0 && tiers.find((other) => isLowerTier(tier, other));
+    return stricter ? [{ ...found, kind: 'unlimitedTier', policy: stricter.policy.name }] : [];
+  });
+}
+
+function tiersOf(policy: Policy): Tier[] {
+  const ofTokens = policy.tokens?.flatMap(({ address, mint, ...rules }) => [
+    { ...rules, policy, payments: `transfers of ${address.toLowerCase()}` },
+    ...(mint
+      ? [
+          {
+            ...mint,
+            recipients: mint.recipients ?? rules.recipients,
+            policy,
+            payments: `mints of ${address.toLowerCase()}`,
+          },
+        ]
+      : []),
+  ]);
+  const ofCoin = {
+    policy,
+    payments: 'the coin',
+    recipients: policy.receivers,
+    approval: policy.valueApproval,
+    maxPerTransaction: policy.maxValuePerTransaction,
+    maxPerDay: policy.maxValuePerDay,
+    maxPerUserAndDay: policy.maxValuePerUserAndDay,
+  };
+  return ofTokens ?? [ofCoin];
+}
+
+/** Whether `lower` lets the users of `upper` make the same payments with fewer approvals. */
+function isLowerTier(lower: Tier, upper: Tier): boolean {
+  // A policy for any amount, with its own approvers or recipients, is a deliberate alternative.
+  const isAlternative =
+    lower.maxPerTransaction === undefined &&
+    (lower.approval !== undefined || (lower.recipients !== undefined && upper.recipients === undefined));
+  return (
+    !isAlternative &&
+    lower.payments === upper.payments &&
+    (lower.approval?.count ?? 0) < (upper.approval?.count ?? 0) &&
+    sharesAccount(upper.policy, lower.policy) &&
+    sharesUsers(upper.policy, lower.policy) &&
+    overlap(lower.recipients, upper.recipients)
+  );
+}
+
+const signsTransactions = ({ methods }: Policy): boolean => methods.some((method) => method.endsWith('Transaction'));
 
 const REMEDIES: Record<Bypass['kind'], string> = {
   typedData:
@@ -45,13 +120,16 @@ const REMEDIES: Record<Bypass['kind'], string> = {
     'allows eth_signTransaction, whose result can be sent later, despite hours, daily limits and a freeze; remove it from methods',
   unlimitedGas:
     'allows any gas price, so a user can spend all of the coin on gas; set maxValuePerTransaction and maxValuePerDay',
+  splitPayments:
+    'lets a user split a payment to stay within its approval threshold; set above: "0", and add a policy with a daily limit and no approval',
+  unlimitedTier: 'allows any number of payments with fewer approvals; set a daily limit',
   unlimitedCalls: 'lets the same users call the token without token rules; set its receivers',
   anyParties:
     'allows private payments with any parties, so the payee may never see a payment; set tokens[].privateFor, and keep public tokens in a policy without privateTransactions',
 };
 
-export function describeBypass({ policy, kind, through }: Bypass): string {
-  return `Policy ${through} ${REMEDIES[kind]}${through === policy ? '' : ` (it weakens policy ${policy})`}.`;
+export function describeBypass({ policy, kind, through, payments }: Bypass): string {
+  return `Policy ${through}${payments ? `, for ${payments},` : ''} ${REMEDIES[kind]}${through === policy ? '' : ` (it weakens policy ${policy})`}.`;
 }
 
 function kindsOf(limited: Policy, other: Policy): Bypass['kind'][] {
@@ -63,7 +141,7 @@ function kindsOf(limited: Policy, other: Policy): Bypass['kind'][] {
     unlimitedCalls:
       limited.tokens !== undefined &&
       other.tokens === undefined &&
-      other.methods.some((method) => method.endsWith('Transaction')) &&
+      signsTransactions(other) &&
       other.selectors?.join() !== '0x' &&
       overlap(other.receivers, contracts),
     anyParties: other === limited && allowsAnyParties(limited),

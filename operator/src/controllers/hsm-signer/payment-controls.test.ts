@@ -1,5 +1,5 @@
 import { policy } from '@quorum-operator/common/api/policies.ts';
-import { findBypasses } from '@quorum-operator/common/policies/bypasses.ts';
+import { findBypasses, findSplitting } from '@quorum-operator/common/policies/bypasses.ts';
 import { parsePolicies } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
@@ -45,6 +45,64 @@ test.each<[string, object[], string[]]>([
     ({ reason }) => reason,
   );
   expect(reasons).toEqual(kinds.length === 0 ? [] : ['PolicyBypassPossible']);
+});
+
+const above = (amount: string, count = 1) => ({ above: amount, count, roles: ['approver'] });
+const always = { approval: above('0') };
+const tier = (rules: object, name = 'pay') => ({ ...byToken, name, tokens: [{ address: TOKEN, ...rules }] });
+const splitting = (list: object[]) => findSplitting(list.map((each) => policy.parse(each))).map(({ kind }) => kind);
+
+test.each<[string, Record<string, unknown>[], string[]]>([
+  ['a threshold', [{ approval: above('10') }], ['splitPayments']],
+  ['a threshold below the daily limit', [{ approval: above('10'), maxPerDay: '11' }], ['splitPayments']],
+  ["a threshold at the user's daily limit", [{ approval: above('10'), maxPerDay: '99', maxPerUserAndDay: '10' }], []],
+  ['a daily allowance', [{ maxPerDay: '10' }, always], []],
+  ['an allowance per payment', [{ maxPerTransaction: '10' }, always], ['unlimitedTier']],
+  ['an unlimited allowance', [{}, always], ['unlimitedTier']],
+  ['a tier that pays nothing', [{ maxPerTransaction: '0' }, always], []],
+  [
+    'fewer approvers for small payments',
+    [{ ...always, maxPerTransaction: '10' }, { approval: above('0', 2) }],
+    ['unlimitedTier'],
+  ],
+  ['alternative approvers', [always, { approval: above('0', 2) }], []],
+  ['a trusted recipient', [{ recipients: [OTHER] }, always], []],
+  ['other recipients', [{ recipients: [OTHER] }, { ...always, recipients: [TOKEN] }], []],
+])('finds whether splitting defeats %s, for transfers, mints and the coin', (_, tiers, kinds) => {
+  const forCoin = (rules: Record<string, unknown>) => ({
+    name: 'coin',
+    roles: ['payer'],
+    receivers: rules.recipients,
+    valueApproval: rules.approval,
+    maxValuePerTransaction: rules.maxPerTransaction,
+    maxValuePerDay: rules.maxPerDay,
+    maxValuePerUserAndDay: rules.maxPerUserAndDay,
+  });
+  expect(splitting(tiers.map((rules) => tier(rules)))).toEqual(kinds);
+  expect(splitting(tiers.map((mint) => tier({ mint })))).toEqual(kinds);
+  expect(splitting(tiers.map(forCoin))).toEqual(kinds);
+});
+
+test.each([{ roles: ['treasurer'] }, { accounts: ['b'] }, { tokens: [{ address: OTHER }] }])(
+  'takes a policy with %j for no tier',
+  (other) => {
+    expect(
+      splitting([
+        { ...tier(always), accounts: ['a'] },
+        { ...byToken, ...other },
+      ]),
+    ).toEqual([]);
+  },
+);
+
+test('names both tiers and the token, although one tier names its recipient as a payee', () => {
+  const policies = [tier({ recipients: ['Acme'] }, 'small'), tier({ ...always, recipients: [OTHER] })];
+  expect(paymentWarnings(signer({ policies, payees: [{ name: 'Acme', address: OTHER }] }))).toMatchObject([
+    {
+      reason: 'PolicyBypassPossible',
+      message: `Policy small, for transfers of ${TOKEN}, allows any number of payments with fewer approvals; set a daily limit (it weakens policy pay).`,
+    },
+  ]);
 });
 
 const gateway = (controls?: object): GatewayPolicies => ({
@@ -101,6 +159,9 @@ test('warns of a token policy without a limit in wei only where gas has a price'
     paymentWarnings(signer({ policies: [policy.parse(rules)] }), [], [], gasHasPrice).map(({ reason }) => reason);
   expect(reasonsOf(byToken, true)).toEqual(['PolicyBypassPossible']);
   expect(reasonsOf({ ...byToken, maxValuePerDay: '1' }, true)).toEqual([]);
+  expect(reasonsOf({ name: 'coin', everyone: true, valueApproval: above('0') }, true)).toEqual([
+    'PolicyBypassPossible',
+  ]);
   expect(reasonsOf(byToken, false)).toEqual([]);
 });
 

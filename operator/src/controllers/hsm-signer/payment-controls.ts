@@ -1,6 +1,12 @@
 /** Conditions that exist only while an account is frozen or stuck, or a policy can be bypassed. None affects `Ready`. */
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
-import { describeBypass, findBypasses, findUnlimitedGas } from '@quorum-operator/common/policies/bypasses.ts';
+import {
+  describeBypass,
+  findBypasses,
+  findSplitting,
+  findUnlimitedGas,
+} from '@quorum-operator/common/policies/bypasses.ts';
+import { withAddresses } from '@quorum-operator/common/policies/payees.ts';
 import { reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { NewCondition } from '../../runtime/conditions.ts';
 import { type GatewayPolicies, hasOlderGateway } from './policies.ts';
@@ -62,8 +68,12 @@ function stuckWarning({ metadata }: HsmSigner, gateways: readonly GatewayPolicie
   return [{ type: 'TransactionsMined', status: 'False', reason: reasons.TransactionStuck, message: each.join('; ') }];
 }
 
-function bypassWarning({ policies }: HsmSigner['spec'], gasHasPrice: boolean): Warning[] {
-  const bypasses = [...findBypasses(policies), ...(gasHasPrice ? findUnlimitedGas(policies) : [])];
+function bypassWarning({ policies, payees }: HsmSigner['spec'], gasHasPrice: boolean): Warning[] {
+  const bypasses = [
+    ...findBypasses(policies),
+    ...(gasHasPrice ? findUnlimitedGas(policies) : []),
+    ...findSplitting(withAddresses(policies, payees)),
+  ];
   if (bypasses.length === 0) return [];
   const more = bypasses.length > MAX_LISTED ? [`There are ${bypasses.length - MAX_LISTED} more.`] : [];
   const message = [...bypasses.slice(0, MAX_LISTED).map(describeBypass), ...more].join(' ');
