@@ -60,7 +60,7 @@ export const pay: Runnable = command({
   usage: ['AMOUNT RECIPIENT [options]', '--file FILE [options]'],
   description: `Transfer ERC-20 tokens or the chain's coin from a signer's account to RECIPIENT, an address or a payee's name. See docs/payments.md.
 
-The command warns of dust, of an amount with two readings, of a reference that resembles a paid one, and of paying the token contract, the zero address, the account itself or an address that is not among the declared payees. At a terminal, the warning comes before the password prompt.
+The command warns of dust, of an amount with two readings, of a reference that resembles a paid one, of a payee whose address has changed, and of paying the token contract, the zero address, the account itself or an address that is not among the declared payees. At a terminal, the warning comes before the password prompt.
 
 Exit codes: ${EXIT_HELP}. After 4 or 5, repeat the command with the same idempotency key. ${FILE_EXIT_HELP}. A dry run exits with 0 (allowed), 1 (refused) or 3 (needs approval).
 

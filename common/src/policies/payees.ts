@@ -56,6 +56,10 @@ const APPEARANCES: readonly ((name: string) => string)[] = [
   (name) => payeeKey(bare(name).replace(/./gu, (each) => RESEMBLES.get(each) ?? each)).replaceAll('rn', 'm'),
 ];
 
+/** Returns keys of which two names share at least one if they look alike, or if one typed name finds both. */
+export const appearancesOf = (name: string): string[] =>
+  [...APPEARANCES, typedKey].map((appearance, kind) => `${kind}${appearance(name)}`);
+
 /** Finds the first mistake that the schema cannot detect. */
 export function payeesProblem(payees: readonly Payee[] = []): string | undefined {
   for (const { name, address } of payees) {

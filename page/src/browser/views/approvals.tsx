@@ -64,6 +64,9 @@ const COLUMNS: Columns<Schemas['Approval']> = {
   Status: (request) => (
     <>
       <ApprovalBadge {...request} />
+      {request.warnings?.some(({ reason }) => reason === 'payee_changed') && (
+        <small>A payee's address has changed</small>
+      )}
       {request.file?.progress && request.file.progress !== 'paid' && (
         <small>
           <Text of={plainAmounts(paidText(request.file) ?? '')} />

@@ -92,6 +92,10 @@ export async function unsignedTotals(queries: Queries, id: string): Promise<Tota
   return totals.map((total) => ({ ...total, token: total.token ?? undefined }));
 }
 
+export function unsignedRecipients(queries: Queries, id: string): Promise<{ recipient: string }[]> {
+  return queries.query('SELECT DISTINCT recipient FROM approval_rows WHERE approval_id = $1 AND NOT signed', [id]);
+}
+
 export interface RowPayment extends Pick<FileRow, 'line' | 'token' | 'amount' | 'reference'> {
   readonly transactionId: string;
   /** `paid`: the event feed has found the proof on the chain. `mined`: the chain must be asked. */

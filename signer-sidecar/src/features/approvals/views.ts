@@ -3,8 +3,10 @@ import { z } from 'zod';
 import { approvalClosed, type RpcError, throwDatabaseError } from '../../base/errors.ts';
 import type { RestResponse } from '../../base/rest-route.ts';
 import { userSchema } from '../../base/rest-shared.ts';
+import { changedPayees } from '../payments/changed-payees.ts';
 import { countOf, rowView, totalViews } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
+import { payeesOf } from '../payments/payees.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
 import { review, reviewFields, unitView } from '../payments/readable.ts';
 import {
@@ -19,7 +21,7 @@ import type { ReviewedTransfer, Warning } from '../payments/warnings.ts';
 import { NATIVE } from '../upgrades/older-rows.ts';
 import type { ApprovalContext } from './context.ts';
 import { fileOutcomeOf, readFileOutcome } from './file-outcome.ts';
-import { unsignedTotals, withRows } from './file-rows.ts';
+import { inReadingTurn, unsignedRecipients, unsignedTotals, withRows } from './file-rows.ts';
 import { fileNextStep, obstacleOf, progressOf, progressSchema } from './progress.ts';
 import { APPROVAL_STATES, type Approval } from './rows.ts';
 import {
@@ -127,10 +129,19 @@ async function reviewed(
     transactionId: undefined,
     // A client that knows no files shows only this text.
     amountText: totals.map((total) => total.amountText).join(' + '),
-    warnings: [],
+    warnings: details?.warnings ? [] : await firstChangedPayee(context, approval),
     nextStep: fileNextStep(approval, details?.progress, view.nextStep),
     file: { name: file.name, count, signed, totals, ...details },
   };
+}
+
+/** A list omits a file's rows and their warnings, but must not make such a file look harmless. */
+async function firstChangedPayee(context: ApprovalContext, approval: Approval): Promise<Warning[]> {
+  if (approval.state !== 'pending' || payeesOf(context).names.size === 0) return [];
+  const changed = await inReadingTurn(async () =>
+    changedPayees(context, await unsignedRecipients(context.store, approval.id)),
+  );
+  return [...changed.values()].slice(0, 1);
 }
 
 async function pendingWarnings(context: ApprovalContext, approval: Approval): Promise<Warning[]> {
@@ -138,7 +149,8 @@ async function pendingWarnings(context: ApprovalContext, approval: Approval): Pr
   if (state !== 'pending') return [];
   const terms = { ...approval, amount: String(amount), isPrivate: privacy !== undefined };
   const similar = await similarPaymentWarnings(context, terms);
-  return [...(await storedWarnings<Warning>(context.store, id)), ...similar];
+  const changed = await changedPayees(context, [approval]);
+  return [...changed.values(), ...(await storedWarnings<Warning>(context.store, id)), ...similar];
 }
 
 /** Simulates only the requests that have all their approvals, and none after a node has failed, so that a list stays fast. */

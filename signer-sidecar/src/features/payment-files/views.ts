@@ -77,5 +77,5 @@ export async function fileView(
   const unpaid = file.rows.filter((row) => resultOf(row).state === 'unpaid');
   const progress = await progressView(context, run, { ...wholeOf(file), unpaid: totalsOf(unpaid) }, rule);
   const rows = file.rows.map((row) => Object.assign(rowView(context, row), resultOf(row), { problem: undefined }));
-  return { ...progress, state, rows, warnings: await fileWarnings(context, file, unpaid) };
+  return { ...progress, state, rows, warnings: await fileWarnings(context, file, unpaid, { payer: caller.identity }) };
 }

@@ -1,7 +1,9 @@
-/** The warnings of a payment file, which are the same for its payer and its approvers. */
+/** The warnings of a payment file, for its payer and its approvers. */
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { inLineage } from '../accounts/lineages.ts';
+import type { Reviewer } from '../policies/payee-history.ts';
+import { changedPayees } from './changed-payees.ts';
 import type { OutcomeContext, ViewContext } from './context.ts';
 import type { FileRow } from './file.ts';
 import { termsText } from './holder.ts';
@@ -20,6 +22,7 @@ export async function fileWarnings(
   context: OutcomeContext & ViewContext,
   file: { readonly rows: readonly FileRow[]; readonly warnings: readonly FileProblem[] },
   unpaid: readonly FileRow[],
+  reviewer?: Reviewer,
 ): Promise<FileProblem[]> {
   const lines = new Set<number | undefined>(file.rows.map(({ line }) => line));
   const found = file.warnings.filter(({ line }) => !lines.has(line));
@@ -34,14 +37,16 @@ export async function fileWarnings(
     isPrivate: privacy !== undefined,
   }));
   const similar = await similarPayments(context, terms);
+  const changed = await changedPayees(context, unpaid, reviewer);
   const others = [...file.warnings, ...similarRows(unpaid), ...(await mayBePaid(context.store, address, unpaid))];
   const byLine = Map.groupBy(others, ({ line }) => line);
-  for (const [at, { line, token }] of unpaid.entries()) {
+  for (const [at, { line, token, recipient }] of unpaid.entries()) {
     const { warnings } = await review(context, {
       ...terms[at]!,
       account: address,
       unit: context.units.known(token) ?? {},
     });
+    if (changed.has(recipient)) warnings.push(changed.get(recipient)!);
     for (const warning of [...(byLine.get(line) ?? []), ...similar[at]!, ...warnings])
       found.push({ line, ...warning, message: `${termsText(context, terms[at]!)}: ${warning.message}` });
   }

@@ -19,6 +19,7 @@ const warningSchema = z
       'unknown_payee',
       'ambiguous_amount',
       'similar_reference',
+      'payee_changed',
     ]),
     message: z.string(),
   })

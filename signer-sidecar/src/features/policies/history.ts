@@ -1,5 +1,6 @@
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { PayeeHistory } from './payee-history.ts';
 
 const POLL_MS = 5_000;
 
@@ -9,6 +10,7 @@ interface Source {
 
 /** Stores every policy version that was in effect, so that the version named in an audit entry can be looked up. */
 export class PolicyHistory {
+  readonly payees: PayeeHistory;
   readonly #queries: Queries;
   readonly #organization: string;
   readonly #source: Source;
@@ -17,6 +19,7 @@ export class PolicyHistory {
   #timer: NodeJS.Timeout | undefined;
 
   constructor(queries: Queries, organization: string, source: Source) {
+    this.payees = new PayeeHistory(queries, organization);
     this.#queries = queries;
     this.#organization = organization;
     this.#source = source;

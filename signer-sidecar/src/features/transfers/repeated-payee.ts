@@ -9,7 +9,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { Approval } from '../approvals/rows.ts';
 import { payeesOf } from '../payments/payees.ts';
-import { policyVersion } from '../policies/history.ts';
+import { payeesOfVersion } from '../policies/payee-rows.ts';
 import type { TransferContext } from './request.ts';
 
 /** Bounds the work of one request. A version has up to 2,000 payees. */
@@ -71,6 +71,5 @@ async function* payeesAtTheTime(
      ORDER BY hash = $2 DESC, first_used_at DESC LIMIT ${SEARCHED_VERSIONS}`,
     [organization, allowing, requestedAt],
   );
-  for (const { hash } of versions)
-    yield JSON.parse((await policyVersion(store, organization, hash))!.document).payees ?? [];
+  for (const { hash } of versions) yield payeesOfVersion(store, organization, hash);
 }

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { throwDatabaseError } from '../../base/errors.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { transferResponses, transferResult } from '../approvals/views.ts';
+import { changedPayees } from '../payments/changed-payees.ts';
 import { rethrowWithHolder } from '../payments/holder.ts';
 import { transferResponse } from '../payments/response.ts';
 import { similarPaymentWarnings } from '../payments/similar-payments.ts';
@@ -52,13 +53,18 @@ export function transferRoutes(context: TransferContext): RestRoute[] {
           operation,
           isPrivate: Boolean(body.privateFor),
         };
-        const similar = isRefused
+        const reviewer = { payer: caller.identity, transactionId: 'hash' in response ? response.id : undefined };
+        const fromHistory = async () => [
+          ...(await changedPayees(context, [terms], reviewer)).values(),
+          ...(await similarPaymentWarnings(context, terms)),
+        ];
+        const warnings = isRefused
           ? []
-          : await similarPaymentWarnings(context, terms).catch((error: unknown) => {
+          : await fromHistory().catch((error: unknown) => {
               // An error must not hide that the transfer was signed or stored.
               return body.dryRun ? throwDatabaseError(error) : [];
             });
-        return transferResult(context, response, body.amountUnits, [...typingWarnings(body), ...similar]);
+        return transferResult(context, response, body.amountUnits, [...typingWarnings(body), ...warnings]);
       },
     }),
   ];

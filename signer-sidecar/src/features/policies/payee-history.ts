@@ -1,0 +1,111 @@
+/** Detects that a payee's address has changed since a payment, from the stored policy versions (ADR 0045). */
+import type { Payee } from '@quorum-operator/common/api/payees.ts';
+import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
+import { appearancesOf } from '@quorum-operator/common/policies/payees.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import { type FormerPayment, isPaidSince, lastPayment, type NamedAddress, unreadVersions } from './payee-rows.ts';
+
+/** A gateway that loads an edit later can still pay the former address, or store a version that this gateway skipped. */
+const REFRESH_MS = 60_000;
+const MAX_ACCEPTED = 10_000;
+
+/** A name with a lowercase address. Bit n of `versions` is set if the nth version that was read declares both. */
+type Declaration = Payee & { versions: bigint };
+
+export interface Reviewer {
+  /** Absent for the approvers of a request. */
+  readonly payer?: AuditActor;
+  /** The payment under review, if it is signed. Only payments that were mined before it count. */
+  readonly transactionId?: string | undefined;
+}
+
+export class PayeeHistory {
+  readonly #queries: Queries;
+  readonly #organization: string;
+  readonly #hashes: string[] = [];
+  /** By address and name. */
+  readonly #declarations = new Map<string, Declaration>();
+  readonly #byAppearance = new Map<string, Declaration[]>();
+  /** By policy version and current address. Emptied with each refresh. */
+  readonly #lastPayments = new Map<string, FormerPayment | undefined>();
+  /** The changes that no longer warn a reviewer. */
+  readonly #accepted = new BoundedMap<string, true>(MAX_ACCEPTED);
+  #refresh: { snapshot: PolicySnapshot; expiresAt: number; done: Promise<void> } | undefined;
+
+  constructor(queries: Queries, organization: string) {
+    this.#queries = queries;
+    this.#organization = organization;
+  }
+
+  /**
+   * Returns the other address at which the payee of `recipient` was last paid, unless the reviewer's own payment or an
+   * approved one has gone to `recipient` since. A payee that never had another address costs no query of payments.
+   * @throws StoreUnavailableError
+   */
+  async formerAddress(
+    snapshot: PolicySnapshot,
+    recipient: string,
+    { payer, transactionId }: Reviewer,
+  ): Promise<string | undefined> {
+    const name = snapshot.payees.names.get(recipient);
+    if (name === undefined) return undefined;
+    await this.#refreshed(snapshot);
+    const addresses = (isCurrent: boolean): NamedAddress[] =>
+      this.#addressesOf(name, (address) => (address === recipient) === isCurrent);
+    const payee = snapshot.hash + recipient;
+    const last = this.#lastPayments.has(payee)
+      ? this.#lastPayments.get(payee)
+      : await lastPayment(this.#queries, addresses(false));
+    this.#lastPayments.set(payee, last);
+    if (last === undefined) return undefined;
+    const change = JSON.stringify([name, recipient, last.at, payer?.issuer, payer?.subject]);
+    if (this.#accepted.has(change)) return undefined;
+    const current = {
+      address: recipient,
+      versions: [snapshot.hash, ...addresses(true).flatMap(({ versions }) => versions)],
+    };
+    if (!(await isPaidSince(this.#queries, current, last.at, payer, transactionId))) return last.address;
+    this.#accepted.set(change, true);
+    return undefined;
+  }
+
+  #addressesOf(name: string, isWanted: (address: string) => boolean): NamedAddress[] {
+    const alike = new Set(appearancesOf(name).flatMap((key) => this.#byAppearance.get(key) ?? []));
+    return [...alike]
+      .filter(({ address }) => isWanted(address))
+      .map(({ address, versions }) => ({
+        address,
+        versions: this.#hashes.filter((_, n) => (versions >> BigInt(n)) & 1n),
+      }));
+  }
+
+  #refreshed(snapshot: PolicySnapshot): Promise<void> {
+    const previous = this.#refresh;
+    if (previous?.snapshot === snapshot && performance.now() < previous.expiresAt) return previous.done;
+    const done = Promise.allSettled([previous?.done]).then(() => this.#readVersions());
+    const refresh = { snapshot, expiresAt: performance.now() + REFRESH_MS, done };
+    this.#refresh = refresh;
+    done.catch(() => (refresh.expiresAt = 0));
+    return done;
+  }
+
+  /** Reads each version once. With only the newest ones, an editor could hide a change behind further edits. */
+  async #readVersions(): Promise<void> {
+    for await (const { hash, payees } of unreadVersions(this.#queries, this.#organization, this.#hashes)) {
+      const bit = 1n << BigInt(this.#hashes.push(hash) - 1);
+      for (const { name, address } of payees) this.#declaration(name, address.toLowerCase()).versions |= bit;
+    }
+    this.#lastPayments.clear();
+  }
+
+  #declaration(name: string, address: string): Declaration {
+    const known = this.#declarations.get(address + name);
+    if (known !== undefined) return known;
+    const added = { name, address, versions: 0n };
+    this.#declarations.set(address + name, added);
+    for (const key of appearancesOf(name)) this.#byAppearance.set(key, [...(this.#byAppearance.get(key) ?? []), added]);
+    return added;
+  }
+}

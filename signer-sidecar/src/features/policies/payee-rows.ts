@@ -1,0 +1,75 @@
+/** SQL for the history of payees. Payments of all accounts count, so that another key hides no change. */
+import type { Payee } from '@quorum-operator/common/api/payees.ts';
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+
+/** Payments per former address that are compared by time. No index orders them. */
+const MAX_COMPARED = 10_000;
+
+export interface NamedAddress {
+  readonly address: string;
+  /** Hashes of the policy versions in which the payee had this address. */
+  readonly versions: readonly string[];
+}
+
+export interface FormerPayment {
+  readonly address: string;
+  /** A Postgres timestamp. `-infinity` if the address was paid only while it had another name, or none. */
+  readonly at: string;
+}
+
+const COLUMNS = 'status, receipt_status, policy_version, issuer, subject, created_at, ended_at';
+
+/** SQL: the payments `p` that have paid or may still pay, with their transactions `t`. */
+const PAYMENTS = `payments p, LATERAL (SELECT ${COLUMNS} FROM transactions WHERE id = p.transaction_id
+    UNION ALL SELECT ${COLUMNS} FROM signed_transfers WHERE id = p.transaction_id LIMIT 1) AS t
+  WHERE t.status NOT IN ('failed', 'replaced') AND t.receipt_status IS DISTINCT FROM 0`;
+
+export async function lastPayment(
+  queries: Queries,
+  addresses: readonly NamedAddress[],
+): Promise<FormerPayment | undefined> {
+  if (addresses.length === 0) return undefined;
+  const [last] = await queries.query<FormerPayment>(
+    `SELECT address, named_at::text AS at FROM json_to_recordset($1::json) AS w (address text, versions text[]), LATERAL (
+       SELECT created_at, CASE WHEN policy_version = ANY (versions) THEN created_at ELSE '-infinity' END AS named_at
+       FROM ${PAYMENTS} AND p.recipient = w.address LIMIT ${MAX_COMPARED}) AS paid
+     ORDER BY named_at DESC, created_at DESC LIMIT 1`,
+    [JSON.stringify(addresses)],
+  );
+  return last;
+}
+
+/** Whether an approved payment, or one by `payer`, was signed after `since` and mined before `transactionId` was signed. */
+export async function isPaidSince(
+  queries: Queries,
+  { address, versions }: NamedAddress,
+  since: string,
+  payer: AuditActor | undefined,
+  transactionId: string | undefined,
+): Promise<boolean> {
+  const found = await queries.query(
+    `SELECT 1 FROM ${PAYMENTS} AND p.recipient = $1 AND NOT p.unpaid AND policy_version = ANY ($2::text[])
+       AND (p.approval_id IS NOT NULL OR (issuer = $4 AND subject = $5)) AND created_at > $3::text::timestamptz
+       AND ended_at < coalesce((SELECT created_at FROM transactions WHERE id = $6), 'infinity') LIMIT 1`,
+    [address, versions, since, payer?.issuer ?? null, payer?.subject ?? null, transactionId ?? null],
+  );
+  return found.length > 0;
+}
+
+/** Yields one version at a time, because each has up to 2,000 payees. */
+export async function* unreadVersions(
+  queries: Queries,
+  organization: string,
+  read: readonly string[],
+): AsyncGenerator<{ hash: string; payees: Payee[] }> {
+  const sql = 'SELECT hash FROM policies WHERE organization = $1 EXCEPT SELECT unnest($2::text[])';
+  for (const { hash } of await queries.query<{ hash: string }>(sql, [organization, read]))
+    yield { hash, payees: await payeesOfVersion(queries, organization, hash) };
+}
+
+export async function payeesOfVersion(queries: Queries, organization: string, hash: string): Promise<Payee[]> {
+  const sql = 'SELECT document FROM policies WHERE organization = $1 AND hash = $2';
+  const [row] = await queries.query<{ document: string }>(sql, [organization, hash]);
+  return JSON.parse(row!.document).payees ?? [];
+}
