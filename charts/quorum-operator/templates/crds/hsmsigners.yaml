@@ -1178,6 +1178,43 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches('^(0|[1-9][0-9]*)$')
                             message: must be an amount of wei as a decimal string, for example "1000000000000000000" for one coin of 18 decimals
+                      valueApproval:
+                        description: Makes large transfers of the native coin wait for the approval of other users. `above` is in wei, and excludes gas. A contract call or creation with more value is refused.
+                        type: object
+                        required:
+                          - roles
+                        properties:
+                          above:
+                            description: Amounts of more than this many base units need approval. By default, every amount does.
+                            type: string
+                            default: "0"
+                            minLength: 1
+                            maxLength: 78
+                            pattern: ^(0|[1-9][0-9]*)$
+                          count:
+                            description: Number of users, other than the requester, who must approve.
+                            type: integer
+                            format: int32
+                            default: 1
+                            minimum: 1
+                            maximum: 8
+                          roles:
+                            description: An approver must have one of these roles.
+                            type: array
+                            minItems: 1
+                            maxItems: 8
+                            x-kubernetes-list-type: set
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 128
+                          expiresAfterMinutes:
+                            description: Minutes after which a request that is not signed expires.
+                            type: integer
+                            format: int32
+                            default: 1440
+                            minimum: 1
+                            maximum: 43200
                       hours:
                         description: Time windows in which the policy allows signing. If omitted, any time is allowed.
                         type: array
@@ -1244,6 +1281,8 @@ spec:
                         message: "primaryTypes applies only to typed data: add eth_signTypedData_v4 to methods, or remove the field"
                       - rule: "!has(self.tokens) || 'eth_sendTransaction' in self.methods || 'eth_signTransaction' in self.methods"
                         message: "tokens applies only to transactions: add eth_sendTransaction to methods, or remove the field"
+                      - rule: "!has(self.valueApproval) || (!has(self.tokens) && 'eth_sendTransaction' in self.methods)"
+                        message: "valueApproval needs a policy that can send the coin: one with eth_sendTransaction, and without tokens"
                       - rule: "!has(self.tokens) || self.privateTransactions || !self.tokens.exists(t, has(t.privateFor) || has(t.privateFrom))"
                         message: "privateFor and privateFrom allow only private payments: set privateTransactions: true, or remove them"
                       - rule: self.methods.exists(m, m in ['eth_sendTransaction', 'eth_signTransaction']) || !(has(self.receivers) || has(self.selectors) || has(self.maxValuePerTransaction) || has(self.maxValuePerDay) || has(self.maxValuePerUserAndDay) || self.contractCreation || self.privateTransactions)
