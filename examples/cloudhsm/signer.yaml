@@ -87,6 +87,6 @@ spec:
           maxPerTransaction: "100000"
           maxPerDay: "5000000"
           maxPerUserAndDay: "500000"
-          approval: { above: "50000", count: 2, roles: [approver] }
+          approval: { above: "0", count: 2, roles: [approver] } # To exempt small payments, see docs/policies.md.
   rpc:
     clients: [{ namespace: payments }]

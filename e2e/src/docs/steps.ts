@@ -23,7 +23,10 @@ export function withoutRunValues(output: string): string {
     .replaceAll(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}|evt_\w+/g, '<id>')
     .replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, '<time>')
     .replaceAll(/(invoice-|block:? +|"(?:nonce|block|blockNumber|logIndex|gasUsed)": "?)\d+/gi, '$1<number>')
-    .replaceAll(/("(?:secret|cursor|next|policyVersion)": )"[^"]+"|("more": )(?:true|false)/g, '$1$2<value>')
+    .replaceAll(
+      /("(?:secret|cursor|next|policyVersion|remaining|remainingText)": )"[^"]+"|("more": )(?:true|false)/g,
+      '$1$2<value>',
+    )
     .replaceAll(/ +/g, ' ')
     .trim();
 }

@@ -38,7 +38,7 @@ export async function showPayments(
 ): Promise<string> {
   await addPolicy(cluster, token, payee);
   log(
-    `policy payments: the role payer can pay the payee ${PAYEE} up to 100.00 EURT at a time, and needs an approver above 50.00 EURT`,
+    `policies: the role payer can pay the payee ${PAYEE} up to 100.00 EURT at a time, and needs an approver above 50.00 EURT a day`,
   );
 
   const passwords = await enrolUsers(cluster, images, alpha, 'alpha-member', [PAYER, APPROVER]);
@@ -96,16 +96,18 @@ export async function addPolicy(cluster: Cluster, token: string, payee: string):
     address: token,
     recipients: [PAYEE],
     refuseRecipients: ['TokenContract', 'ZeroAddress', 'OwnAccount'],
-    maxPerTransaction: '100000000',
-    approval: { above: '50000000', count: 1, roles: ROLES[APPROVER] },
   };
+  const tier = (name: string, limits: object) => ({ name, roles: ROLES[PAYER], tokens: [{ ...rules, ...limits }] });
   const input = JSON.stringify({
     apiVersion: 'quorum-operator.io/v1alpha1',
     kind: 'HsmSigner',
     metadata: { name: 'alpha-signer', namespace: NAMESPACE },
     spec: {
       payees: [{ name: PAYEE, address: payee }],
-      policies: [{ name: 'payments', roles: ROLES[PAYER], tokens: [rules] }],
+      policies: [
+        tier('payments', { maxPerTransaction: '100000000', approval: { roles: ROLES[APPROVER] } }),
+        tier('small-payments', { maxPerDay: '50000000' }),
+      ],
     },
   });
   // With a separate field manager, the policy is added to those of the example.
