@@ -1,8 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { ProxyProcess } from '@quorum-operator/cli/test/proxy/clients.ts';
+import { PAYEES_FILE } from '@quorum-operator/common/policies/document.ts';
 import { accountFrozen } from '@quorum-operator/signer-sidecar/base/errors.ts';
 import { Signatures } from '@quorum-operator/signer-sidecar/features/signing/signatures.ts';
-import { parseEther } from 'ethers';
+import { parseEther, toQuantity } from 'ethers';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { addressOf, type Bank, PASSWORD, startBank } from './bank.ts';
@@ -442,6 +443,27 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.press('Approve and pay');
     await tab.sees(MOVED);
     expect(await received()).toBe(parseEther('11000'));
+  });
+
+  test("shows an approver of the coin that the payee's address has changed", async () => {
+    const { account } = await transfer('1', 'acme/4750');
+    const address = addressOf('changed');
+    await bank.chain.rpc('anvil_setBalance', [account, toQuantity(parseEther('9'))]);
+    writeFileSync(bank.pki.file(PAYEES_FILE), JSON.stringify([{ name: ACME, address }]));
+    bank.declare({ name: 'coin', roles: ['payer'], selectors: ['0x'], valueApproval: { roles: ['approver'] } });
+    const body = { receiver: ACME, amount: '2', amountUnits: 'token', reference: 'acme/4751', password: PASSWORD };
+    await expect
+      .poll(() => bank.rest('paula', '/v1/transfers', { ...body, dryRun: true }))
+      .toMatchObject({ verdict: 'needs_approval', receiver: address });
+    await bank.rest('paula', '/v1/transfers', body);
+    const tab = await visit('anna', 'approvals');
+    await tab.sees("A payee's address has changed");
+    await tab.press('acme/4751');
+    await tab.sees('2.00 coins', 'Network coin', `from ${addressOf(ACME)}`, `to ${address}`);
+    await tab.audit('approval-changed-payee');
+    await tab.pressAndSign('Approve and pay');
+    await tab.sees(MOVED);
+    expect(await bank.chain.rpc('eth_getBalance', [address, 'latest'])).toBe(toQuantity(parseEther('2')));
   });
 
   test('shows a change in token units, which applies after the second administrator, as an unfreeze does', async () => {

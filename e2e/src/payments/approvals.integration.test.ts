@@ -1,9 +1,12 @@
 import { readFileSync } from 'node:fs';
+import { policy } from '@quorum-operator/common/api/policies.ts';
+import { findSplitting } from '@quorum-operator/common/policies/bypasses.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { ISSUER } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import pg from 'pg';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { type CallOptions, CHAIN, erc20, Treasury, type User } from './treasury.ts';
 
 const receiver = `0x${'aa'.repeat(20)}`;
@@ -16,7 +19,7 @@ describe.skipIf(!postgresBinaries())(`approvals and freezes on ${CHAIN} (Postgre
 
   beforeAll(async () => {
     await treasury.start();
-    tokens = await treasury.newTokens(16, 1_000n);
+    tokens = await treasury.newTokens(17, 1_000n);
   }, 240_000);
   afterAll(() => treasury.stop(), 60_000);
   beforeEach(async () => {
@@ -49,6 +52,25 @@ describe.skipIf(!postgresBinaries())(`approvals and freezes on ${CHAIN} (Postgre
   const setFrozen = (frozen: boolean, user: User = 'adele', options: CallOptions = {}) =>
     treasury.call(user, `/v1/accounts/default/${frozen ? 'freeze' : 'unfreeze'}`, { reason: 'drill' }, options);
   const amounts = async () => (await treasury.transfersOnChain(token)).map(({ amount }) => Number(amount));
+
+  test("the manual's tiers let split payments of two users at two gateways take only the daily limit", async () => {
+    token = (await treasury.newTokens(1))[0]!;
+    const manual = readFileSync(new URL('../../../docs/policies.md', import.meta.url), 'utf8');
+    const { policies } = parse(/### Approval tiers.*?```yaml(.*?)```/s.exec(manual)![1]!.replace(/0x\w+/g, token)).spec;
+    expect(findSplitting(policy.array().parse(policies))).toEqual([]);
+    await treasury.declare(policies);
+    const parts = await Promise.all(
+      Array.from({ length: 12 }, (_, at) => pay(at < 6 ? 'alice' : 'bob', 250, {}, { gateway: at % 2 })),
+    );
+    const waiting = parts.filter(({ body }) => body.state === 'awaiting_approval');
+    expect(waiting).toHaveLength(8);
+    const call = { from: treasury.account, to: token, data: erc20.encodeFunctionData('transfer', [receiver, 1]) };
+    expect((await treasury.rpc('alice', 'eth_sendTransaction', [call])).error.data.reason).toBe('approval_required');
+    expect(await amounts()).toEqual(Array(4).fill(250));
+    await act('carol', 'approve', waiting.pop()!.body.id);
+    expect(await amounts()).toEqual(Array(5).fill(250));
+    for (const { body } of waiting) await act('carol', 'reject', body.id);
+  });
 
   test('waits without a nonce, survives restarts, and signs at the second approval', async () => {
     const policyVersion = await declare({}, { count: 2 });

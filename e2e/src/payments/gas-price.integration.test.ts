@@ -89,6 +89,66 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
     expect(referenceIn((await treasury.chain.getTransaction(hash))!.data)).toBe(payee);
   });
 
+  describe('with an approval rule for the coin', () => {
+    const ONE = 10n ** 16n;
+    const methods = ['eth_sendTransaction' as const, 'eth_signTransaction' as const];
+    const open = { name: 'small', roles: ['payer'], methods, contractCreation: true };
+    const large = (role = 'approver') => ({ ...open, name: 'large', valueApproval: { roles: [role] } });
+    const inCoin = { token: undefined, amount: String(ONE) };
+    const plugin = async (...args: string[]) => quorum(...args, ...(await treasury.login('carol')));
+    beforeAll(() => treasury.fund(treasury.account));
+
+    test('a transfer waits, is recorded without a token, and can be repriced once approved', async () => {
+      await treasury.declare([large('board')]);
+      const { next } = (await treasury.call('adele', '/v1/events?after=now')).body;
+      expect(await pay({ ...inCoin, dryRun: true })).toMatchObject({ verdict: 'needs_approval', policy: 'large' });
+      const { id, approval } = await pay(inCoin);
+      expect(approval).toMatchObject({ state: 'pending', token: 'native', amountText: '0.01 coins', warnings: [] });
+      expect((await pay(inCoin)).id).toBe(id);
+      expect(await pay(inCoin, 'second')).toMatchObject({ reason: 'reference_conflict', matches: { token: true } });
+      await treasury.declare([large()]);
+      expect((await plugin('approvals')).stdout).toMatch(new RegExp(`${id} .* 0.01 coins +native +${payee}`));
+      const { body: sent } = await treasury.call('carol', `/v1/approvals/${id}/approve`, { wait: 0 }, { gateway: 1 });
+      const { hash } = await replace('alice', sent.id, { gasPrice: String(2n * GWEI) });
+      expect(await ended(sent.id)).toMatchObject({ hash, approvalId: id, approvers: [{ subject: 'carol' }] });
+      expect(await treasury.chain.getBalance(payee)).toBe(ONE);
+
+      const { events } = (await treasury.call('adele', `/v1/events?after=${next}&types=approval.requested&wait=9`))
+        .body;
+      const entries = await treasury.store.query<{ payment: object }>(
+        "SELECT entry::jsonb #> '{purpose,payment}' AS payment FROM audit WHERE entry::jsonb #>> '{purpose,payment,approvalId}' = $1",
+        [id],
+      );
+      expect(entries).toHaveLength(3);
+      for (const record of [events[0].data, ...entries.map(({ payment }) => payment)]) {
+        expect(record).toMatchObject({ approvalId: id, recipient: payee, amountText: '0.01 coins' });
+        expect(record).not.toHaveProperty('token');
+      }
+    });
+
+    test('split payments take only the daily limit, and then no path sends value without approval', async () => {
+      await treasury.declarePrice(2n * GWEI);
+      await treasury.declare([{ ...open, maxValuePerDay: String(3n * ONE - 1n) }, large()]);
+      const parts = await Promise.all([...'abc'].map((key) => pay({ ...inCoin, reference: key, wait: 60 }, key)));
+      expect(parts.map(({ state }) => state).sort()).toEqual(['awaiting_approval', 'mined', 'mined']);
+      const fields = { from: treasury.account, value: toQuantity(ONE), nonce: toQuantity(await treasury.nextNonce()) };
+      for (const method of methods)
+        for (const call of [{ to: payee }, { to: payee, data: '0x12345678' }, { data: '0x00' }])
+          expect((await treasury.rpc('alice', method, [{ ...fields, ...call }])).error.data.reason).toBe(
+            'approval_required',
+          );
+      const rows = [...'de'].map((reference) => ({ recipient: payee, amount: '0.0050', reference }));
+      const { body: file } = await treasury.call('alice', '/v1/payment-files', { rows, token: 'native' });
+      expect(file.state).toBe('awaiting_approval');
+      expect(await treasury.chain.getBalance(payee)).toBe(2n * ONE);
+      expect(await plugin('approvals', 'approve', file.approval.id, '--yes')).toMatchObject({
+        code: 0,
+        stderr: expect.stringMatching(/amount: +0.01 coins/),
+      });
+      expect(await treasury.chain.getBalance(payee)).toBe(3n * ONE);
+    });
+  });
+
   test('a payment that is sent again by hand at a higher price is paid once, and listed once', async () => {
     const before = await coin();
     const { id, hash: first } = await pay();

@@ -1,8 +1,9 @@
+import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { Interface, isAddress, ZeroAddress } from 'ethers';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { type CallOptions, CHAIN, erc20, Treasury, type User } from './treasury.ts';
+import { type CallOptions, CHAIN, erc20, ROTATION, Treasury, type User } from './treasury.ts';
 
 const receiver = `0x${'aa'.repeat(20)}`;
 const mintable = new Interface(['function mint(address,uint256)']);
@@ -17,7 +18,7 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
   beforeAll(async () => {
     await treasury.start();
     const creation = oddTokenCreation('standard', treasury.account, 1_000n);
-    tokens = await Promise.all(Array.from({ length: 5 }, () => treasury.sendFromOutside(null, creation)));
+    tokens = await Promise.all(Array.from({ length: 6 }, () => treasury.sendFromOutside(null, creation)));
   }, 240_000);
   afterAll(() => treasury.stop(), 60_000);
   beforeEach(() => {
@@ -121,5 +122,45 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
     expect((await mint(1, { token: undefined })).field).toBe('token');
     expect((await mint(1, { token: receiver })).reason).toBe('not_a_token');
     expect((await mint(1, { token: (await treasury.newTokens(1))[0] })).reason).toBe('would_revert');
+  });
+
+  test("warns payer and approvers of a payee's new address until an approved payment, also after a rotation", async () => {
+    const changed = `0x${'d4'.repeat(20)}`;
+    const rules = [
+      policy('payments', { approval: { above: '50', roles: ['approver'] } }),
+      treasury.movePolicy([token]),
+    ];
+    const declare = (address: string) => treasury.declare(rules, { payees: [{ name: 'Acme GmbH', address }] });
+    const acme = { receiver: 'Acme GmbH' };
+    const changes = ({ warnings }: { warnings: { reason: string }[] }) =>
+      warnings.filter(({ reason }) => reason === 'payee_changed');
+    const warned = [{ message: expect.stringMatching(`"Acme GmbH" .* ${receiver}.* ${changed}`) }];
+    const asApprover = async (path: string) =>
+      (await treasury.call('carol', `/v1/approvals${path}`, undefined, { gateway: 1 })).body;
+    const rows = [{ recipient: 'Acme GmbH', amount: '0.00006', reference: 'acme/1' }];
+    const payFile = async (dryRun: boolean) =>
+      (await treasury.call('alice', '/v1/payment-files', { rows, token, dryRun })).body;
+    await declare(receiver);
+    expect(changes(await pay(10, acme))).toEqual([]);
+    await treasury.rollOut(ROTATION.declared);
+    await treasury.moveFunds(token);
+    await declare(changed);
+
+    expect(changes(await pay(10, { receiver: changed, dryRun: true }))).toMatchObject(warned);
+    expect(changes(await payFile(true))).toMatchObject(warned);
+    expect(changes(await pay(1, acme))).toMatchObject(warned);
+    for (const own of [await pay(1, { ...acme, dryRun: true }), await payFile(true)]) expect(changes(own)).toEqual([]);
+    const strict = ['pay', '9', 'Acme GmbH', '--token', token, '--fail-on-warning', '-o', 'json'];
+    expect(changes(JSON.parse((await quorum(...strict, ...(await treasury.login('bob')))).stdout))).toMatchObject(
+      warned,
+    );
+
+    const [{ id }, { approval }] = [await pay(100, acme), await payFile(false)];
+    expect(changes(await asApprover(`/${id}`))).toMatchObject(warned);
+    expect(changes((await asApprover(`/${approval.id}`)).file)).toMatchObject(warned);
+    expect((await asApprover('?limit=2')).approvals.map(changes)).toMatchObject([warned, warned]);
+    await approve('carol', id);
+    expect(changes((await asApprover(`/${approval.id}`)).file)).toEqual([]);
+    expect(await balance(changed)).toBe(101);
   });
 });
