@@ -72,7 +72,7 @@ async function afterSteps(steps: readonly Step[]) {
       );
     }
     // Fills the caches, which must not outlive a change.
-    await Promise.all([former('clerk'), former()]);
+    if (steps[nonce] !== steps[nonce + 1]) await Promise.all([former('clerk'), former()]);
   }
   return former;
 }
@@ -98,6 +98,12 @@ test.each<[string, Step[], clerk?: string, approver?: string]>([
   ],
   ['a new name, then a change', [declared('a', 'Globex'), paid('a'), declared('a'), declared('b')], 'a', 'a'],
   ["the editor's payment", [...changed, paid('b', { by: 'editor' })], 'a', 'a'],
+  [
+    "the clerk's payment behind 1,000 others",
+    [...changed, ...Array(1_000).fill(paid('b', { by: 'editor' })), paid('b')],
+    undefined,
+    'a',
+  ],
   ["the clerk's payment", [...changed, paid('b')], undefined, 'a'],
   [
     'approved payments that did not pay',

@@ -3,8 +3,8 @@ import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
-/** Payments per former address that are compared by time. No index orders them. */
-const MAX_COMPARED = 10_000;
+/** Bounds each search of an address's or a user's payments. No index orders those of an address. */
+const MAX_COMPARED = 1_000;
 
 export interface NamedAddress {
   readonly address: string;
@@ -21,7 +21,9 @@ export interface FormerPayment {
 const COLUMNS = 'status, receipt_status, policy_version, issuer, subject, created_at, ended_at';
 
 /** SQL: the payments `p` that have paid or may still pay, with their transactions `t`. */
-const PAYMENTS = `payments p, LATERAL (SELECT ${COLUMNS} FROM transactions WHERE id = p.transaction_id
+const paying = (
+  payments: string,
+): string => `${payments} AS p, LATERAL (SELECT ${COLUMNS} FROM transactions WHERE id = p.transaction_id
     UNION ALL SELECT ${COLUMNS} FROM signed_transfers WHERE id = p.transaction_id LIMIT 1) AS t
   WHERE t.status NOT IN ('failed', 'replaced') AND t.receipt_status IS DISTINCT FROM 0`;
 
@@ -33,7 +35,7 @@ export async function lastPayment(
   const [last] = await queries.query<FormerPayment>(
     `SELECT address, named_at::text AS at FROM json_to_recordset($1::json) AS w (address text, versions text[]), LATERAL (
        SELECT created_at, CASE WHEN policy_version = ANY (versions) THEN created_at ELSE '-infinity' END AS named_at
-       FROM ${PAYMENTS} AND p.recipient = w.address LIMIT ${MAX_COMPARED}) AS paid
+       FROM ${paying('payments')} AND p.recipient = w.address LIMIT ${MAX_COMPARED}) AS paid
      ORDER BY named_at DESC, created_at DESC LIMIT 1`,
     [JSON.stringify(addresses)],
   );
@@ -48,8 +50,12 @@ export async function isPaidSince(
   payer: AuditActor | undefined,
   transactionId: string | undefined,
 ): Promise<boolean> {
+  const candidates = `(SELECT * FROM payments WHERE recipient = $1 AND approval_id IS NOT NULL
+    UNION ALL (SELECT * FROM payments WHERE recipient = $1 AND $5::text IS NOT NULL LIMIT ${MAX_COMPARED})
+    UNION ALL SELECT * FROM payments WHERE transaction_id = ANY (ARRAY(
+      SELECT id FROM transactions WHERE issuer = $4 AND subject = $5 ORDER BY created_at DESC LIMIT ${MAX_COMPARED})))`;
   const found = await queries.query(
-    `SELECT 1 FROM ${PAYMENTS} AND p.recipient = $1 AND NOT p.unpaid AND policy_version = ANY ($2::text[])
+    `SELECT 1 FROM ${paying(candidates)} AND p.recipient = $1 AND NOT p.unpaid AND policy_version = ANY ($2::text[])
        AND (p.approval_id IS NOT NULL OR (issuer = $4 AND subject = $5)) AND created_at > $3::text::timestamptz
        AND ended_at < coalesce((SELECT created_at FROM transactions WHERE id = $6), 'infinity') LIMIT 1`,
     [address, versions, since, payer?.issuer ?? null, payer?.subject ?? null, transactionId ?? null],
