@@ -105,7 +105,7 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
       const { id, approval } = await pay(inCoin);
       expect(approval).toMatchObject({ state: 'pending', token: 'native', amountText: '0.01 coins', warnings: [] });
       expect((await pay(inCoin)).id).toBe(id);
-      expect(await pay(inCoin, 'second')).toMatchObject({ reason: 'reference_conflict', matches: { token: true } });
+      expect(await pay(inCoin, 'c0')).toMatchObject({ reason: 'reference_conflict', matches: { token: true } });
       await treasury.declare([large()]);
       expect((await plugin('approvals')).stdout).toMatch(new RegExp(`${id} .* 0.01 coins +native +${payee}`));
       const { body: sent } = await treasury.call('carol', `/v1/approvals/${id}/approve`, { wait: 0 }, { gateway: 1 });
@@ -129,7 +129,9 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
     test('split payments take only the daily limit, and then no path sends value without approval', async () => {
       await treasury.declarePrice(2n * GWEI);
       await treasury.declare([{ ...open, maxValuePerDay: String(3n * ONE - 1n) }, large()]);
-      const parts = await Promise.all([...'abc'].map((key) => pay({ ...inCoin, reference: key, wait: 60 }, key)));
+      const parts = await Promise.all(
+        ['c1', 'c2', 'c3'].map((key) => pay({ ...inCoin, reference: key, wait: 60 }, key)),
+      );
       expect(parts.map(({ state }) => state).sort()).toEqual(['awaiting_approval', 'mined', 'mined']);
       const fields = { from: treasury.account, value: toQuantity(ONE), nonce: toQuantity(await treasury.nextNonce()) };
       for (const method of methods)
@@ -137,7 +139,7 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
           expect((await treasury.rpc('alice', method, [{ ...fields, ...call }])).error.data.reason).toBe(
             'approval_required',
           );
-      const rows = [...'de'].map((reference) => ({ recipient: payee, amount: '0.0050', reference }));
+      const rows = ['c4', 'c5'].map((reference) => ({ recipient: payee, amount: '0.0050', reference }));
       const { body: file } = await treasury.call('alice', '/v1/payment-files', { rows, token: 'native' });
       expect(file.state).toBe('awaiting_approval');
       expect(await treasury.chain.getBalance(payee)).toBe(2n * ONE);
