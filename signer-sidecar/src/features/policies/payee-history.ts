@@ -32,7 +32,7 @@ export class PayeeHistory {
   readonly #lastPayments = new Map<string, FormerPayment | undefined>();
   /** The changes that no longer warn a reviewer. */
   readonly #accepted = new BoundedMap<string, true>(MAX_ACCEPTED);
-  #refresh: { snapshot: PolicySnapshot; expiresAt: number; done: Promise<void> } | undefined;
+  #refresh: { hash: string; expiresAt: number; done: Promise<void> } | undefined;
 
   constructor(queries: Queries, organization: string) {
     this.#queries = queries;
@@ -81,11 +81,11 @@ export class PayeeHistory {
       }));
   }
 
-  #refreshed(snapshot: PolicySnapshot): Promise<void> {
+  #refreshed({ hash }: PolicySnapshot): Promise<void> {
     const previous = this.#refresh;
-    if (previous?.snapshot === snapshot && performance.now() < previous.expiresAt) return previous.done;
+    if (previous?.hash === hash && performance.now() < previous.expiresAt) return previous.done;
     const done = Promise.allSettled([previous?.done]).then(() => this.#readVersions());
-    const refresh = { snapshot, expiresAt: performance.now() + REFRESH_MS, done };
+    const refresh = { hash, expiresAt: performance.now() + REFRESH_MS, done };
     this.#refresh = refresh;
     done.catch(() => (refresh.expiresAt = 0));
     return done;
