@@ -538,7 +538,7 @@ it('stalls on an empty database after an edit, and again after the signer is rec
   await appears(JOBS, namespace, 'alpha-signer-token');
   await runJob(namespace);
   await settled(namespace, 'Usable');
-  expect(await delivered()).toEqual({ create: true, closed: false });
+  expect(await delivered()).toEqual({ create: true, closed: false, nodes: expect.any(Array) });
 
   await client.create(
     QUORUMNODES,
@@ -560,7 +560,7 @@ it('stalls on an empty database after an edit, and again after the signer is rec
   const spec = { containers: [{ name: 'geth', image: 'none', securityContext }] };
   await client.create(PODS, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a-0', namespace, labels: own }, spec });
   await client.patch(PODS, { namespace, name: 'a-0' }, { status: { podIP: '192.0.2.1' } }, { subresource: 'status' });
-  await expect.poll(delivered, poll).toEqual({ id: 'one', create: false, closed: false });
+  await expect.poll(delivered, poll).toEqual({ id: 'one', create: false, closed: false, nodes: expect.any(Array) });
 
   for (const service of ['alpha-signer', 'alpha-signer-ops']) {
     const selector = async () => (await get(SERVICES, namespace, service))?.spec.selector;
@@ -594,9 +594,9 @@ it('stalls on an empty database after an edit, and again after the signer is rec
     metadata: { annotations },
     spec: { policies: [{ name: 'p', everyone: true, timeZone: 'Mars/Base' }] },
   });
-  await expect.poll(delivered, poll).toEqual({ create: true, closed: false });
+  await expect.poll(delivered, poll).toEqual({ create: true, closed: false, nodes: expect.any(Array) });
   report = { ...report, identity: { state: 'serving', id: 'two' } };
-  await expect.poll(delivered, poll).toEqual({ id: 'two', create: false, closed: false });
+  await expect.poll(delivered, poll).toEqual({ id: 'two', create: false, closed: false, nodes: expect.any(Array) });
 });
 
 it('makes no writes once Ready, even after an operator restart', async () => {
