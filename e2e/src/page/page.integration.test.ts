@@ -467,6 +467,7 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
   });
 
   test('shows a change in token units, which applies after the second administrator, as an unfreeze does', async () => {
+    writeFileSync(bank.pki.file(PAYEES_FILE), JSON.stringify([{ name: ACME, address: addressOf(ACME) }]));
     const administer = (user: string, path: string, body: object) =>
       bank.rest(user, path, body, { 'quorum-password': encodeURIComponent(PASSWORD) });
     await bank.rest('boris', '/v1/enrolments', {
@@ -487,13 +488,13 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await first.press('Rules, payees or sign-in');
     await first.pressAndSign('Confirm');
     await first.sees('1 more administrator');
-    expect((await transfer('20000', 'acme/4750')).state).toBe('awaiting_approval');
+    expect((await transfer('20000', 'acme/4760')).state).toBe('awaiting_approval');
     const second = await (await Tab.open(browser, first.page.url(), PHONE)).signIn('boris');
     await second.sees('50,000.00 EURT');
     await second.audit('change');
     await second.pressAndSign('Confirm');
     await second.sees('was applied');
-    await transfer('21000', 'acme/4751');
+    await transfer('21000', 'acme/4761');
     await expect.poll(received).toBe(parseEther('21000'));
 
     await bank.rest('adele', '/v1/accounts/default/freeze', {});

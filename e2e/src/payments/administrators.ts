@@ -14,8 +14,8 @@ export const PASSWORD = 'correct horse battery staple';
 interface Options {
   method?: string;
   gateway?: number;
-  /** Defaults to the user's session, or without one to the password. */
-  proof?: 'none' | 'password';
+  /** A password, or `none`. Defaults to the user's session, or without one to the right password. */
+  proof?: string;
   /** Signs the JWT with another key than the provider's. */
   issuer?: { token: TokenMaker };
 }
@@ -34,7 +34,7 @@ export class Administrators {
     const { method = body === undefined ? 'GET' : 'POST', gateway = 0, proof, issuer = treasury.issuer } = options;
     const token = await issuer.token(user, 'signer:admin rpc://eth_*', { roles: ['payer', 'approver'] });
     const session = proof === undefined && this.#sessions.get(user);
-    const header = session ? ['quorum-session', session] : ['quorum-password', encodeURIComponent(PASSWORD)];
+    const header = session ? ['quorum-session', session] : ['quorum-password', encodeURIComponent(proof ?? PASSWORD)];
     const headers = Object.fromEntries(proof === 'none' ? [] : [header]);
     return post(treasury.port(gateway), treasury.pki, body ?? '', { method, path, token, headers });
   }

@@ -234,6 +234,12 @@ describe.skipIf(postgresBinaries() === undefined)(
         const asCarol = { issuer: editor };
         expect(await reasonOf(approve('carol', request, asCarol))).toBe('invalid_token');
         expect(await reasonOf(admins.confirm('boris', id, asCarol))).toBe('invalid_token');
+        const guess = (n: number) =>
+          admins.call('clara', '/v1/quorum/recovery', {}, { issuer: editor, proof: `guess ${n}` });
+        for (const n of [1, 2, 3, 4, 5, 6]) await guess(n);
+        expect(await reasonOf(guess(7))).toBe('too_many_passwords');
+        await admins.openSession('clara');
+        expect(await reasonOf(reject('clara', id, { proof: 'none' }))).toBe('session_required');
         const refused = await admins.invite('carol');
         expect(refused.body).toMatchObject({ status: 409, reason: 'confirmation_required' });
         expect(await moved()).toEqual([]);
@@ -457,7 +463,8 @@ describe.skipIf(postgresBinaries() === undefined)(
         const vetoed = (await recover('adele')).body;
         expect((await treasury.ops(0, '/metrics')).text).toMatch(/^quorum_signer_recoveries_waiting\S* 1$/m);
         await pass('restored', 73);
-        await reject('boris', vetoed.id);
+        expect(await reasonOf(reject('alice', vetoed.id))).toBe('administrator_required');
+        await reject('boris', vetoed.id, { proof: 'none' });
         const { id, state } = (await recover('adele')).body;
         expect([id === vetoed.id, state]).toEqual([false, 'pending']);
         await pass('restored', 73, false);

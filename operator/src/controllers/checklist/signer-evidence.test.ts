@@ -194,3 +194,12 @@ it('hsm.trust fails while the service PIN can sign for an account, and is pendin
   });
   expect(trust({ state: 'unchecked', problem: 'no login' })).toMatchObject({ verdict: 'Fail', pending: true });
 });
+
+it.each([
+  [{ required: 2, accepted: true, waiting: [] }, 'on, 2'],
+  [{ required: 0, accepted: true, waiting: [] }, 'off'],
+  [undefined, 'off'],
+  [null, 'unknown'],
+])('the evidence of hsm.trust shows the administrator quorum %j as %s', (quorum, text) => {
+  expect(verdictOf(withSignerStatus({ quorum }), 'hsm.trust').evidence).toContain(`administrator quorum: ${text}`);
+});

@@ -133,7 +133,7 @@ function Decision({ change, reload }: { change: ChangeView; reload(): void }): V
   const { id, kind, state, nextStep, confirmations, required } = change;
   const { busy, error, run } = useAction();
   const [isRejecting, setRejecting] = useState(false);
-  const input = { params: { id }, signs: true };
+  const input = { params: { id }, signs: kind !== 'recovery' };
   const confirm = async (): Promise<void> => {
     const confirmed = await api.call('post', '/v1/changes/{id}/confirm', input).finally(reload);
     if (confirmed.id !== id) replaceView(`changes/${confirmed.id}`);

@@ -25,16 +25,10 @@ import {
   withdrawChanges,
 } from './changes.ts';
 import { type Decision, declaredDecision, recoveryDecision, sizeDecision } from './decisions.ts';
-import { type Change, expireChange, identityHash, readMembers } from './rows.ts';
-import {
-  type ChangeContext,
-  type Locked,
-  lockState,
-  type QuorumState,
-  readState,
-  votersOf,
-  withState,
-} from './state.ts';
+import { type Change, expireChange, identityHash } from './rows.ts';
+import { type ChangeContext, type Locked, lockState, type QuorumState, readState, withState } from './state.ts';
+
+const RECOVERY = 'POST /v1/quorum/recovery';
 
 const originOf = (method: string, { caller }: RestRequest, ...rules: string[]): Origin => ({
   who: caller.identity,
@@ -122,7 +116,7 @@ export class Quorum {
     return findChange({ ...this.#context, queries: this.#context.store }, id);
   }
 
-  /** One administrator's veto ends a change. Safe to repeat. */
+  /** One administrator's veto ends a change. For a recovery, their JWT is enough. Safe to repeat. */
   async reject(request: RestRequest, id: string, reason: string | undefined): Promise<Change> {
     const { store, organization } = this.#context;
     const method = 'POST /v1/changes/{id}/reject';
@@ -137,12 +131,9 @@ export class Quorum {
         throw changeRefused('you cannot veto your own removal', 'Ask another administrator to reject it.');
       return closeChange(locked, change, 'rejected', reason);
     };
-    const state = await readState(store, this.#context);
-    const voters = votersOf(state, await readMembers(store, organization, 'administrator'));
-    // A database that lacks an administrator's password must not take away their veto.
-    const lacksPassword =
-      isRecorded(state, request) && !voters.some((voter) => isSameUser(voter, request.caller.identity));
-    return lacksPassword
+    // The requester of a recovery could choose a database without the others' passwords, or get their address blocked.
+    const { kind } = await findChange({ queries: store, organization }, id);
+    return kind === 'recovery'
       ? withState(this.#context, originOf(method, request), reject)
       : this.#asAdministrator(method, request, reject);
   }
@@ -157,7 +148,7 @@ export class Quorum {
 
   /** Starts a recovery, or completes the caller's own once it is due. */
   async recover(request: RestRequest, pin: string | undefined): Promise<Change> {
-    const method = 'POST /v1/quorum/recovery';
+    const method = RECOVERY;
     const users = this.#users;
     const state = await readState(this.#context.store, this.#context);
     if (state.standing.kind === 'off') throw changeRefused('the administrator quorum is off', 'No recovery is needed.');
@@ -179,8 +170,10 @@ export class Quorum {
   /** Verifies that the caller has an administrator's session or password, whatever their JWT claims, and runs `work`. */
   async #asAdministrator<T>(method: string, request: RestRequest, work: (locked: Locked) => Promise<T>): Promise<T> {
     const users = this.#users;
+    // A recovery accepts an editor's own JWTs, whose wrong passwords must not block the administrator's votes.
+    const requester = { ...requesterOf(method, request), countsApart: method === RECOVERY };
     const proof = await users.guarded(() =>
-      users.withProof(requesterOf(method, request), request.caller.access, async (proof) => {
+      users.withProof(requester, request.caller.access, async (proof) => {
         await users.requestHsm({ op: 'verify-administrator', proof });
         return proof;
       }),

@@ -101,6 +101,8 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
       ...WRITE,
       path: '/v1/changes/{id}/reject',
       summary: 'Vetoes a change or a recovery.',
+      note: "Also requires the administrator's session or password, except for a recovery.",
+      credentials: ['session', 'password', 'none'],
       params,
       body: reasonBody,
       handle: (request) => quorum.reject(request, idOf(request), request.body.reason).then(respond),

@@ -60,6 +60,8 @@ export interface Requester extends Pick<Caller, 'checkQuorum'> {
   rules: readonly string[];
   method: string;
   remoteAddress: string;
+  /** Whether wrong passwords block the user only for this method. */
+  countsApart?: boolean;
 }
 
 export class Organization {
@@ -139,12 +141,12 @@ export class Organization {
   }
 
   async #tryPassword<T>(
-    { identity, method, remoteAddress: address }: Requester,
+    { identity, method, remoteAddress: address, countsApart }: Requester,
     name: string,
     work: () => Promise<T>,
   ): Promise<T> {
     const { issuer, subject } = identity;
-    const attempt: Attempt = { issuer, subject, address };
+    const attempt: Attempt = { issuer: countsApart ? `${method} ${issuer}` : issuer, subject, address };
     if (this.#wrongPasswords.has(name)) {
       // While blocked, all passwords get the same response. Otherwise an old password could be guessed without limit.
       const wait = await this.#throttle.blocked(attempt);
