@@ -66,6 +66,8 @@ describe.skipIf(!postgresBinaries())(`users' names on ${CHAIN} (Postgres)`, { ti
     expect(
       (await treasury.call('adele', '/v1/transactions?all=true', undefined, { gateway: 1 })).body.transactions,
     ).toMatchObject([{ user }]);
-    expect((await treasury.call('adele', '/v1/events')).body.events[0].data).toMatchObject({ user });
+    expect((await treasury.call('adele', '/v1/events?types=approval,payment')).body.events[0].data).toMatchObject({
+      user,
+    });
   });
 });

@@ -49,16 +49,17 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     );
   }
 
+  /** Leaves out changes of the configuration, which name payees whether or not they are paid. */
   async function storedText(): Promise<string> {
     const tables = [
-      'audit',
+      "audit WHERE entry::jsonb #>> '{purpose,kind}' <> 'configuration'",
       'transactions',
       'payments',
       'approvals',
       'transaction_amounts',
       'policy_spending',
-      'events',
-      'event_outbox',
+      "events WHERE type <> 'configuration.changed'",
+      "event_outbox WHERE type <> 'configuration.changed'",
       'statement_entries',
     ];
     return JSON.stringify(await Promise.all(tables.map((table) => organization.store.query(`SELECT * FROM ${table}`))));
