@@ -7,6 +7,7 @@ import { useAction, useLoad } from '../ui/hooks.ts';
 import { Dialog, Facts, Failure, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
 import { replaceView } from '../ui/navigation.ts';
 import { Person, Text, Time, timeText } from '../ui/text.tsx';
+import { plainAmounts } from '../ui/wording.ts';
 
 type ChangeView = Schemas['Change'];
 
@@ -31,6 +32,10 @@ const STATES: Record<ChangeView['state'], [Tone, string]> = {
   withdrawn: ['warn', 'This change was replaced or undone'],
   expired: ['warn', 'This change has expired'],
 };
+
+/** Names and reasons are in quotation marks, and stay as they are. */
+const withPlainAmounts = (line: string): string =>
+  line.replace(/"(?:[^"\\]|\\.)*"|[^"]+/g, (part) => (part.startsWith('"') ? part : plainAmounts(part)));
 
 export function Changes(): VNode {
   const { api } = useApp();
@@ -105,7 +110,7 @@ function Details({
       <ul class="stack" aria-label="What changes">
         {description.map((line) => (
           <li key={line}>
-            <Text of={line} />
+            <Text of={withPlainAmounts(line)} />
           </li>
         ))}
       </ul>

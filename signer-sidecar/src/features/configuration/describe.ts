@@ -54,9 +54,11 @@ function treeOf(configuration: Configuration): Tree {
 
 /** Removing the last token rule reads like a restriction, but lifts them all. */
 function policyTree({ name: _name, tokens, roles, users, everyone, ...rules }: Policy): Tree {
+  const otherwise =
+    rules.receivers || rules.selectors ? 'limited only by receivers and selectors' : 'without limits or approval';
   return {
     ...{ roles, users, everyone },
-    tokenPayments: tokens ? 'only listed tokens' : 'without limits or approval',
+    tokenPayments: tokens ? 'only listed tokens' : otherwise,
     ...Object.fromEntries((tokens ?? []).map(({ address, ...own }) => [TOKEN + address.toLowerCase(), own])),
     ...rules,
   };
