@@ -1,4 +1,4 @@
-/** What this gateway enforces: its own files, or with the administrator quorum, the confirmed configuration. */
+/** Selects the configuration in force: the gateway's own files, or with the administrator quorum, the confirmed one. */
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import { PoliciesInvalidError, parsePolicies } from '@quorum-operator/common/policies/document.ts';

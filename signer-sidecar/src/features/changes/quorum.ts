@@ -1,4 +1,4 @@
-/** What administrators do with the quorum. See docs/adr/0074-git-proposes-and-administrators-confirm.md. */
+/** Handles confirmations, vetoes and recoveries. See docs/adr/0074-git-proposes-and-administrators-confirm.md. */
 
 import { CredentialError } from '../../adapters/sealing/types.ts';
 import type { QuorumCheck } from '../../base/caller.ts';
