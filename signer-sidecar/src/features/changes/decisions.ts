@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import { changeRefused, databaseNotAccepted, pinNotRandom, tooFewAdministrators } from '../../base/errors.ts';
+import { isSameUser } from '../../base/identity.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { type Configuration, NO_CONFIGURATION, versionOf } from '../configuration/configuration.ts';
 import { describeDifference, quoted } from '../configuration/describe.ts';
@@ -134,9 +135,7 @@ async function turningOn(locked: Locked, size: number, declared: Configuration):
 export function recoveryDecision(locked: Locked, withPin: boolean): Decision {
   const { origin, standing, signer, administrators, voters } = locked;
   const { issuer, subject } = origin.who;
-  const removed = administrators.filter(
-    (each) => withPin || !(voters.includes(each) || (each.issuer === issuer && each.subject === subject)),
-  );
+  const removed = administrators.filter((each) => withPin || !(voters.includes(each) || isSameUser(each, origin.who)));
   return {
     kind: 'recovery',
     terms: { issuer, subject, withPin, signer, standing: standing.kind },
