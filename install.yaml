@@ -3933,6 +3933,9 @@ spec:
                   description: The index of blocks and transactions in the signer's database, which `kubectl quorum query` reads.
                   type: object
                   properties:
+                    enabled:
+                      description: Whether blocks are indexed. Statements and events work without. Defaults to true, unless `host` is set.
+                      type: boolean
                     retentionDays:
                       description: Days of history to keep. Older blocks are not read, and older months are deleted. Raising it reads the missing blocks. Defaults to 400.
                       type: integer
@@ -3969,6 +3972,18 @@ spec:
                     - Sidecar
                     - Deployment
                   default: Sidecar
+                host:
+                  description: Sends reads and signed transactions to another organization's nodes. Requires placement Deployment.
+                  type: object
+                  required:
+                    - organization
+                  properties:
+                    organization:
+                      description: Hosted organization whose QuorumNodes list this one in `spec.tenants`.
+                      type: string
+                      minLength: 1
+                      maxLength: 30
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 replicas:
                   description: Number of gateway pods, for placement Deployment. Defaults to 2. Each opens up to 10 database connections, and in Production needs its own Kubernetes node.
                   type: integer
@@ -4583,6 +4598,10 @@ spec:
                   message: "gateway applies only to placement Deployment: set spec.gateway of each QuorumNode that uses this signer"
                 - rule: self.placement == 'Deployment' || !has(self.replicas)
                   message: "replicas applies only to placement Deployment: with Sidecar, each QuorumNode that uses this signer runs one gateway"
+                - rule: self.placement == 'Deployment' || !has(self.host)
+                  message: "host needs placement Deployment: a signer never runs in another organization's pods"
+                - rule: "!has(self.host) || self.host.organization != self.organization"
+                  message: "host.organization must be another organization: to use the organization's own nodes, remove host"
                 - rule: "!has(self.page) || self.issuers.exists(i, i.issuer == self.page.issuer)"
                   message: page.issuer must equal an issuer in spec.issuers, or the gateways would refuse the tokens of its users
                 - rule: self.environment == 'Development' || !has(self.database.postgres) || has(self.database.postgres.cidrs) || self.database.postgres.host.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}|[^./:]+[.][^./:]+[.]svc([.][^/:]+)?)$')
@@ -6833,6 +6852,35 @@ spec:
                           message: "type Proxy requires proxy: name the pods or addresses of your Ingress or Gateway API controller"
                         - rule: self.type in ['None', 'Proxy'] || !has(self.proxy) || !has(self.proxy.pods)
                           message: "proxy.pods requires type Proxy: use proxy.cidrs for a load balancer"
+                tenants:
+                  description: Other organizations that this node serves. Changes apply without a restart.
+                  type: object
+                  properties:
+                    organizations:
+                      description: Organizations whose signers may read public state and send public transactions here.
+                      type: array
+                      default: []
+                      maxItems: 512
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 30
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    requestsPerSecond:
+                      description: JSON-RPC calls per second for each tenant. Further calls wait.
+                      type: integer
+                      format: int32
+                      default: 5000
+                      minimum: 100
+                      maximum: 100000
+                    pendingTransactions:
+                      description: Most unmined transactions of one tenant. The share is smaller while others are sending.
+                      type: integer
+                      format: int32
+                      default: 2048
+                      minimum: 16
+                      maximum: 2048
                 exposure:
                   description: Exposes this node to peers outside the cluster. Only the CIDR ranges of the Consortium's remote organizations may connect.
                   type: object
@@ -7426,6 +7474,12 @@ spec:
                   message: "gcMode must be Archive for a Validator outside environment Development: Full keeps recent state only in memory, so final blocks can be lost if a quorum of validators is killed at once. Remove gcMode, or use a Member"
                 - rule: self.role == 'Member' || !has(self.rpc.tracing) || !self.rpc.tracing.enabled
                   message: "rpc.tracing must not be enabled on a Validator: traces compete with consensus for CPU and memory; use a Member"
+                - rule: "!has(self.tenants) || !has(self.tesseraRef)"
+                  message: "tenants must not be set together with tesseraRef: tenants could read the node's private state. Use a Member without Tessera"
+                - rule: "!has(self.tenants) || self.role == 'Member' || self.environment == 'Development'"
+                  message: "tenants must not be set on a Validator outside environment Development: their requests compete with consensus. Use a Member"
+                - rule: "!has(self.tenants) || !(self.organization in self.tenants.organizations)"
+                  message: tenants.organizations must not list the node's own organization, which it always serves
             status:
               description: Last observed state of the QuorumNode. Written by the operator.
               type: object

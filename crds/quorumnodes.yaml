@@ -636,6 +636,35 @@ spec:
                           message: "type Proxy requires proxy: name the pods or addresses of your Ingress or Gateway API controller"
                         - rule: self.type in ['None', 'Proxy'] || !has(self.proxy) || !has(self.proxy.pods)
                           message: "proxy.pods requires type Proxy: use proxy.cidrs for a load balancer"
+                tenants:
+                  description: Other organizations that this node serves. Changes apply without a restart.
+                  type: object
+                  properties:
+                    organizations:
+                      description: Organizations whose signers may read public state and send public transactions here.
+                      type: array
+                      default: []
+                      maxItems: 512
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 30
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    requestsPerSecond:
+                      description: JSON-RPC calls per second for each tenant. Further calls wait.
+                      type: integer
+                      format: int32
+                      default: 5000
+                      minimum: 100
+                      maximum: 100000
+                    pendingTransactions:
+                      description: Most unmined transactions of one tenant. The share is smaller while others are sending.
+                      type: integer
+                      format: int32
+                      default: 2048
+                      minimum: 16
+                      maximum: 2048
                 exposure:
                   description: Exposes this node to peers outside the cluster. Only the CIDR ranges of the Consortium's remote organizations may connect.
                   type: object
@@ -1229,6 +1258,12 @@ spec:
                   message: "gcMode must be Archive for a Validator outside environment Development: Full keeps recent state only in memory, so final blocks can be lost if a quorum of validators is killed at once. Remove gcMode, or use a Member"
                 - rule: self.role == 'Member' || !has(self.rpc.tracing) || !self.rpc.tracing.enabled
                   message: "rpc.tracing must not be enabled on a Validator: traces compete with consensus for CPU and memory; use a Member"
+                - rule: "!has(self.tenants) || !has(self.tesseraRef)"
+                  message: "tenants must not be set together with tesseraRef: tenants could read the node's private state. Use a Member without Tessera"
+                - rule: "!has(self.tenants) || self.role == 'Member' || self.environment == 'Development'"
+                  message: "tenants must not be set on a Validator outside environment Development: their requests compete with consensus. Use a Member"
+                - rule: "!has(self.tenants) || !(self.organization in self.tenants.organizations)"
+                  message: tenants.organizations must not list the node's own organization, which it always serves
             status:
               description: Last observed state of the QuorumNode. Written by the operator.
               type: object

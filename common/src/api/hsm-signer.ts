@@ -38,6 +38,7 @@ import { policies, policyDefault, policyStatus } from './policies.ts';
 import { gatewayAccess } from './quorum-node.ts';
 import { isEmbedded, signerDatabase, signerDatabaseStatus } from './signer-database.ts';
 import { notEmpty, onlyGrows, volumeSize } from './storage.ts';
+import { host } from './tenancy.ts';
 
 export const DEFAULT_REPLICAS = 2;
 /** The pods share eight audit chains, and a replacement may start before its predecessor has released one. */
@@ -203,6 +204,7 @@ const specShape = z.strictObject({
     .describe(
       "Where signing runs. Sidecar (default) signs in the nodes' pods. Deployment signs in separate pods, so that node pods cannot reach the HSM or the database.",
     ),
+  host,
   replicas: integer(1, MAX_REPLICAS)
     .optional()
     .describe(
@@ -282,6 +284,16 @@ export const hsmSignerSpec = rules(
     message:
       'replicas applies only to placement Deployment: with Sidecar, each QuorumNode that uses this signer runs one gateway',
     check: (self) => self.placement === 'Deployment' || self.replicas === undefined,
+  },
+  {
+    rule: "self.placement == 'Deployment' || !has(self.host)",
+    message: "host needs placement Deployment: a signer never runs in another organization's pods",
+    check: (self) => self.placement === 'Deployment' || self.host === undefined,
+  },
+  {
+    rule: '!has(self.host) || self.host.organization != self.organization',
+    message: "host.organization must be another organization: to use the organization's own nodes, remove host",
+    check: (self) => self.host?.organization !== self.organization,
   },
   {
     rule: '!has(self.page) || self.issuers.exists(i, i.issuer == self.page.issuer)',

@@ -13,6 +13,12 @@ export const LEDGER_VOLUME_SHARE = 0.5;
 
 export const ledger = z
   .strictObject({
+    enabled: z
+      .boolean()
+      .optional()
+      .describe(
+        'Whether blocks are indexed. Statements and events work without. Defaults to true, unless `host` is set.',
+      ),
     retentionDays: integer(1, 36_500)
       .optional()
       .describe(

@@ -30,6 +30,7 @@ import { customResources } from './kinds.ts';
 import { nameRules } from './name-rules.ts';
 import { pod } from './pod.ts';
 import { notEmpty, onlyGrows, storage, volumeSize } from './storage.ts';
+import { tenants } from './tenancy.ts';
 import { transitionReports } from './transitions.ts';
 
 const ORIGIN = '^https://[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?$';
@@ -165,6 +166,7 @@ const specShape = z.strictObject({
     .describe('TesseraNode that this member sends private payloads to.'),
   signerRef: localRef.optional().describe("HsmSigner that this node's gateway signs with."),
   rpc,
+  tenants,
   exposure: exposure(ports.peer, 'node'),
   storage: storage('10Gi'),
   adopt: adopt.optional(),
@@ -217,6 +219,23 @@ export const quorumNodeSpec = rules(
     message:
       'rpc.tracing must not be enabled on a Validator: traces compete with consensus for CPU and memory; use a Member',
     check: (self) => self.role === 'Member' || self.rpc.tracing?.enabled !== true,
+  },
+  {
+    rule: '!has(self.tenants) || !has(self.tesseraRef)',
+    message:
+      "tenants must not be set together with tesseraRef: tenants could read the node's private state. Use a Member without Tessera",
+    check: (self) => self.tenants === undefined || self.tesseraRef === undefined,
+  },
+  {
+    rule: "!has(self.tenants) || self.role == 'Member' || self.environment == 'Development'",
+    message:
+      'tenants must not be set on a Validator outside environment Development: their requests compete with consensus. Use a Member',
+    check: (self) => self.tenants === undefined || self.role === 'Member' || self.environment === 'Development',
+  },
+  {
+    rule: '!has(self.tenants) || !(self.organization in self.tenants.organizations)',
+    message: "tenants.organizations must not list the node's own organization, which it always serves",
+    check: (self) => !self.tenants?.organizations.includes(self.organization),
   },
 );
 

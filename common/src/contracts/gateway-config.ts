@@ -9,6 +9,7 @@ import { evidence, listener, nodeIdentity, port } from './config-file.ts';
 import { trustedIssuer } from './issuers-file.ts';
 import { pageSignIn } from './page.ts';
 import { gatewayPermissioningSchema } from './permissioning.ts';
+import { boundCa } from './tenants.ts';
 
 /** Hard size limit of one request body, regardless of `maxBodyBytes`. */
 export const MAX_BODY_COST = 12 * 2 ** 20;
@@ -144,7 +145,11 @@ const otherGateway = z.strictObject({
 });
 
 /** Content of `doorsFile`. The gateway reloads it as nodes are added and removed. */
-export const otherGatewaysSchema = z.strictObject({ doors: z.array(otherGateway).max(256) });
+export const otherGatewaysSchema = z.strictObject({
+  doors: z.array(otherGateway).max(256),
+  /** Set for a tenant. The gateways then belong to this organization. */
+  host: boundCa.optional(),
+});
 export type OtherGateway = z.output<typeof otherGateway>;
 
 export const gatewayConfigSchema = z.strictObject({
@@ -204,6 +209,8 @@ export const gatewayConfigSchema = z.strictObject({
   /** Observation of the chain and peers. A gateway with a database contributes to the organization's ledger. */
   ledger: z
     .strictObject({
+      /** If false, no blocks or transactions are indexed. Release 0.5.0 and earlier refuse this field. */
+      enabled: z.boolean().optional(),
       /** The member directory, reloaded on change. */
       membersFile: path.optional(),
       /** Retention of blocks, transactions and events. Data is dropped in whole months. */

@@ -1597,6 +1597,9 @@ spec:
                   description: The index of blocks and transactions in the signer's database, which `kubectl quorum query` reads.
                   type: object
                   properties:
+                    enabled:
+                      description: Whether blocks are indexed. Statements and events work without. Defaults to true, unless `host` is set.
+                      type: boolean
                     retentionDays:
                       description: Days of history to keep. Older blocks are not read, and older months are deleted. Raising it reads the missing blocks. Defaults to 400.
                       type: integer
@@ -1633,6 +1636,18 @@ spec:
                     - Sidecar
                     - Deployment
                   default: Sidecar
+                host:
+                  description: Sends reads and signed transactions to another organization's nodes. Requires placement Deployment.
+                  type: object
+                  required:
+                    - organization
+                  properties:
+                    organization:
+                      description: Hosted organization whose QuorumNodes list this one in `spec.tenants`.
+                      type: string
+                      minLength: 1
+                      maxLength: 30
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 replicas:
                   description: Number of gateway pods, for placement Deployment. Defaults to 2. Each opens up to 10 database connections, and in Production needs its own Kubernetes node.
                   type: integer
@@ -2247,6 +2262,10 @@ spec:
                   message: "gateway applies only to placement Deployment: set spec.gateway of each QuorumNode that uses this signer"
                 - rule: self.placement == 'Deployment' || !has(self.replicas)
                   message: "replicas applies only to placement Deployment: with Sidecar, each QuorumNode that uses this signer runs one gateway"
+                - rule: self.placement == 'Deployment' || !has(self.host)
+                  message: "host needs placement Deployment: a signer never runs in another organization's pods"
+                - rule: "!has(self.host) || self.host.organization != self.organization"
+                  message: "host.organization must be another organization: to use the organization's own nodes, remove host"
                 - rule: "!has(self.page) || self.issuers.exists(i, i.issuer == self.page.issuer)"
                   message: page.issuer must equal an issuer in spec.issuers, or the gateways would refuse the tokens of its users
                 - rule: self.environment == 'Development' || !has(self.database.postgres) || has(self.database.postgres.cidrs) || self.database.postgres.host.matches('^([0-9]{1,3}([.][0-9]{1,3}){3}|[^./:]+[.][^./:]+[.]svc([.][^/:]+)?)$')

@@ -1,0 +1,28 @@
+/** The two sides of a tenancy: an HsmSigner names its host, and the host's QuorumNodes list their tenants. */
+import { z } from 'zod';
+import { TENANT_LIMITS } from '../contracts/tenants.ts';
+import { dnsLabel, integer, listSet, ORGANIZATION_NAME_LENGTH } from './common.ts';
+
+export const host = z
+  .strictObject({
+    organization: dnsLabel(ORGANIZATION_NAME_LENGTH).describe(
+      'Hosted organization whose QuorumNodes list this one in `spec.tenants`.',
+    ),
+  })
+  .optional()
+  .describe("Sends reads and signed transactions to another organization's nodes. Requires placement Deployment.");
+
+export const tenants = z
+  .strictObject({
+    organizations: listSet(z.array(dnsLabel(ORGANIZATION_NAME_LENGTH)).max(512))
+      .default([])
+      .describe('Organizations whose signers may read public state and send public transactions here.'),
+    requestsPerSecond: integer(100, 100_000)
+      .default(TENANT_LIMITS.requestsPerSecond)
+      .describe('JSON-RPC calls per second for each tenant. Further calls wait.'),
+    pendingTransactions: integer(16, TENANT_LIMITS.pendingTransactions)
+      .default(TENANT_LIMITS.pendingTransactions)
+      .describe('Most unmined transactions of one tenant. The share is smaller while others are sending.'),
+  })
+  .optional()
+  .describe('Other organizations that this node serves. Changes apply without a restart.');
