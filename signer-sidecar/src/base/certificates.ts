@@ -10,12 +10,15 @@ export interface CertificateIdentity {
   name: string;
   /** Milliseconds since 1970. */
   expiresAt: number;
+  isTenant?: true;
 }
 
 export interface TrustedCas {
   /** PEM, one or several certificates. */
   operatorCa: string;
   organizationCa: string;
+  /** PEM by organization. Given only at the listener that serves tenants. */
+  tenantCas?: ReadonlyMap<string, string> | undefined;
 }
 
 const roles = new Set<string>(['node', 'tessera', 'signer', 'postgres', 'operator', 'monitoring', 'backup']);
@@ -69,6 +72,11 @@ export function identifyCertificate(
     return role === 'operator' || role === 'monitoring'
       ? identity
       : badCertificate("the operator's CA can issue only the roles operator and monitoring");
+  }
+  if (isIssuedBy(leaf, parseBundle(trusted.tenantCas?.get(organization) ?? ''), now)) {
+    return role === 'node' && consortium === own.consortium
+      ? { ...identity, isTenant: true }
+      : badCertificate("a tenant's CA is trusted only for that tenant's gateways");
   }
   if (!isIssuedBy(leaf, parseBundle(trusted.organizationCa), now))
     return badCertificate('it was not issued by a trusted CA');

@@ -133,6 +133,8 @@ const rows: Row[] = [
   ['rateLimited', errors.rateLimited(3, 'address'), -32005, 429, 429, 'rate_limited', true],
   ['overloaded', errors.overloaded(10), -32005, 503, 503, 'overloaded', true],
   ['keyPending', errors.keyPending(), -32005, 503, 503, 'key_pending', true],
+  ['notForTenants', errors.notForTenants('txpool_status'), -32601, 200, 404, 'method_not_exposed', false],
+  ['poolShareFull', errors.poolShareFull(), -32005, 429, 429, 'over_share', true],
   ['overShare', errors.overShare('WebSockets', 10), -32005, 429, 429, 'over_share', true],
   ['memoryExhausted', errors.memoryExhausted(), -32005, 503, 503, 'memory_exhausted', true],
   ['nodeBusy', errors.nodeBusy(), -32005, 503, 503, 'node_busy', true],

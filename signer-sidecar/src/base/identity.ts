@@ -20,8 +20,10 @@ export interface Identity {
   clientAddress?: string;
   /** Hash of the ticket, if the caller used one. */
   ticket?: string;
-  /** Set for another gateway of the organization, which has rate-limited its users. Only this pod's node serves it. */
+  /** Set for another gateway. Only this pod's node serves it. */
   isNode?: true;
+  /** The organization of another gateway, if it is a tenant. */
+  tenant?: string;
 }
 
 /** Returns an unambiguous key for a user, whatever characters issuer and subject contain. */

@@ -138,6 +138,14 @@ export function refuseOverHttp(method: string): RpcError {
 
 export const PASSED_METHODS: readonly string[] = [...passed];
 
+/** Reads of public state, and public transactions. A tenant's gateway keeps its users' filters itself. */
+export const TENANT_METHODS: readonly string[] = PASSED_METHODS.filter(
+  (method) =>
+    /^(eth_|web3_|net_(version|listening))/.test(method) &&
+    !/Priva|PSI|QuorumPayload|coinbase|mining|hashrate/.test(method) &&
+    !isFilterMethod(method),
+);
+
 export type MethodKind =
   | { kind: 'local'; method: LocalMethod }
   | { kind: 'private'; method: PrivateMethod }

@@ -12,6 +12,8 @@ import type { TlsFiles } from '../base/tls-files.ts';
 import { DatabaseFilterStore } from '../features/filters/database-store.ts';
 import { Filters } from '../features/filters/filters.ts';
 import { MemoryFilterStore } from '../features/filters/memory-store.ts';
+import { TenantCalls } from '../features/tenants/calls.ts';
+import { Tenants } from '../features/tenants/tenants.ts';
 import { EvidenceCollector } from '../server/evidence/collector.ts';
 import { Authenticator } from '../server/gateway/authenticate.ts';
 import { Dispatcher } from '../server/gateway/dispatch.ts';
@@ -33,22 +35,35 @@ export interface ListenerParts {
   log: Logger;
 }
 
-/** The caller must close `tracing` at shutdown. */
+/** The caller must close `tracing` and `tenants` at shutdown. */
 export function createUserListener(
   { config, tls, forwarding, signing, issuers, metrics, log }: ListenerParts,
   drainTimes: DrainTimes,
   tlsPollMs?: number,
-): { listener: Gateway; tracing: Tracing | undefined } {
+): { listener: Gateway; tracing: Tracing | undefined; tenants: Tenants } {
   const { nodes, privates, state } = forwarding;
   const { signer, tickets, disabled } = signing ?? {};
-  const authenticator = new Authenticator(issuers, tickets, config.node, tls);
+  const tenants = new Tenants(config, log, tlsPollMs);
+  const tenantCalls = new TenantCalls(forwarding.own, nodes.ownOnly(), () => tenants.limits, metrics.registry);
+  const authenticator = new Authenticator(issuers, tickets, config.node, tls, tenants);
   const filterStore = signing
     ? new DatabaseFilterStore(signing.store, config.node.organization)
     : new MemoryFilterStore();
   const filters = new Filters({ store: filterStore, nodes, state });
   const traces = config.tracing !== undefined && config.upstream !== null && config.node.role === 'Member';
   const tracing = traces ? new Tracing(config.upstream!.http, config.tracing!, forwarding.beforeReplay) : undefined;
-  const dispatcher = new Dispatcher({ nodes, privates, state, filters, tracing, signer, disabled, metrics, log });
+  const dispatcher = new Dispatcher({
+    nodes,
+    privates,
+    state,
+    filters,
+    tracing,
+    signer,
+    disabled,
+    tenantCalls,
+    metrics,
+    log,
+  });
   const rest = new RestRouter(signing?.routes ?? []);
   const listener = new Gateway({
     config,
@@ -64,7 +79,7 @@ export function createUserListener(
     drainTimes,
     tlsPollMs,
   });
-  return { listener, tracing };
+  return { listener, tracing, tenants };
 }
 
 /** @param ports returns the bound ports, which are known only after listening */

@@ -97,11 +97,11 @@ export async function startGateway(
   const signing =
     config.signer === undefined ? undefined : await startSigner(config, forwarding, issuers, metrics, log, overrides);
   const parts = { config, tls: () => tls, forwarding, signing, issuers, metrics, log };
-  const { listener: gateway, tracing } = createUserListener(
-    parts,
-    { ...defaultDrainTimes, ...overrides.drain },
-    overrides.tlsPollMs,
-  );
+  const {
+    listener: gateway,
+    tracing,
+    tenants,
+  } = createUserListener(parts, { ...defaultDrainTimes, ...overrides.drain }, overrides.tlsPollMs);
   const status = new StatusPoller(own, config.chain.configHash, () => signing?.status());
   const dns = new DnsWatch();
   const statusWithDns = {
@@ -116,6 +116,7 @@ export async function startGateway(
     gateway.reload(files);
     ops.reload(files);
     tls = files;
+    forwarding.nodes.reconnect();
   };
   const watcher = new TlsWatcher(
     { files: config.tls, read: () => readTlsFiles(config.tls) },
@@ -162,6 +163,7 @@ export async function startGateway(
     await moduleLogs.stop();
     watcher.close();
     issuers.close();
+    tenants.close();
     await ops.close();
     await probes.close();
     await tracing?.close();

@@ -32,6 +32,11 @@ export class ScanQueue {
   /** The user of each running scan. */
   readonly #running: (string | undefined)[] = [];
   readonly #waiting = new Set<Waiting>();
+  readonly #limits: Readonly<Record<keyof typeof SCAN_LIMITS, number>>;
+
+  constructor(limits: Readonly<Record<keyof typeof SCAN_LIMITS, number>> = SCAN_LIMITS) {
+    this.#limits = limits;
+  }
 
   get hasWaiting(): boolean {
     return this.#waiting.size > 0;
@@ -46,7 +51,7 @@ export class ScanQueue {
       const timer = setTimeout(() => {
         this.#waiting.delete(waiting);
         reject(nodeBusy());
-      }, SCAN_LIMITS.waitMs);
+      }, this.#limits.waitMs);
       const waiting = {
         user,
         start: () => {
@@ -66,10 +71,10 @@ export class ScanQueue {
   }
 
   #startNext(): void {
-    if (this.#running.length >= SCAN_LIMITS.atOnce) return;
+    if (this.#running.length >= this.#limits.atOnce) return;
     const running = ({ user }: Waiting) => this.#running.filter((other) => other === user).length;
     const [next] = [...this.#waiting]
-      .filter((waiting) => waiting.user === undefined || running(waiting) < SCAN_LIMITS.perUser)
+      .filter((waiting) => waiting.user === undefined || running(waiting) < this.#limits.perUser)
       .sort((a, b) => running(a) - running(b));
     if (next === undefined) return;
     this.#waiting.delete(next);

@@ -64,8 +64,9 @@ const TRANSIENT_REASONS = new Set(['node_unavailable', 'overloaded', 'draining',
 
 export class Upstream implements ChainClient, CallForwarder {
   /** For the gateway's own calls and for sends, which must not queue behind users' slow reads. */
-  readonly #pool: Pool;
-  readonly #readPool: Pool;
+  #pool: Pool;
+  #readPool: Pool;
+  readonly #openPools: () => [own: Pool, reads: Pool];
   readonly #path: string;
   readonly #isGateway: boolean;
   readonly #callSocket: CallSocket | undefined;
@@ -91,8 +92,17 @@ export class Upstream implements ChainClient, CallForwarder {
       bodyTimeout: timeout,
       keepAliveTimeout: 30_000,
     };
-    this.#pool = new Pool(origin, poolOptions);
-    this.#readPool = new Pool(origin, { ...poolOptions, connections: options.connections ?? READ_CONNECTIONS });
+    this.#openPools = () => [
+      new Pool(origin, poolOptions),
+      new Pool(origin, { ...poolOptions, connections: options.connections ?? READ_CONNECTIONS }),
+    ];
+    [this.#pool, this.#readPool] = this.#openPools();
+  }
+
+  /** Sends later requests over new connections, and lets those in flight finish. */
+  reconnect(): void {
+    for (const pool of [this.#pool, this.#readPool]) pool.close(() => {});
+    [this.#pool, this.#readPool] = this.#openPools();
   }
 
   /** A batch has a lower size limit, because the caller can split it. */

@@ -33,6 +33,8 @@ export interface StoredPayload {
 
 /** Served by the node's own Tessera, or through another of the organization's gateways. */
 export interface PayloadStore {
+  /** The organization's host, if it is a tenant. */
+  readonly host?: string | undefined;
   available(): boolean;
   /**
    * @param from the sender's public key in base64. Default: the TesseraNode's current key.

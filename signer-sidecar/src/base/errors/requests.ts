@@ -186,12 +186,25 @@ export const methodNotExposed = (method: string, why: string, action: string) =>
 /** Private fields in a method that does not support them, or a private transaction that would carry plaintext. */
 export const privateRefused = (message: string, action: string) => invalid('private_refused', message, action);
 
-export const privateNotAvailable = () =>
+/** @param host set at a tenant's gateway */
+export const privateNotAvailable = (host?: string) =>
   invalid(
     'private_not_available',
-    "no Tessera is configured for this organization's gateways",
-    "Remove privateFor, privateFrom, mandatoryFor and privacyFlag, or attach a TesseraNode to one of the organization's QuorumNodes " +
-      '(spec.tesseraRef).',
+    host === undefined
+      ? "no Tessera is configured for this organization's gateways"
+      : `this organization is a tenant of ${host}, and tenants cannot send private transactions`,
+    `Remove privateFor, privateFrom, mandatoryFor and privacyFlag, or ${
+      host === undefined
+        ? "attach a TesseraNode to one of the organization's QuorumNodes (spec.tesseraRef)."
+        : 'ask your provider for a node of your own with Tessera.'
+    }`,
+  );
+
+export const notForTenants = (method: string) =>
+  methodNotExposed(
+    method,
+    'a host serves its tenants only public reads and signed public transactions',
+    'Ask your provider for a node of your own.',
   );
 
 // --- policies
@@ -241,6 +254,13 @@ export const overShare = (subject: 'requests in flight' | 'WebSockets', limit: n
     'over_share',
     `too many ${subject} for this user: the limit of ${limit} is shared with other users`,
     'Wait for some of your requests to finish, or close some of your WebSockets, then retry.',
+  );
+
+export const poolShareFull = () =>
+  throttled(
+    'over_share',
+    "the organization's share of its host's transaction pool is full",
+    'Send the same transaction again when earlier ones are mined.',
   );
 
 /** Not `overloaded`: a gateway that forwarded the request would count this node as down, and abort its other requests. */

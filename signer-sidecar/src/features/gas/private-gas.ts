@@ -27,9 +27,9 @@ export function isPrivateEstimate(call: RpcCall): boolean {
 export class PrivateEstimates {
   readonly #chain: ChainClient;
   readonly #facts: ChainFactsCache;
-  readonly #privates: Pick<PayloadStore, 'available'>;
+  readonly #privates: Pick<PayloadStore, 'available' | 'host'>;
 
-  constructor(chain: ChainClient, privates: Pick<PayloadStore, 'available'>) {
+  constructor(chain: ChainClient, privates: Pick<PayloadStore, 'available' | 'host'>) {
     this.#chain = chain;
     this.#facts = new ChainFactsCache(chain);
     this.#privates = privates;
@@ -40,7 +40,7 @@ export class PrivateEstimates {
     // An estimate needs no sender, and the chain id is checked when the transaction is signed.
     const { chainId, from, ...fields } = simulatedTransaction(call)!;
     const request = parseTransaction([{ ...fields, from: from ?? ZeroAddress }], 0);
-    if (!this.#privates.available()) throw privateNotAvailable();
+    if (!this.#privates.available()) throw privateNotAvailable(this.#privates.host);
     return toQuantity(await privateGas(request, await this.#facts.get(), this.#chain));
   }
 }

@@ -34,7 +34,8 @@ export function requested(
 ): { request: TransactionRequest; account: Account } {
   const request = parseTransaction(params, context.chainConfig.chainId);
   const account = repeating?.address === request.from ? repeating : context.accounts.get(request.from);
-  if (request.private !== undefined && !context.privates?.available()) throw privateNotAvailable();
+  if (request.private !== undefined && !context.privates?.available())
+    throw privateNotAvailable(context.privates?.host);
   context.assertUsable();
   return { request, account };
 }

@@ -131,7 +131,7 @@ export function privacyOf({ privates }: TransferContext, body: TransferBody): Pr
       action: 'Set token to the address of a private token, or remove privateFor.',
     });
   }
-  if (!privates?.available()) throw privateNotAvailable();
+  if (!privates?.available()) throw privateNotAvailable(privates?.host);
   return privacy;
 }
 

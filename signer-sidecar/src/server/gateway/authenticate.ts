@@ -9,9 +9,10 @@ import { addressKey } from '../../base/client-address.ts';
 import { badTicket, missingToken, RpcError, rateLimited } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
 import { RateLimiter } from '../../base/limits.ts';
-import { PASSED_METHODS, PRIVATE_METHODS } from '../../base/methods.ts';
+import { PASSED_METHODS, PRIVATE_METHODS, TENANT_METHODS } from '../../base/methods.ts';
 import type { RestRoute } from '../../base/rest-route.ts';
 import { Scopes } from '../../base/scopes.ts';
+import type { Tenants } from '../../features/tenants/tenants.ts';
 import type { Tickets } from '../../features/tickets/tickets.ts';
 import { Bans } from './bans.ts';
 import type { FollowedIssuers } from './followed-issuers.ts';
@@ -41,6 +42,8 @@ const scopesByRole: Record<CertificateRole, Scopes> = {
   backup: new Scopes([]),
 };
 
+const tenantScopes = new Scopes(TENANT_METHODS.map((method) => `rpc://${method}`));
+
 type Verifier = Pick<FollowedIssuers, 'cached' | 'claim' | 'verify'>;
 
 type Allowance = [limiter: RateLimiter, key: string];
@@ -59,6 +62,7 @@ export class Authenticator {
   readonly #tickets: Tickets | undefined;
   readonly #own: { consortium: string; organization: string };
   readonly #trusted: () => TrustedCas;
+  readonly #tenants: Tenants | undefined;
   /**
    * Per-address limits for requests with unverified credentials. A valid credential is refunded. Many clients may share
    * an address, so plausible credentials have a second allowance that a plain flood does not use up.
@@ -70,7 +74,14 @@ export class Authenticator {
   readonly #certificates = new WeakMap<object, Identity>();
 
   /** @param tickets absent if this gateway has no database for tickets */
-  constructor(tokens: Verifier, tickets: Tickets | undefined, node: GatewayConfig['node'], trusted: () => TrustedCas) {
+  constructor(
+    tokens: Verifier,
+    tickets: Tickets | undefined,
+    node: GatewayConfig['node'],
+    trusted: () => TrustedCas,
+    tenants?: Tenants,
+  ) {
+    this.#tenants = tenants;
     this.#tokens = tokens;
     this.#tickets = tickets;
     this.#own = { consortium: node.consortium, organization: node.organization };
@@ -156,7 +167,8 @@ export class Authenticator {
   #certificate(request: IncomingMessage): Identity {
     const raw = (request.socket as TLSSocket).getPeerCertificate?.()?.raw;
     if (raw === undefined) throw missingToken();
-    const found = identifyCertificate(raw, this.#trusted(), this.#own);
+    const identify = () => identifyCertificate(raw, { ...this.#trusted(), tenantCas: this.#tenants?.cas }, this.#own);
+    const found = identify();
     if (found instanceof RpcError) throw found;
     const identity: Identity = {
       kind: 'certificate',
@@ -165,7 +177,11 @@ export class Authenticator {
       scopes: scopesByRole[found.role],
       expiresAt: found.expiresAt,
       ...(found.role === 'node' ? { isNode: true } : {}),
+      // All of a tenant's gateways count as one user, whatever names its CA gives them.
+      ...(found.isTenant && { subject: 'tenant', tenant: found.organization, scopes: tenantScopes }),
     };
+    if (found.isTenant)
+      this.#tenants?.follow(request.socket, found.organization, () => !(identify() instanceof RpcError));
     this.#certificates.set(request.socket, identity);
     return identity;
   }

@@ -16,6 +16,7 @@ import type { Caller } from '../../base/caller.ts';
 import {
   accessDenied,
   methodNotExposed,
+  notForTenants,
   type RpcError,
   ticketReads,
   toRpcError,
@@ -40,6 +41,7 @@ import type { Filters } from '../../features/filters/filters.ts';
 import { SocketFilters } from '../../features/filters/socket-filters.ts';
 import { PendingEstimates } from '../../features/gas/pending-estimates.ts';
 import { isPrivateEstimate, PrivateEstimates } from '../../features/gas/private-gas.ts';
+import type { TenantCalls } from '../../features/tenants/calls.ts';
 import { receiptFor } from '../../features/transactions/private-outcomes.ts';
 import type { DisabledUsers } from '../../features/users/disabled-users.ts';
 import type { Signer } from '../signer/signer.ts';
@@ -92,6 +94,7 @@ export class Dispatcher {
   readonly #turns = new WeakMap<object, Turns>();
   readonly #signer: Signer | undefined;
   readonly #disabled: DisabledUsers | undefined;
+  readonly #tenantCalls: TenantCalls;
   readonly #metrics: Metrics;
   readonly #log: Logger;
 
@@ -103,6 +106,7 @@ export class Dispatcher {
     tracing: Tracing | undefined;
     signer: Signer | undefined;
     disabled: DisabledUsers | undefined;
+    tenantCalls: TenantCalls;
     metrics: Metrics;
     log: Logger;
   }) {
@@ -115,6 +119,7 @@ export class Dispatcher {
     this.#estimates = new PrivateEstimates(parts.nodes, parts.privates);
     this.#signer = parts.signer;
     this.#disabled = parts.disabled;
+    this.#tenantCalls = parts.tenantCalls;
     this.#metrics = parts.metrics;
     this.#log = parts.log;
   }
@@ -127,8 +132,10 @@ export class Dispatcher {
     return identity.isNode ? undefined : new SocketFilters(this.#filters, identity);
   }
 
-  /** Never rejects. */
+  /** @throws RpcError only if a tenant is too far ahead of its rate */
   async dispatch(parsed: ParsedBody, caller: RpcCaller, budget: ResponseBudget): Promise<HttpResponse> {
+    const { tenant } = caller.identity;
+    if (tenant !== undefined) await this.#tenantCalls.pace(tenant, parsed.calls.length);
     const { body, ...response } = await budget.run(() =>
       parsed.batch ? this.#batch(parsed.calls, caller, budget) : this.#single(parsed.calls[0]!, caller, budget),
     );
@@ -197,6 +204,7 @@ export class Dispatcher {
 
   /** Another gateway is served only by this pod's node, which prevents forwarding loops. */
   #forwarderFor({ identity }: RpcCaller): CallForwarder {
+    if (identity.tenant !== undefined) return this.#tenantCalls.forwarderFor(identity.tenant);
     return identity.isNode ? this.#nodes.ownOnly() : this.#explained;
   }
 
@@ -229,6 +237,7 @@ export class Dispatcher {
   #admit(call: RpcCall, { identity, subscriptions }: RpcCaller): 'passed' | 'here' {
     const kind = methodKind(call.method);
     if (kind.kind === 'refused') throw kind.error;
+    if (identity.tenant !== undefined && !identity.scopes.allows(call.method)) throw notForTenants(call.method);
     if (kind.kind === 'trace' && this.#tracing === undefined) throw tracingDisabled();
     if (identity.kind === 'ticket' && !isReadOnly(call.method)) throw ticketReads(call.method);
     if (!identity.scopes.allows(call.method)) throw accessDenied(call.method, scopeFor(call.method), identity);
@@ -236,7 +245,7 @@ export class Dispatcher {
     if (kind.kind !== 'passed') return 'here';
     if (call.method === 'eth_sendRawTransaction') refusePrivateRaw(call.params);
     call.params = normalizedParams(call);
-    if (isPrivateEstimate(call)) return 'here';
+    if (isPrivateEstimate(call) && identity.tenant === undefined) return 'here';
     refusePrivate(call.params);
     const needsOwner = call.method === 'eth_getTransactionReceipt' && this.#state.tesseras().length > 1;
     const hasMinimum = call.method === 'eth_gasPrice' && this.#signer?.context.policies?.engine.snapshot()?.minGasPrice;

@@ -10,6 +10,7 @@ import { WebSocketServer } from 'ws';
 import type { Nodes } from '../../adapters/geth/forward/nodes.ts';
 import { accessProof } from '../../base/caller.ts';
 import {
+  badCertificate,
   draining,
   originDenied,
   overloaded,
@@ -50,6 +51,8 @@ import { UnreadResponses } from './unread.ts';
 import { WebSocketSession } from './websocket.ts';
 
 const MAX_WEBSOCKETS = 1024;
+/** Most of these wait for their tenant's share, so they do not count against the host's `concurrency`. */
+const MAX_TENANT_REQUESTS = 1024;
 
 export interface GatewayParts {
   config: GatewayConfig;
@@ -83,6 +86,7 @@ export class Gateway {
   readonly #connections: ConnectionLimits;
   readonly #subjects: RateLimiter;
   readonly #inFlight: InFlight;
+  readonly #tenantsInFlight = new InFlight(MAX_TENANT_REQUESTS);
   readonly #connected = new InFlight(MAX_WEBSOCKETS);
   readonly #subscriptions = new InFlight(SUBSCRIPTION_LIMITS.perGateway);
   readonly #feed = new EventFeed(responseMemory);
@@ -179,6 +183,7 @@ export class Gateway {
         acceptsCertificate(config, request, client),
         target?.route.trust,
       );
+      if (target !== undefined && identity.tenant !== undefined) throw badCertificate('a tenant may use only JSON-RPC');
       release = this.#connections.hold(socket, identityKey(identity));
       if (target === undefined) await this.#serveRpc(request, response, client, identity);
       else await this.#serveRest(request, response, client, identity, target);
@@ -202,9 +207,9 @@ export class Gateway {
     if (identity.isNode) this.#drain.fromGateway(socket);
     const user = limitKey(identity);
     const reader = { user, hasSent: false };
-    const result = await this.#withinLimits<HttpResponse>(user, async (charge, budget) => {
+    const result = await this.#withinLimits<HttpResponse>(identity, async (charge, budget) => {
       const parsed = parseBody(await readChargedBody(request, this.#maxBodyBytes, charge), config.limits.maxBatch);
-      this.#spend(user, parsed.calls.length);
+      this.#spend(identity, parsed.calls.length);
       budget.watch(request.socket);
       reader.hasSent = hasSend(parsed);
       const access = accessProof(request);
@@ -227,11 +232,11 @@ export class Gateway {
     const rules = checkScope(route, { identity }, path(request));
     const user = limitKey(identity);
     const reader = { user, hasSent: route.method !== 'GET' };
-    const result = await this.#withinLimits<HttpResponse | undefined>(user, async (charge, budget) => {
+    const result = await this.#withinLimits<HttpResponse | undefined>(identity, async (charge, budget) => {
       const sent = await readChargedBody(request, this.#maxBodyBytes, charge);
       checkQuery(route, query(request));
       const body = parseRestBody(route, sent);
-      this.#spend(user, 1);
+      this.#spend(identity, 1);
       const {
         status,
         body: value,
@@ -273,9 +278,9 @@ export class Gateway {
     write(response, result, { unread: this.#unread, reader });
   }
 
-  #spend(user: string | undefined, calls: number): void {
-    if (user === undefined) return;
-    const wait = this.#subjects.take(user, calls);
+  #spend(identity: Identity, calls: number): void {
+    if (identity.isNode) return;
+    const wait = this.#subjects.take(identityKey(identity), calls);
     if (wait > 0) throw rateLimited(wait, 'subject');
   }
 
@@ -283,11 +288,10 @@ export class Gateway {
    * Runs one request within the concurrency and memory limits. The caller must charge the response as unread before the
    * next turn of the event loop.
    */
-  async #withinLimits<T>(
-    user: string | undefined,
-    work: (body: Charge, budget: ResponseBudget) => Promise<T>,
-  ): Promise<T> {
-    enter(this.#inFlight, user, 'requests in flight');
+  async #withinLimits<T>(identity: Identity, work: (body: Charge, budget: ResponseBudget) => Promise<T>): Promise<T> {
+    const user = limitKey(identity);
+    const inFlight = identity.tenant === undefined ? this.#inFlight : this.#tenantsInFlight;
+    enter(inFlight, user, 'requests in flight');
     const body = this.#bodies.open(user);
     const budget = new ResponseBudget(user);
     try {
@@ -295,7 +299,7 @@ export class Gateway {
     } finally {
       budget.close();
       body.release();
-      this.#inFlight.leave(user);
+      inFlight.leave(user);
     }
   }
 
@@ -400,8 +404,8 @@ export class Gateway {
           const calls = parseBody(text, config.limits.maxBatch);
           parsed = calls;
           if (closing) throw this.#drain.closed ? draining() : upstreamUnavailable(undefined);
-          this.#spend(user, calls.calls.length);
-          return await this.#withinLimits(user, async (charge, budget) => {
+          this.#spend(identity, calls.calls.length);
+          return await this.#withinLimits(identity, async (charge, budget) => {
             chargeParsed(charge, cost);
             budget.watch(socket);
             reader.hasSent ||= hasSend(calls);
@@ -439,16 +443,16 @@ export class Gateway {
       end: () => {
         for (const session of this.#sessions) session.closeWhenIdle(1001, 'the gateway is shutting down');
       },
-      busy: () => this.#inFlight.count > 0 || this.#sessions.size > 0,
+      busy: () => this.#inFlight.count + this.#tenantsInFlight.count > 0 || this.#sessions.size > 0,
     });
     this.#sockets.close();
     for (const { certificate } of this.#external) certificate?.close();
   }
 }
 
-/** Returns the key for per-user limits. Undefined for another gateway, which has already limited its users. */
+/** Returns the key for per-user limits. Undefined for the organization's other gateways, which limit their own users. */
 function limitKey(identity: Identity): string | undefined {
-  return identity.isNode ? undefined : identityKey(identity);
+  return identity.isNode && identity.tenant === undefined ? undefined : identityKey(identity);
 }
 
 /** @throws RpcError if all slots are taken, or `user` has reached their share */

@@ -35,6 +35,7 @@ type Unhashed =
   | 'role'
   | 'tesseraRef'
   | 'signerRef'
+  | 'tenants'
   | 'exposure'
   | 'storage'
   | 'adopt'

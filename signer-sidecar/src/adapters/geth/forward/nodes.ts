@@ -1,9 +1,10 @@
 /**
- * The pod's geth, and the organization's other nodes through their gateways. A request goes to the first node in order
- * that responds, so it survives a node that is down, hangs or lags.
+ * The pod's geth, and the other nodes of the organization or its host through their gateways. A request goes to the first
+ * node in order that responds, so it survives a node that is down, hangs or lags.
  */
 import { withTimeout } from '@quorum-operator/common/base/timeout.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
+import type { BoundCa } from '@quorum-operator/common/contracts/tenants.ts';
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
@@ -121,6 +122,8 @@ export class KnownNode implements NodeView {
 export class Nodes implements ChainClient, CallForwarder {
   /** The pod's own node. Other gateways are served only from it, which prevents forwarding loops. */
   readonly own: KnownNode | undefined;
+  /** Set for a tenant. */
+  host: BoundCa | undefined;
   readonly #options: NodesOptions;
   #others: KnownNode[] = [];
   #timer: NodeJS.Timeout | undefined;
@@ -144,25 +147,31 @@ export class Nodes implements ChainClient, CallForwarder {
     void poll();
   }
 
-  /** Replaces the list of the organization's other gateways. Unchanged entries keep their connections. */
-  setOthers(gateways: readonly OtherGateway[]): void {
+  /** Replaces the list of other gateways, whose order decides among equal nodes. Unchanged entries keep their connections. */
+  setOthers(gateways: readonly OtherGateway[], host?: BoundCa): void {
+    const hasNewCa = host?.ca !== this.host?.ca;
+    this.host = host;
+    if (hasNewCa) this.reconnect();
     const same = (node: KnownNode, { name, url, tessera }: OtherGateway) =>
       node.name === name && node.webSocketUrl === webSocketUrl(url) && node.tessera === tessera;
-    const kept = this.#others.filter((node) => gateways.some((gateway) => same(node, gateway)));
-    const gone = this.#others.filter((node) => !kept.includes(node));
-    const fresh = gateways
-      .filter((gateway) => !kept.some((node) => same(node, gateway)))
-      .map((gateway) => this.#open(gateway));
-    this.#others = [...kept, ...fresh].sort((a, b) => (a.name < b.name ? -1 : 1));
-    for (const node of gone) void node.upstream.close();
+    const before = this.#others;
+    this.#others = gateways.map((gateway) => before.find((node) => same(node, gateway)) ?? this.#open(gateway));
+    for (const node of before) if (!this.#others.includes(node)) void node.upstream.close();
   }
 
+  /** Call after a change of certificate or CA. Polls keep a connection open, even after its certificate has expired. */
+  reconnect(): void {
+    for (const { upstream } of this.#others) upstream.reconnect();
+  }
+
+  readonly #tls = (): { ca: string; cert: string; key: string } => {
+    const { organizationCa, cert, key } = this.#options.tls();
+    return { ca: this.host?.ca ?? organizationCa, cert, key };
+  };
+
   #open({ name, url, tessera }: OtherGateway): KnownNode {
-    const tls = () => {
-      const { organizationCa, cert, key } = this.#options.tls();
-      return { ca: organizationCa, cert, key };
-    };
-    return new KnownNode(name, false, new Upstream(url, { tls, connections: 16 }), webSocketUrl(url), tessera);
+    const upstream = new Upstream(url, { tls: this.#tls, connections: 16 });
+    return new KnownNode(name, false, upstream, webSocketUrl(url), tessera);
   }
 
   all(): KnownNode[] {
@@ -265,9 +274,8 @@ export class Nodes implements ChainClient, CallForwarder {
 
   #connect(node: KnownNode | undefined): WebSocket {
     if (node === undefined) throw new Error('no node is available');
-    const { organizationCa: ca, cert, key } = this.#options.tls();
     const options = { perMessageDeflate: false, handshakeTimeout: 5_000, maxPayload: MAX_RESPONSE_BYTES };
-    return new WebSocket(node.webSocketUrl, node.own ? options : { ...options, ca, cert, key });
+    return new WebSocket(node.webSocketUrl, node.own ? options : { ...options, ...this.#tls() });
   }
 
   #logPreferredNode(): void {

@@ -49,7 +49,7 @@ export function openForwarding(
   const file =
     config.doorsFile === undefined
       ? undefined
-      : pollGatewaysFile(config.doorsFile, (gateways) => nodes.setOthers(gateways), log, options.pollMs);
+      : pollGatewaysFile(config.doorsFile, (gateways, host) => nodes.setOthers(gateways, host), log, options.pollMs);
   nodes.start();
   metrics.gauge(
     'quorum_door_nodes_up',

@@ -38,6 +38,10 @@ export class PrivateRoute implements PayloadStore {
     this.#tessera = tessera;
   }
 
+  get host(): string | undefined {
+    return this.#nodes.host?.organization;
+  }
+
   available(): boolean {
     return this.#tessera !== undefined || this.#members().length > 0;
   }
@@ -147,7 +151,7 @@ export class PrivateRoute implements PayloadStore {
         last = error;
       }
     }
-    throw last ?? privateNotAvailable();
+    throw last ?? privateNotAvailable(this.host);
   }
 }
 
