@@ -15,6 +15,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'ChangesPending',
   'CpuDefaultsMissing',
   'GethFlagUnknown',
+  'TenantNotServed',
   'KeyHasOwner',
   'KeyNotRotated',
   'KeysNotExportable',

@@ -45,3 +45,10 @@ export const ledger = z
   })
   .optional()
   .describe("The index of blocks and transactions in the signer's database, which `kubectl quorum query` reads.");
+
+export function indexesLedger(spec: {
+  readonly ledger?: z.output<typeof ledger>;
+  readonly host?: object | undefined;
+}): boolean {
+  return spec.ledger?.enabled ?? spec.host === undefined;
+}

@@ -39,6 +39,12 @@ export function namespaceOf(consortium: Consortium, organization: Organization):
   return organization.namespace ?? `${consortium.metadata.name}-${organization.name}`;
 }
 
+/** Maps each hosted organization to its namespace. */
+export function hostedNamespaces(consortium: Consortium | undefined): Map<string, string> {
+  const hosted = consortium?.spec.organizations.filter((one) => one.hosted) ?? [];
+  return new Map(hosted.map((one) => [one.name, namespaceOf(consortium!, one)]));
+}
+
 /** Undefined if the organization's Tesseras have no separate namespace. */
 export function tesseraNamespaceOf(
   consortium: Consortium | undefined,

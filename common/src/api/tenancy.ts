@@ -1,7 +1,9 @@
 /** The two sides of a tenancy: an HsmSigner names its host, and the host's QuorumNodes list their tenants. */
 import { z } from 'zod';
-import { TENANT_LIMITS } from '../contracts/tenants.ts';
 import { dnsLabel, integer, listSet, ORGANIZATION_NAME_LENGTH } from './common.ts';
+
+/** Defaults for each tenant at one node. */
+export const TENANT_LIMITS = { requestsPerSecond: 5_000, pendingTransactions: 2_048 } as const;
 
 export const host = z
   .strictObject({

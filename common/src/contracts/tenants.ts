@@ -1,10 +1,8 @@
 /** The file next to `doorsFile` that lists the organizations which a node's gateway serves. It is reloaded on change. */
 import { z } from 'zod';
+import { TENANT_LIMITS } from '../api/tenancy.ts';
 
 export const TENANTS_FILE = 'tenants.json';
-
-/** Defaults for each tenant at one node. */
-export const TENANT_LIMITS = { requestsPerSecond: 5_000, pendingTransactions: 2_048 } as const;
 
 /** Another organization, with the PEM bundle of its CA. The bundle is trusted for that organization's gateways only. */
 export const boundCa = z.object({ organization: z.string().min(1), ca: z.string().min(1) });

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import type { z } from 'zod';
 
 /** Short compared with the minute that kubelet can take to update a mounted ConfigMap. */
@@ -10,8 +10,9 @@ export interface PolledFile {
 }
 
 /**
- * Calls `load` with the file's content at once, and after every change. A missing file is ignored.
+ * Calls `load` with the file's content at once, and after every change.
  * @param onError called at each poll while the file is unreadable or invalid
+ * @param ifMissing the text that a missing file stands for. By default, a missing file is ignored.
  */
 export function pollJsonFile<T>(
   file: string,
@@ -19,11 +20,12 @@ export function pollJsonFile<T>(
   load: (content: T) => void,
   onError: (error: unknown) => void,
   pollMs = POLL_MS,
+  ifMissing?: string,
 ): PolledFile {
   let loaded: string | undefined;
   const check = () => {
     try {
-      const text = readFileSync(file, 'utf8');
+      const text = ifMissing === undefined || existsSync(file) ? readFileSync(file, 'utf8') : ifMissing;
       if (text === loaded) return;
       const content = schema.parse(JSON.parse(text));
       loaded = text;

@@ -1,4 +1,5 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { indexesLedger } from '@quorum-operator/common/api/ledger.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { isEmbedded } from '@quorum-operator/common/api/signer-database.ts';
@@ -19,6 +20,7 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
+import { signersNaming } from '../../domain/gateway/tenancy.ts';
 import { reportedRestoreProblem } from '../../domain/retention/restored-volumes.ts';
 import { instanceKeys } from '../../domain/workload/children/labels.ts';
 import { Controller, type Watch } from '../../runtime/controller.ts';
@@ -53,9 +55,13 @@ function watches(deps: ControllerDeps): Watch[] {
     {
       informer: deps.informers.of(CONFIGMAPS),
       keys: (configMap: ConfigMap) => {
-        const { name, namespace } = configMap.metadata;
+        const { name, namespace, labels: own = {} } = configMap.metadata;
         // The Consortium controller creates this ConfigMap first, so it signals that the namespace is prepared.
-        if (name === objectNames.organizationCa) return all(namespace, () => true);
+        if (name === objectNames.organizationCa)
+          return [
+            ...all(namespace, () => true),
+            ...signersNaming(deps.informers, own[labels.consortium]!, own[labels.organization]!).map(keyOf),
+          ];
         const directory = all(namespace, ({ spec }) => name === objectNames.members(spec.consortiumRef.name));
         return [...directory, ...ownerKeys(configMap)];
       },
@@ -66,9 +72,12 @@ function watches(deps: ControllerDeps): Watch[] {
         reportedRestoreProblem(node) ? all(node.metadata.namespace, ({ spec }) => isEmbedded(spec.database)) : [],
     },
     {
-      // Signers with their own Deployment call the gateways of their organization's nodes.
+      // Signers with their own Deployment call the gateways of their organization's nodes, or of its host's.
       informer: deps.informers.of(QUORUMNODES),
-      keys: (node: KubeObject) => all(node.metadata.namespace, ({ spec }) => spec.placement === 'Deployment'),
+      keys: (node: QuorumNode) => [
+        ...all(node.metadata.namespace, ({ spec }) => spec.placement === 'Deployment'),
+        ...signersNaming(deps.informers, node.spec.consortiumRef.name, node.spec.organization).map(keyOf),
+      ],
     },
     {
       // They also record the state of the network's Tesseras.
@@ -76,7 +85,10 @@ function watches(deps: ControllerDeps): Watch[] {
       keys: (tessera: TesseraNode) =>
         all(
           undefined,
-          ({ spec }) => spec.placement === 'Deployment' && spec.consortiumRef.name === tessera.spec.consortiumRef.name,
+          ({ spec }) =>
+            spec.placement === 'Deployment' &&
+            indexesLedger(spec) &&
+            spec.consortiumRef.name === tessera.spec.consortiumRef.name,
         ),
     },
     {

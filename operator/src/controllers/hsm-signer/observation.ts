@@ -1,7 +1,9 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
+import type { BoundCa } from '@quorum-operator/common/contracts/tenants.ts';
 import type { TesseraState } from '@quorum-operator/common/contracts/tessera-states.ts';
 import type { RequestedKey } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Deployment, Job, Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
@@ -119,8 +121,11 @@ export function tokenKnown({ signer, token }: Pick<SignerObservation, 'signer' |
 export interface DeploymentObservation {
   readonly genesis?: GenesisReading | undefined;
   readonly issuers: readonly IssuerReading[];
-  /** Gateways of the organization's nodes. */
+  /** Gateways of the organization's nodes, or of the host's nodes that serve it. */
   readonly gateways: readonly OtherGateway[];
+  readonly host?: BoundCa | undefined;
+  /** The host's nodes that list the organization, whether or not they can serve it. */
+  readonly hostNodes?: readonly QuorumNode[] | undefined;
   readonly directory?: MemberDirectory | undefined;
   readonly tesseraStates?: readonly TesseraState[] | undefined;
   readonly deployment?: Deployment | undefined;

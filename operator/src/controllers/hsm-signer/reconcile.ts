@@ -20,7 +20,7 @@ import { Rejections } from '../../runtime/rejections.ts';
 import { applyBaseObjects, applyDatabase, createTokenJob, recordDatabase, removeTokenJob } from './children.ts';
 import { custodyEvents, tokenEvents } from './custody-events.ts';
 import { decide, type TokenStep, tokenStep } from './decide.ts';
-import { applyDeployment, applySignerPolicy } from './deployment/children.ts';
+import { applyAccess, applyDeployment } from './deployment/children.ts';
 import { canCreatePods } from './deployment/decide.ts';
 import { type GatewayPolicyWatch, isSettled } from './gateway-policies.ts';
 import { gather } from './gather.ts';
@@ -150,7 +150,7 @@ async function reconcilePods(
   const signer = { ...observation.signer, status };
   if (signer.spec.placement === 'Deployment' && !canCreatePods(signer)) return {};
   // Access is withdrawn even while the pods cannot be updated.
-  if (pods?.deployment || (pods && !blocked(findings, 'pods'))) await applySignerPolicy(deps, observation);
+  if (pods?.deployment || (pods && !blocked(findings, 'pods'))) await applyAccess(deps, observation);
   let deployment: Partial<DeploymentObservation> = {};
   const certificateResult = await withCertificates(findings, 'pods', async () => {
     const applied = await applyDeployment(deps, { ...observation, signer });

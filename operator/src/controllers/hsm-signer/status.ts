@@ -28,7 +28,7 @@ import { CHANGES_CONFIRMED, quorumCondition } from './database/quorum.ts';
 import { databaseStatus, identityVerdict } from './database/status.ts';
 import type { TokenStep } from './decide.ts';
 import { remnantProblem } from './decide-remnants.ts';
-import { podsCondition, podsVerdict, replicaStatus } from './deployment/decide.ts';
+import { nodesVerdict, podsCondition, podsVerdict, replicaStatus } from './deployment/decide.ts';
 import { crashVerdict } from './gateway-crashes.ts';
 import { KEYS_EXPORTABLE, keyBackupCondition } from './key-backup.ts';
 import type { SignerObservation } from './observation.ts';
@@ -49,6 +49,7 @@ export function verdict(observation: SignerObservation, findings: readonly Findi
   return (
     tokenVerdict(observation, step) ??
     databaseVerdict(observation) ??
+    nodesVerdict(observation) ??
     identityVerdict(observation) ??
     blameDns(crashVerdict(observation) ?? podsVerdict(observation), dnsOf(observation)) ??
     accountsVerdict(tokenStatus(observation, findings).accounts) ??

@@ -7,7 +7,7 @@ import { CaMissingError } from '../../domain/pki/certificate.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import { removeOldConfigurations } from '../../domain/workload/children/config-garbage.ts';
 import { nodeLabels } from '../../domain/workload/children/node-parent.ts';
-import { annotatePod } from '../../domain/workload/pod-status/annotate-pod.ts';
+import { refreshPeerMount } from '../../domain/workload/pod-status/annotate-pod.ts';
 import { waiting } from '../../runtime/finding.ts';
 import type { Rejections } from '../../runtime/rejections.ts';
 import {
@@ -21,10 +21,7 @@ import {
 import type { Finding } from './decide.ts';
 import { type NodeObservation, orphansChildren } from './observation.ts';
 import { parentOf } from './plan.ts';
-import { matchesRemnants, recordAddress } from './retention.ts';
-
-/** Pod annotation that is updated to make the kubelet refresh the mounted peer lists immediately. */
-const PEERS_ANNOTATION = 'quorum-operator.io/peers';
+import { matchesRemnants, recordAddress, recordPrivateState } from './retention.ts';
 
 type ApplyDeps = ControllerDeps & { readonly rejections: Rejections };
 
@@ -54,8 +51,9 @@ export async function applyChildren(deps: ApplyDeps, before: Assessment, rolledB
   const exposure = await applyExposure(deps, before.observation.node, nodeLabels(parentOf(before.observation)));
   const observation = withExposure(certified.observation, exposure);
   const peersHash = await rejections.attempt(() => applyPeers(deps, observation));
-  if (peersHash) await refreshPeerMount(deps, observation, peersHash);
+  if (peersHash) await refreshPeerMount(deps, observation.pod!, peersHash);
   await rejections.attempt(() => recordAddress(deps, observation));
+  await rejections.attempt(() => recordPrivateState(deps, observation));
   if (keepsTemplate(certified)) return { observation, findings };
   const statefulSet = await rejections.attempt(() => applyWorkload(deps, observation));
   return { observation: statefulSet ? { ...observation, statefulSet } : observation, findings };
@@ -88,15 +86,6 @@ async function withCertificates(
       observation: { ...observation, certificateProblem: error.message },
       findings: [...findings, waiting('template', reasons.CertificateNotReady, `${error.message}.`)],
     };
-  }
-}
-
-/** The kubelet refreshes mounted ConfigMaps once a minute, but immediately when the pod changes. */
-async function refreshPeerMount(deps: ApplyDeps, { pod }: NodeObservation, hash: string): Promise<void> {
-  try {
-    await annotatePod(deps.client, pod!, { [PEERS_ANNOTATION]: hash });
-  } catch (error) {
-    deps.log.debug({ err: error }, 'Failed to notify the pod of its new peers. The kubelet syncs them within a minute');
   }
 }
 

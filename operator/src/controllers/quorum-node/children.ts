@@ -1,5 +1,6 @@
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { certificateUri, HSM_DAEMON, objectNames } from '@quorum-operator/common/base/names.ts';
+import { TENANTS_FILE } from '@quorum-operator/common/contracts/tenants.ts';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import { generateNodeKey, type NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
@@ -194,6 +195,7 @@ export async function applyPeers(deps: ChildDeps, observation: NodeObservation):
   if (!directory || !identity) return undefined;
   const lists = peersConfigMap(parentOf(observation), directory, identity.publicKey, observation.gateways, {
     ...tesseraFiles(observation),
+    ...(observation.tenants && { [TENANTS_FILE]: JSON.stringify(observation.tenants.file) }),
     ...bansFile(observation),
     ...transitionsFile(observation.genesis, observation.consortium?.status?.transitions),
     ...sealingFiles(observation),

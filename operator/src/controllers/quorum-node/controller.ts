@@ -1,4 +1,5 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import {
   CONSORTIUMS,
@@ -23,6 +24,7 @@ import {
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
+import { nodesListing } from '../../domain/gateway/tenancy.ts';
 import type { ConsortiumLock } from '../../domain/rollout/consortium-lock.ts';
 import { onCordonedKubeNode } from '../../domain/rollout/cordoned-nodes.ts';
 import { BY_CONSORTIUM } from '../../domain/rollout/other-nodes.ts';
@@ -77,6 +79,14 @@ function watches(deps: ControllerDeps): Watch[] {
         isShared(configMap) ? inNamespace(configMap.metadata.namespace, () => true) : ownerKeys(configMap),
     },
     {
+      // A tenant's CA.
+      informer: deps.informers.of(CONFIGMAPS),
+      keys: ({ metadata: { name, labels: own = {} } }: ConfigMap) =>
+        name === objectNames.organizationCa
+          ? nodesListing(deps.informers, own[labels.consortium]!, own[labels.organization]!).map(keyOf)
+          : [],
+    },
+    {
       informer: deps.informers.of(CONSORTIUMS),
       keys: (consortium: KubeObject) => nodes.byIndex(BY_CONSORTIUM, consortium.metadata.name).map(keyOf),
     },
@@ -89,6 +99,11 @@ function watches(deps: ControllerDeps): Watch[] {
       informer: deps.informers.of(HSMSIGNERS),
       keys: ({ metadata }: KubeObject) =>
         inNamespace(metadata.namespace, (node) => node.spec.signerRef?.name === metadata.name),
+    },
+    {
+      informer: deps.informers.of(HSMSIGNERS),
+      keys: ({ spec }: HsmSigner) =>
+        nodesListing(deps.informers, spec.consortiumRef.name, spec.organization).map(keyOf),
     },
     {
       // A backup that requests or finishes a copy of the chain data.

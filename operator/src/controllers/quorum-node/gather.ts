@@ -31,6 +31,7 @@ import { isDeclaredValidator } from './observation.ts';
 import { reportsUndeclared } from './permissioning.ts';
 import { readClaims } from './retention.ts';
 import { otherNodes, validatorPods } from './rollout/other-nodes.ts';
+import { readTenants } from './tenants.ts';
 import { tesseraIn } from './tessera-connection.ts';
 
 type NodeKeyReading = Pick<NodeObservation, 'identity' | 'keySecret' | 'keyProblem' | 'keyNeedsCleaning'>;
@@ -111,6 +112,7 @@ export async function gather(
     copyFor: copyRequest(deps, node),
     others: otherNodes(deps, node, operator),
     validatorPods: validatorPods(deps, node),
+    tenants: readTenants(deps.informers, node, consortium),
     gateways: gatewaysOf(
       nodesOf(deps.informers, consortiumRef.name).filter((other) => other.metadata.uid !== node.metadata.uid),
       node.spec.organization,

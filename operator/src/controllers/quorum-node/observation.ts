@@ -26,6 +26,7 @@ import type { TesseraRef } from '../../domain/tessera/node-link.ts';
 import { hasVoteOutFinalizer } from '../../domain/voting/voters.ts';
 import { mergePodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import type { Adoption } from './adoption-verdict.ts';
+import type { TenantsReading } from './tenants.ts';
 
 export interface NodeObservation {
   readonly node: QuorumNode;
@@ -74,6 +75,7 @@ export interface NodeObservation {
   readonly senders?: Readonly<Record<string, string>> | undefined;
   /** Only for a node whose gateway signs, because the signer's database stores them. */
   readonly tesseraStates?: readonly TesseraState[] | undefined;
+  readonly tenants?: TenantsReading | undefined;
   readonly issuers: readonly IssuerReading[];
   readonly statefulSet?: StatefulSet | undefined;
   readonly pod?: Pod | undefined;

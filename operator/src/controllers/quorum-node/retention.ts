@@ -7,7 +7,8 @@ import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps, ReadDeps } from '../../domain/deps.ts';
-import { chainDataClaim, readHeads, recordUsedKeys } from '../../domain/retention/objects.ts';
+import { PRIVATE_STATE_ANNOTATION } from '../../domain/gateway/tenancy.ts';
+import { chainDataClaim, patchObject, readHeads, recordUsedKeys } from '../../domain/retention/objects.ts';
 import { remnantFinding, usedKeys, wasCreatedFor } from '../../domain/retention/remnants.ts';
 import type { Volumes } from '../../domain/retention/restored-volumes.ts';
 import {
@@ -22,6 +23,7 @@ import { mountedClaims } from '../../domain/workload/pod-status/pod.ts';
 import type { Policy } from './finding.ts';
 import type { NodeObservation } from './observation.ts';
 import { embeddedDatabaseClaim } from './plan.ts';
+import { deployedTesseras } from './tessera-connection.ts';
 
 type RetentionDeps = Pick<ControllerDeps, 'client' | 'informers'>;
 
@@ -91,6 +93,15 @@ export const matchesRemnants: Policy = ({ node, claims, keySecret, statefulSet, 
 export async function recordAddress(deps: RetentionDeps, { node, claims = [] }: NodeObservation): Promise<void> {
   const own = claims.filter(({ metadata }) => ownClaims(node).includes(metadata.name));
   if (node.status?.address) await recordUsedKeys(deps, node, own, { nodekey: node.status.address });
+}
+
+export async function recordPrivateState(deps: RetentionDeps, observation: NodeObservation): Promise<void> {
+  const claim = observation.claims?.find(({ metadata }) => metadata.name === chainDataClaim(observation.node));
+  if (!claim || claim.metadata.annotations?.[PRIVATE_STATE_ANNOTATION] || deployedTesseras(observation).length === 0)
+    return;
+  await patchObject(deps, claim, {
+    metadata: { annotations: { [PRIVATE_STATE_ANNOTATION]: 'true' } },
+  });
 }
 
 export function reportsTerminatingClaim({ status }: QuorumNode): boolean {

@@ -9,7 +9,7 @@ import {
 import { unknownArguments } from './extra-args.ts';
 import type { NodeObservation } from './observation.ts';
 
-export function settingWarnings({ node, signer, statefulSet }: NodeObservation): SettingWarnings {
+export function settingWarnings({ node, signer, statefulSet, tenants }: NodeObservation): SettingWarnings {
   const { resources, storage, adopt, extraArgs } = node.spec;
   const daemon = signer?.spec.module.daemon;
   return {
@@ -22,6 +22,7 @@ export function settingWarnings({ node, signer, statefulSet }: NodeObservation):
       ...missingCpuDefaults('spec.resources', resources, statefulSet, 'geth'),
       ...missingCpuDefaults("the HsmSigner's spec.module.daemon.resources", daemon?.resources, statefulSet, HSM_DAEMON),
     ],
+    TenantNotServed: tenants?.problems ?? [],
     GethFlagUnknown: unknownArguments(extraArgs),
   };
 }

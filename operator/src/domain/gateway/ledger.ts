@@ -1,6 +1,7 @@
 import type { HsmSignerSpec } from '@quorum-operator/common/api/hsm-signer.ts';
 import {
   DATABASE_VOLUME_BYTES,
+  indexesLedger,
   LEDGER_RETENTION_DAYS,
   LEDGER_VOLUME_SHARE,
 } from '@quorum-operator/common/api/ledger.ts';
@@ -8,13 +9,12 @@ import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import type { GatewaySigner } from './config.ts';
 
 /** Leaves out what the gateway assumes anyway, so that an upgrade changes no configuration and restarts no pod. */
-export function ledgerSettings({
-  ledger,
-  database,
-}: Pick<HsmSignerSpec, 'ledger' | 'database'>): GatewaySigner['ledger'] {
+export function ledgerSettings(spec: Pick<HsmSignerSpec, 'ledger' | 'database' | 'host'>): GatewaySigner['ledger'] {
+  const { ledger, database } = spec;
   const volume = bytesOf(database.provision?.storage.size) ?? DATABASE_VOLUME_BYTES;
   const ofVolume = volume === DATABASE_VOLUME_BYTES ? undefined : Math.floor(volume * LEDGER_VOLUME_SHARE);
   return {
+    enabled: indexesLedger(spec) ? undefined : false,
     retentionDays: ledger?.retentionDays ?? LEDGER_RETENTION_DAYS,
     startBlock: ledger?.startBlock || undefined,
     maxBytes: bytesOf(ledger?.maxSize) ?? ofVolume,

@@ -1,18 +1,22 @@
 import { GATEWAY, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
+import type { BoundCa } from '@quorum-operator/common/contracts/tenants.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { allNodes, type MemberDirectory } from '../directory/directory.ts';
 import { permissionedNodes, staticNodes } from '../directory/static-nodes.ts';
-import { stableJson } from '../workload/children/hash.ts';
+import { shortHash, stableJson } from '../workload/children/hash.ts';
 import { manifest } from '../workload/children/manifest.ts';
 import { type NodeParent, nodeChild } from '../workload/children/node-parent.ts';
 
 export const GATEWAYS_KEY = `${GATEWAY}s.json`;
 
-/** The organization's other gateways, which a gateway fails over to when its geth is down or behind. */
-export function gatewaysJson(gateways: readonly OtherGateway[]): string {
-  const sorted = [...gateways].sort((a, b) => (a.name < b.name ? -1 : 1));
+/** Lists the gateways that a gateway fails over to, in its order of preference. */
+export function gatewaysJson(gateways: readonly OtherGateway[], tenancy?: { host: BoundCa; tenant: string }): string {
+  // Each tenant has its own order, which spreads the tenants over the host's nodes.
+  const rank = ({ name }: OtherGateway): string => (tenancy ? shortHash(tenancy.tenant, name) : name);
+  const sorted = [...gateways].sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
   return stableJson({
+    host: tenancy?.host,
     doors: sorted.map(({ name, url, tessera }) => (tessera ? { name, url, tessera } : { name, url })),
   });
 }

@@ -28,6 +28,8 @@ export interface Declarations {
   readonly consortium: Consortium;
   /** The HsmSigner that a QuorumNode references. */
   readonly signer?: HsmSigner | undefined;
+  /** The nodes that serve a tenant's HsmSigner. */
+  readonly hostNodes?: readonly QuorumNode[] | undefined;
   readonly operator: Pick<OperatorConfig, 'namespace' | 'clusterDomain' | 'monitoringNamespace' | 'dnsRules'>;
 }
 
@@ -79,7 +81,7 @@ function namespaceRules({ operator: { monitoringNamespace, dnsRules } }: Declara
 }
 
 /** Leaves out what a controller keeps open during a change: a node's previous Tessera, and members being voted out. */
-function resourceRules({ resource, consortium, signer, operator }: Declarations): PolicySpec[] {
+function resourceRules({ resource, consortium, signer, hostNodes, operator }: Declarations): PolicySpec[] {
   const { name, namespace = '' } = resource.metadata;
   const { organization, environment } = resource.spec;
   const parent: Omit<NodeParent, 'role'> = {
@@ -113,7 +115,7 @@ function resourceRules({ resource, consortium, signer, operator }: Declarations)
       return [
         postgresPolicySpec(name),
         ...(resource.spec.placement === 'Deployment'
-          ? [signerPolicySpec({ signer: resource, consortium, operator })]
+          ? [signerPolicySpec({ signer: resource, consortium, hostNodes, operator })]
           : []),
       ];
   }

@@ -9,6 +9,7 @@ import type { MemberDirectory } from '../directory/directory.ts';
 import { type ExternalListener, externalListeners, listenerRule } from '../gateway/external-listener.ts';
 import { moduleSettings } from '../gateway/module.ts';
 import { databaseAccess, inPodSigner } from '../gateway/signer.ts';
+import { tenantsOf } from '../gateway/tenancy.ts';
 import { selectorLabels } from '../workload/children/labels.ts';
 import { manifest } from '../workload/children/manifest.ts';
 import { type NodeParent, nodeChild, nodePodSelector } from '../workload/children/node-parent.ts';
@@ -31,6 +32,7 @@ export interface NodeAccess {
     readonly namespace: string;
     readonly podLabels?: Readonly<Record<string, string>> | undefined;
   }[];
+  readonly tenants?: readonly { readonly organization: string; readonly namespace: string }[] | undefined;
   readonly external?: readonly ExternalListener[] | undefined;
   readonly remote: RemotePeers;
   /** Whether the node accepts peers from outside the cluster. */
@@ -60,13 +62,16 @@ export function nodeNetworkPolicy(parent: NodeParent, access: NodeAccess): Netwo
   const members = consortiumPods(parent.consortium, 'node');
   const remote = access.exposed ? access.remote.cidrs.map(addressRange) : [];
   const clients = access.rpcClients.map((client) => podsIn(client.namespace, client.podLabels));
+  const tenants = (access.tenants ?? []).map(({ organization, namespace }) =>
+    podsIn(namespace, { [labels.component]: 'signer', [labels.organization]: organization }),
+  );
   return manifest(
     { kind: 'NetworkPolicy', name: parent.name, ...nodeChild(parent) },
     {
       spec: policySpec(
         nodePodSelector(parent),
         [
-          { port: ports.gateway, peers: [...clients, ownNodes, own('signer')] },
+          { port: ports.gateway, peers: [...clients, ownNodes, own('signer'), ...tenants] },
           // A signing gateway unseals keys for its organization's Tessera and serves its database to backups.
           {
             port: ports.ops,
@@ -110,6 +115,7 @@ export function nodeAccess(inputs: NodeAccessInputs, tesseras: NodeAccess['tesse
       namespace: client.namespace,
       podLabels: client.podSelector?.matchLabels,
     })),
+    tenants: tenantsOf(node, consortium),
     external: externalListeners(node, signer),
     remote: consortium ? remoteMembers(consortium, directory) : { cidrs: [], peers: [] },
     exposed: (node.spec.exposure?.type ?? 'None') !== 'None',

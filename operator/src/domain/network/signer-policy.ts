@@ -1,6 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { organizationOf, tesseraNamespaceOf } from '@quorum-operator/common/api/membership.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { labels, ports } from '@quorum-operator/common/base/names.ts';
 import type { NetworkPolicy } from '@quorum-operator/common/kube/manifests.ts';
 import { externalListeners, listenerRule } from '../gateway/external-listener.ts';
@@ -13,10 +14,16 @@ export interface SignerAccessInputs {
   readonly signer: HsmSigner;
   readonly operator: { readonly namespace: string };
   readonly consortium?: Consortium | undefined;
+  readonly hostNodes?: readonly QuorumNode[] | undefined;
 }
 
 /** Rules for the pods of a signer with placement Deployment. */
-export function signerPolicySpec({ signer, consortium, operator }: SignerAccessInputs): NetworkPolicy['spec'] {
+export function signerPolicySpec({
+  signer,
+  consortium,
+  operator,
+  hostNodes = [],
+}: SignerAccessInputs): NetworkPolicy['spec'] {
   const database = databaseAccess(signer);
   if (database === undefined) throw new Error(`HsmSigner ${signer.metadata.name} has an embedded database`);
   const own = (component: string): Record<string, string> => ({
@@ -32,6 +39,9 @@ export function signerPolicySpec({ signer, consortium, operator }: SignerAccessI
     podsInOwnNamespace(own('tessera')),
     ...(tesseraNamespace === undefined ? [] : [podsIn(tesseraNamespace, own('tessera'))]),
   ];
+  const host = hostNodes.map(({ metadata }) =>
+    podsIn(metadata.namespace, selectorLabels({ instance: metadata.name, component: 'node' })),
+  );
   return policySpec(
     selectorLabels({ instance: signer.metadata.name, component: 'signer' }),
     [
@@ -39,7 +49,11 @@ export function signerPolicySpec({ signer, consortium, operator }: SignerAccessI
       { port: ports.ops, peers: [operatorPods(operator.namespace), ...tesseraPods, podsInOwnNamespace(own('backup'))] },
       ...externalListeners(signer).map(listenerRule),
     ],
-    [{ port: ports.gateway, peers: [podsInOwnNamespace(own('node'))] }, database, ...moduleSettings(signer).egress],
+    [
+      { port: ports.gateway, peers: [podsInOwnNamespace(own('node')), ...host] },
+      database,
+      ...moduleSettings(signer).egress,
+    ],
   );
 }
 

@@ -23,6 +23,8 @@ export const reasons = {
   GenesisNotReady: 'GenesisNotReady',
   ...issuerReasons,
   ...exposureReasons,
+  NoNode: 'NoNode',
+  HostNotServing: 'HostNotServing',
   SignersStarting: 'SignersStarting',
   SignersFailing: 'SignersFailing',
   SignersServing: 'SignersServing',

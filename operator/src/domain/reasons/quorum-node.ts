@@ -96,6 +96,7 @@ export const reasons = {
   ...quantityReasons,
   ...defaultsReasons,
   GethFlagUnknown: 'GethFlagUnknown',
+  TenantNotServed: 'TenantNotServed',
   Suspended: 'Suspended',
 
   /** The node is deleted and is being voted out of the validator set. */

@@ -148,6 +148,13 @@ export async function getNonce(chain: ChainClient, address: string, block: Block
   return Number(BigInt((await chain.call('eth_getTransactionCount', [address, tagOf(block)])) as string));
 }
 
+/** Like `getNonce` at the latest block, by address. */
+export async function getNonces(chain: ChainClient, addresses: readonly string[]): Promise<Map<string, number>> {
+  const params = [...new Set(addresses)].map((address) => [address, 'latest']);
+  const nonces = await batchOf<string>(chain, 'eth_getTransactionCount', params);
+  return new Map(params.map(([address], at) => [address!, Number(orThrow(nonces[at]!))]));
+}
+
 /** Returns the lowest nonce that is unused on the chain and in the node's pool. */
 export async function chainNonce(chain: ChainClient, address: string): Promise<number> {
   return Math.max(...(await Promise.all([getNonce(chain, address, 'pending'), getNonce(chain, address)])));

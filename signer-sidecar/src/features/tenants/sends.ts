@@ -1,13 +1,6 @@
 /** Forwards tenants' transactions within their shares. One that does not fit waits for blocks, which slows its signer down. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  batchOf,
-  type CallForwarder,
-  type ChainClient,
-  getBlockNumber,
-  getHead,
-  orThrow,
-} from '../../adapters/geth/chain.ts';
+import { type CallForwarder, type ChainClient, getBlockNumber, getHead, getNonces } from '../../adapters/geth/chain.ts';
 import { outcomeOf } from '../../adapters/geth/outcome.ts';
 import { invalidParams, poolShareFull, type RpcError } from '../../base/errors.ts';
 import { failure, type RpcCall, type RpcResponse } from '../../base/jsonrpc.ts';
@@ -70,12 +63,7 @@ export class TenantSends {
 
   /** Reads the senders' nonces, and frees the slots of their mined transactions. */
   async #observe(senders: string[]): Promise<ChainView> {
-    const params = [...new Set(senders)].map((sender) => [sender, 'latest']);
-    const [{ gasLimit }, nonces] = await Promise.all([
-      getHead(this.#chain),
-      batchOf<string>(this.#chain, 'eth_getTransactionCount', params),
-    ]);
-    const nextNonces = new Map(params.map(([sender], at) => [sender!, Number(orThrow(nonces[at]!))]));
+    const [{ gasLimit }, nextNonces] = await Promise.all([getHead(this.#chain), getNonces(this.#chain, senders)]);
     const view = { blockGasLimit: Number(gasLimit), nextNonces };
     this.#shares.release(view);
     return view;

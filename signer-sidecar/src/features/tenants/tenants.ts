@@ -1,13 +1,9 @@
 /** The organizations that this node serves, and their connections (ADR 0075). No TLS context contains their CAs. */
 import type { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
+import { TENANT_LIMITS } from '@quorum-operator/common/api/tenancy.ts';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
-import {
-  TENANT_LIMITS,
-  TENANTS_FILE,
-  type TenantsFile,
-  tenantsFileSchema,
-} from '@quorum-operator/common/contracts/tenants.ts';
+import { TENANTS_FILE, type TenantsFile, tenantsFileSchema } from '@quorum-operator/common/contracts/tenants.ts';
 import type { Logger } from 'pino';
 import { type PolledFile, pollJsonFile } from '../../base/polled-file.ts';
 
@@ -31,6 +27,7 @@ export class Tenants {
       },
       (error) => log.error({ err: error, file }, 'failed to load the list of tenants; keeping the previous list'),
       pollMs,
+      JSON.stringify({ tenants: [] }),
     );
   }
 

@@ -5,7 +5,7 @@ import { isRestarting } from '../transient.ts';
 import { nodesOfOrganization } from './lookups.ts';
 
 const REMEDY =
-  'Create an HsmSigner for the organization and name it in signerRef of its nodes. If it has one, check the metrics quorum_ledger_*.';
+  'Create an HsmSigner for the organization and name it in signerRef of its nodes. If it has one, check spec.ledger.enabled and the metrics quorum_ledger_*.';
 /** Maximum lag of the ledger observer, in blocks. */
 const MAX_LAG = 50;
 

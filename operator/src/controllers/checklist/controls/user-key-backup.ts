@@ -21,8 +21,10 @@ function verify(organization: OrganizationObservation, observed: Observations): 
   const inUse = signers.filter(
     ({ gateways, declared }) => gateways.length > 0 || declared.spec.placement === 'Deployment',
   );
+  const nodes = nodesOfOrganization(observed, organization.name);
+  const isTenant = nodes.length === 0 && signers.length > 0;
   return worstOf(
-    backedUp(organization, 'NodeKeys', nodesOfOrganization(observed, organization.name).map(sourceOf)),
+    backedUp(organization, isTenant ? 'SignerToken' : 'NodeKeys', nodes.map(sourceOf)),
     ...signers.map((signer) => tokenBackedUp(organization, signer, observed)),
     ...inUse.map((signer) => backedUp(organization, 'SignerDatabase', [sourceOf(signer)])),
   );

@@ -5,6 +5,7 @@ import type { NetworkPolicy, Pod } from '@quorum-operator/common/kube/manifests.
 import { NAMESPACES, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
 import type { ReadDeps } from '../../../domain/deps.ts';
+import { hostNodes } from '../../../domain/gateway/tenancy.ts';
 import { allowedConnections, type SelectablePod } from '../../../domain/network/allowed-connections.ts';
 import { beyondSpec } from '../../../domain/network/declared-policies.ts';
 import { openToOthers } from '../../../domain/network/open-access.ts';
@@ -52,9 +53,13 @@ function ownPodsAccess(
   policies: readonly NetworkPolicy[],
 ): PodAccessObservation[] {
   const { kind, namespace } = subject;
+  const { resource, signer } = currentSpecs(informers, subject.declared);
+  const current = informers.of(CONSORTIUMS).get({ name: consortium.metadata.name }) ?? consortium;
   const declarations = {
-    ...currentSpecs(informers, subject.declared),
-    consortium: informers.of(CONSORTIUMS).get({ name: consortium.metadata.name }) ?? consortium,
+    resource,
+    signer,
+    consortium: current,
+    hostNodes: resource.kind === 'HsmSigner' ? hostNodes(informers, resource, current) : undefined,
     operator: config,
   };
   const accessOf = (

@@ -79,6 +79,8 @@ function purposeOf(connection: AllowedConnection, { organization, owners, operat
   if (namespace === undefined) return pods && requiredValue(peer.namespaces, labels.consortium) && `members' ${pods}`;
   const owner = owners.get(namespace);
   if (owner === organization && pods) return `own ${pods}`;
+  if (owner !== undefined && range?.first === ports.gateway && pods === (direction === 'Egress' ? 'nodes' : 'signers'))
+    return direction === 'Egress' ? `host ${owner}` : 'tenants';
   if (direction === 'Egress' || (owner !== undefined && owner !== organization)) return undefined;
   if (range?.first === ports.gateway) return 'listed clients';
   if (namespace === operator.namespace && peer.pods.length > 0) return 'operator';

@@ -1,6 +1,7 @@
 import { DEFAULT_REPLICAS } from '@quorum-operator/common/api/hsm-signer.ts';
 import { GATEWAY, labels, objectNames, ports, uids } from '@quorum-operator/common/base/names.ts';
 import type { GatewayConfigInput, OtherGateway } from '@quorum-operator/common/contracts/gateway-config.ts';
+import type { BoundCa } from '@quorum-operator/common/contracts/tenants.ts';
 import type { TesseraState } from '@quorum-operator/common/contracts/tessera-states.ts';
 import type {
   Affinity,
@@ -69,16 +70,17 @@ function head<Kind extends string>(parent: SignerParent, kind: Kind, name = pare
   return { kind, name, ...signerChild(parent, 'signer') };
 }
 
-/** Lists the organization's node gateways and the member directory. Both can change without a restart. */
+/** Lists the nodes' gateways and the member directory. Both can change without a restart. */
 export function gatewaysConfigMap(
   parent: SignerParent,
   gateways: readonly OtherGateway[],
   directory: MemberDirectory | undefined,
   tesseraStates?: readonly TesseraState[],
+  host?: BoundCa,
 ): ConfigMap {
   return manifest(head(parent, 'ConfigMap', objectNames.gateways(parent.name)), {
     data: {
-      [GATEWAYS_KEY]: gatewaysJson(gateways),
+      [GATEWAYS_KEY]: gatewaysJson(gateways, host && { host, tenant: parent.organization }),
       ...(directory ? { [MEMBERS_KEY]: membersJson(directory) } : {}),
       ...tesseraStatesFile(tesseraStates),
     },

@@ -9,9 +9,12 @@ import {
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { GATEWAY_CONFIG_LABEL } from '../../../domain/gateway/config.ts';
+import { GATEWAYS_KEY } from '../../../domain/gateway/peers.ts';
 import { type EnsuredCertificate, ensureCertificate } from '../../../domain/pki/certificate.ts';
 import { applyChild } from '../../../domain/workload/children/apply.ts';
+import { shortHash } from '../../../domain/workload/children/hash.ts';
 import { serviceNames } from '../../../domain/workload/networking/service-names.ts';
+import { refreshPeerMount } from '../../../domain/workload/pod-status/annotate-pod.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import { SIGNER_SCRAPE_NAME } from '../../../domain/workload/pod-template/scrape.ts';
 import { withRunningResources } from '../../../domain/workload/sizing/running-resources.ts';
@@ -26,7 +29,7 @@ import {
 } from './build.ts';
 import { deploymentPlanOf } from './plan.ts';
 
-type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'now' | 'config'>;
+type ChildDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'now' | 'config' | 'log'>;
 
 /**
  * Applies the signer's Deployment and its supporting objects. With placement Sidecar, deletes them instead.
@@ -39,7 +42,6 @@ export async function applyDeployment(
 ): Promise<{ certificates: EnsuredCertificate[]; reading: Pick<DeploymentObservation, 'deployment' | 'changing'> }> {
   const parent = parentOf(observation.signer);
   const { namespace, name } = parent;
-  const { gateways = [], directory, tesseraStates } = observation.pods ?? {};
   if (observation.signer.spec.placement !== 'Deployment') {
     await removeDeployment(deps, parent);
     return { certificates: [], reading: {} };
@@ -60,7 +62,6 @@ export async function applyDeployment(
   const plan = deploymentPlanOf(observation);
   const secret = signerGatewaySecret(parent, plan.gateway);
   await Promise.all([
-    applyChild(deps, CONFIGMAPS, gatewaysConfigMap(parent, gateways, directory, tesseraStates)),
     applyChild(deps, PODDISRUPTIONBUDGETS, signerDisruptionBudget(parent)),
     deps.applier.createOnly(
       SECRETS,
@@ -83,8 +84,15 @@ export async function applyDeployment(
   return { certificates: [certificate], reading: { deployment: object, changing } };
 }
 
-export async function applySignerPolicy(deps: ChildDeps, observation: SignerObservation): Promise<void> {
-  await applyChild(deps, NETWORKPOLICIES, signerNetworkPolicy(parentOf(observation.signer), observation));
+/** Applies the NetworkPolicy and the list of nodes. The pods reload the list at once, because the policy ends the old path. */
+export async function applyAccess(deps: ChildDeps, observation: SignerObservation): Promise<void> {
+  const parent = parentOf(observation.signer);
+  const { gateways, directory, tesseraStates, host, hostNodes, pods } = observation.pods!;
+  await applyChild(deps, NETWORKPOLICIES, signerNetworkPolicy(parent, { ...observation, hostNodes }));
+  const configMap = gatewaysConfigMap(parent, gateways, directory, tesseraStates, host);
+  const { changed } = await applyChild(deps, CONFIGMAPS, configMap);
+  if (changed)
+    await Promise.all(pods.map((pod) => refreshPeerMount(deps, pod, shortHash(configMap.data![GATEWAYS_KEY]!))));
 }
 
 /**

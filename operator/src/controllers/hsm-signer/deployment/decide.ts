@@ -1,4 +1,5 @@
 import { DEFAULT_REPLICAS, type HsmSigner, type HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
+import { hostedNamespaces } from '@quorum-operator/common/api/membership.ts';
 import type { Deployment } from '@quorum-operator/common/kube/manifests.ts';
 import { isProvisional } from '../../../domain/consensus/genesis-use.ts';
 import { issuerFinding } from '../../../domain/gateway/issuer-status.ts';
@@ -38,6 +39,23 @@ export function podFindings({ signer, consortium, prepared, pods }: SignerObserv
 /** The pods' configuration is built from the token and accounts in the status. */
 export function canCreatePods(signer: HsmSigner): boolean {
   return signer.status?.token !== undefined && (signer.status.accounts ?? []).length > 0;
+}
+
+/** Names the side that is missing if the pods have no node to call. */
+export function nodesVerdict({ signer: { spec }, consortium, pods }: SignerObservation): Verdict | undefined {
+  if (pods === undefined || pods.gateways.length > 0) return undefined;
+  const host = spec.host?.organization;
+  if (host === undefined) {
+    const message = `Organization ${spec.organization} has no active QuorumNode, and the signer names no host. Create a QuorumNode, or set spec.host.organization.`;
+    return { kind: 'progressing', reason: reasons.NoNode, message };
+  }
+  const [node] = pods.hostNodes ?? [];
+  const message = !hostedNamespaces(consortium).has(host)
+    ? `${host} is not a hosted organization of Consortium ${spec.consortiumRef.name}. Correct spec.host.organization.`
+    : node === undefined
+      ? `No QuorumNode of host ${host} lists ${spec.organization} in spec.tenants.organizations. Ask the host to add it.`
+      : `QuorumNode ${node.metadata.namespace}/${node.metadata.name} lists ${spec.organization}, but serves no tenant. Ask the host to check its conditions.`;
+  return { kind: 'progressing', reason: reasons.HostNotServing, message };
 }
 
 /** Returns undefined if all pods are ready and current, or if placement is not Deployment. */
@@ -81,7 +99,7 @@ function counts(
 export function podsCondition(observation: SignerObservation): Omit<NewCondition, 'observedGeneration'>[] {
   const { signer, pods } = observation;
   if (signer.spec.placement !== 'Deployment') return [];
-  const problem = podsVerdict(observation);
+  const problem = nodesVerdict(observation) ?? podsVerdict(observation);
   if (problem) {
     return [{ type: 'SignersReady', status: 'False', reason: problem.reason!, message: problem.message }];
   }

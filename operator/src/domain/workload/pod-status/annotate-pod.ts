@@ -3,6 +3,7 @@ import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
+import type { ControllerDeps } from '../../deps.ts';
 
 function imagesOf({ spec }: Pod): (string | undefined)[] {
   return [...(spec.initContainers ?? []), ...spec.containers].map(({ image }) => image);
@@ -20,4 +21,17 @@ export async function annotatePod(
   const patch = { metadata: { annotations } };
   const admitted = await client.patch(PODS, keyOf(pod), patch, { dryRun: true });
   if (isDeepStrictEqual(imagesOf(admitted), imagesOf(pod))) await client.patch(PODS, keyOf(pod), patch);
+}
+
+/** The kubelet refreshes mounted ConfigMaps once a minute, but immediately when the pod changes. */
+export async function refreshPeerMount(
+  deps: Pick<ControllerDeps, 'client' | 'log'>,
+  pod: Pod,
+  hash: string,
+): Promise<void> {
+  try {
+    await annotatePod(deps.client, pod, { 'quorum-operator.io/peers': hash });
+  } catch (error) {
+    deps.log.debug({ err: error }, 'Failed to notify the pod of its new peers. The kubelet syncs them within a minute');
+  }
 }

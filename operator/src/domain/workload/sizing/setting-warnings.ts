@@ -17,6 +17,7 @@ export const defaultsReasons = { CpuDefaultsMissing: 'CpuDefaultsMissing' } as c
 const CONDITIONS = {
   QuantityImplausible: 'QuantitiesPlausible',
   CpuDefaultsMissing: 'ResourceDefaultsApplied',
+  TenantNotServed: 'TenantsServed',
   GethFlagUnknown: 'GethFlagsKnown',
 } as const;
 

@@ -1,0 +1,75 @@
+/** The host's side of a tenancy: the file from which the gateway learns whom to serve. */
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { BoundCa, TenantsFile } from '@quorum-operator/common/contracts/tenants.ts';
+import type { Caches } from '../../domain/directory/accepted.ts';
+import {
+  mayHavePrivateState,
+  organizationCa,
+  publishedCas,
+  signersNaming,
+  tenantsOf,
+} from '../../domain/gateway/tenancy.ts';
+
+/** The CAs share a ConfigMap of 1 MiB with the peer lists, which must always fit. */
+const MAX_CA_BYTES = 800_000;
+const MAX_NAMED = 5;
+
+export interface TenantsReading {
+  readonly file: TenantsFile;
+  /** Sentences about listed organizations that the node does not serve. */
+  readonly problems: readonly string[];
+}
+
+export function readTenants(
+  informers: Caches,
+  node: QuorumNode,
+  consortium: Consortium | undefined,
+): TenantsReading | undefined {
+  if (node.spec.tenants === undefined) return undefined;
+  const { organizations, ...limits } = node.spec.tenants;
+  if (mayHavePrivateState(informers, node)) {
+    const problem =
+      'The node serves no tenant, because its data was adopted or used with Tessera and may contain private state. Move spec.tenants to a new Member.';
+    return { file: { tenants: [], limits }, problems: [problem] };
+  }
+  const hosted = new Map(tenantsOf(node, consortium).map(({ organization, namespace }) => [organization, namespace]));
+  const agreeing = new Set(
+    signersNaming(informers, node.spec.consortiumRef.name, node.spec.organization)
+      .filter(({ metadata, spec }) => metadata.namespace === hosted.get(spec.organization))
+      .map(({ spec }) => spec.organization),
+  );
+  const { cas } = publishedCas(informers, node);
+  const all = [...hosted].flatMap(([organization, namespace]): BoundCa[] => {
+    // After the operator's start, a tenant's namespace may not be cached yet. That must not close its connections.
+    const ca = organizationCa(informers, namespace) ?? cas.get(organization);
+    return ca === undefined ? [] : [{ organization, ca }];
+  });
+  let bytes = 0;
+  const tenants = all.filter((tenant) => {
+    bytes += JSON.stringify(tenant).length;
+    return bytes <= MAX_CA_BYTES;
+  });
+  return {
+    file: { tenants, limits },
+    problems: [
+      ...about(
+        organizations.filter((name) => !hosted.has(name)),
+        'not a hosted organization of the Consortium.',
+      ),
+      ...about(
+        [...hosted.keys()].filter((name) => !agreeing.has(name)),
+        `no HsmSigner has spec.host.organization: ${node.spec.organization}.`,
+      ),
+      ...about(
+        all.slice(tenants.length).map(({ organization }) => organization),
+        'no room for more CA certificates. Use other nodes.',
+      ),
+    ],
+  };
+}
+
+function about(tenants: readonly string[], problem: string): string[] {
+  const more = tenants.length > MAX_NAMED ? ` and ${tenants.length - MAX_NAMED} more` : '';
+  return tenants.length === 0 ? [] : [`Tenant ${tenants.slice(0, MAX_NAMED).join(', ')}${more}: ${problem}`];
+}
