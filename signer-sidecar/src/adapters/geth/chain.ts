@@ -26,6 +26,8 @@ export const SHARED_BYTES: number = 8 * 2 ** 20;
 export const WITHOUT_LOGS: ReadOptions = { onLog: () => undefined };
 
 export interface ChainClient {
+  /** Set if the nodes are those of a tenant's host. */
+  readonly host?: { readonly organization: string } | undefined;
   /** @throws UpstreamRpcError if geth returns an error, RpcError if it does not respond */
   call(method: string, params: unknown[], options?: ReadOptions): Promise<unknown>;
   /** Returns a result or error per call, in order. Throws RpcError (see `isBatchTooLarge`). */

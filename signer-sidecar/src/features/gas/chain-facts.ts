@@ -10,6 +10,7 @@ export interface ChainFacts {
   /** The latest block's base fee. Absent on chains without EIP-1559. */
   baseFee?: bigint;
   blockGasLimit: bigint;
+  isTenant?: true;
 }
 
 export interface PriceSettings {
@@ -36,7 +37,11 @@ export class ChainFactsCache {
   constructor(chain: ChainClient, settings: () => PriceSettings = () => ({})) {
     this.get = cached(async () => {
       const [price, { gasLimit, baseFeePerGas }] = await Promise.all([getGasPrice(chain), getHead(chain)]);
-      const facts: ChainFacts = { ...pricesOf(price, settings()), blockGasLimit: BigInt(gasLimit) };
+      const facts: ChainFacts = {
+        ...pricesOf(price, settings()),
+        blockGasLimit: BigInt(gasLimit),
+        ...(chain.host && { isTenant: true }),
+      };
       return baseFeePerGas === undefined ? facts : { ...facts, baseFee: BigInt(baseFeePerGas), minGasPrice: 0n };
     });
   }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
+import { ChainFactsCache } from './chain-facts.ts';
 import { awaitMined, withHeadroom } from './unmined.ts';
 
 test.each<[bigint, boolean, bigint, bigint]>([
@@ -9,6 +10,12 @@ test.each<[bigint, boolean, bigint, bigint]>([
   [7_500_000n, true, 8_000_000n, 8_000_000n],
 ])('gas %s (free: %s) in blocks of %s gets the limit %s', (gas, isFree, blockGasLimit, expected) => {
   expect(withHeadroom(gas, isFree, { gasPrice: 0n, minGasPrice: 0n, blockGasLimit })).toBe(expected);
+});
+
+test("a tenant's headroom is small although gas is free", async () => {
+  const call = async (method: string) => (method === 'eth_gasPrice' ? '0x0' : { gasLimit: '60000000' });
+  const facts = await new ChainFactsCache({ host: { organization: 'alpha' }, call, batch: async () => [] }).get();
+  expect(withHeadroom(30_000n, true, facts)).toBe(130_000n);
 });
 
 const chainWith = (...nonces: number[]): ChainClient => ({ call: async () => nonces.shift(), batch: async () => [] });

@@ -16,9 +16,10 @@ const POLL_MS = 200;
 /**
  * The gas limit for a transaction whose estimate may not include the effects of earlier ones. Unused gas returns to the block, but
  * a transaction enters a block only while its whole limit fits, so free headroom is at most a tenth of the block.
+ * Headroom is not free for a tenant, whose whole gas limit counts against its share of the pool.
  */
-export function withHeadroom(gas: bigint, isFree: boolean, { blockGasLimit }: ChainFacts): bigint {
-  const headroom = isFree ? min(blockGasLimit / 10n, MAX_FREE_HEADROOM) : PRICED_HEADROOM;
+export function withHeadroom(gas: bigint, isFree: boolean, { blockGasLimit, isTenant }: ChainFacts): bigint {
+  const headroom = isFree && !isTenant ? min(blockGasLimit / 10n, MAX_FREE_HEADROOM) : PRICED_HEADROOM;
   return gas >= blockGasLimit ? gas : min(gas + headroom, blockGasLimit);
 }
 

@@ -6,8 +6,8 @@ import type { RawTransaction } from './raw-transaction.ts';
 
 /** For all tenants together. The rest of geth's 4,096 slots is for the host and the other members. */
 const SLOTS = 3_072;
-/** A transaction takes more than one slot if its gas is more than this fraction of a block, so `SLOTS` is six blocks. */
-const SLOTS_PER_BLOCK = 512;
+/** Slots for a block's gas. A token transfer takes one slot of a default block, and one tenant holds under seven blocks. */
+const SLOTS_PER_BLOCK = 300;
 /** A tenant holds at most this many times the free slots, which leaves room for the next tenant. */
 const SHARE = 2;
 /** Slots beyond the share for accounts' next nonces. Transactions behind a nonce gap would otherwise block its filler. */
