@@ -74,7 +74,7 @@ export async function startGateway(
   let tls = readTlsFiles(config.tls);
   const metrics = new Metrics();
   const forwarding = openForwarding(config, () => tls, metrics, log, overrides);
-  const { state, own, permissioning, close: closeForwarding } = forwarding;
+  const { nodes, state, own, permissioning, close: closeForwarding } = forwarding;
   const responds = nodeResponds(own);
   const listens = config.upstream === null ? responds : nodeListens(config.upstream.http);
   const progress = new GethProgress();
@@ -83,8 +83,10 @@ export async function startGateway(
       config.upstream !== null && progress.observeStart(await bytesReadBy(config.upstream.metrics)) === 'advancing',
   );
   let serving: { gateway: Gateway; warm(): boolean } | undefined;
+  // Without its host, a tenant must still be able to read its records, freeze its account and take backups.
+  const hasNodeOrHost = async () => nodes.host !== undefined || responds();
   const probes = new ProbeServer({
-    ready: async () => serving?.warm() === true && (await responds()) && (await permissioning?.admits()) !== false,
+    ready: async () => serving?.warm() === true && (await hasNodeOrHost()) && (await permissioning?.admits()) !== false,
     geth: async () => (await listens()) || (await startAdvances()),
     preStop: async () => {
       await serving?.gateway.handOver(overrides.preStopMs ?? ENDPOINT_REMOVAL_MS);
@@ -116,7 +118,7 @@ export async function startGateway(
     gateway.reload(files);
     ops.reload(files);
     tls = files;
-    forwarding.nodes.reconnect();
+    nodes.reconnect();
   };
   const watcher = new TlsWatcher(
     { files: config.tls, read: () => readTlsFiles(config.tls) },
@@ -131,7 +133,8 @@ export async function startGateway(
   }, overrides.pollMs ?? 5_000).unref();
   metrics.gauge('quorum_door_node_up', '1 if geth responded to a recent status check.', () => (nodeUp ? 1 : 0));
   listening = { users: await gateway.listen(), ops: await ops.listen() };
-  serving = { gateway, warm: warmUp(() => signing?.status().ready ?? true, overrides.warmUpMs ?? 0) };
+  const isWarm = () => (signing?.status().ready ?? true) && (!nodes.host || nodes.first()?.head !== undefined);
+  serving = { gateway, warm: warmUp(isWarm, overrides.warmUpMs ?? 0) };
   const ports = { door: listening.users, ops: listening.ops, probes: probesPort };
   const ledgerOutput = overrides.ledgerOutput ?? noOutput;
   const ledger =

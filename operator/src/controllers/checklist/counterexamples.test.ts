@@ -38,6 +38,14 @@ it.each<[id: string, verdict: 'Pass' | 'Attested', when: string, ...changes: str
     'signers | []',
     'organizations.0.backups.0.store.newest.contents | ["NodeKeys"]',
   ],
+  [
+    'user.key-backup',
+    'Pass',
+    'no node keys, for a tenant',
+    softHsm,
+    'nodes | []',
+    'organizations.0.backups.0.store.newest.contents | ["SignerToken","SignerDatabase"]',
+  ],
   ['tessera.key-backup', 'Attested', 'an attested claim', softHsm, onClaim, attest('tessera.key-backup')],
   [
     'tessera.key-backup',

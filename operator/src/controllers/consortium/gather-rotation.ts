@@ -4,6 +4,7 @@ import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
 import type { ReadDeps } from '../../domain/deps.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
+import { copiesOfCa } from '../../domain/gateway/tenancy.ts';
 import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { type CaState, caState } from '../../domain/pki/ca.ts';
 import { leaves, objectsUsingCa, pods } from '../../domain/pki/ca-usage.ts';
@@ -56,6 +57,9 @@ function untrusting(deps: GatherDeps, state: CaState, namespaces: readonly strin
     ...leaves(deps, namespaces)
       .filter((secret) => missesNextCa(secretText(secret, 'ca.crt')))
       .map((secret) => `Secret ${secret.metadata.namespace}/${secret.metadata.name}`),
+    ...copiesOfCa(deps.informers, namespaces[0]!).flatMap((copy) =>
+      missesNextCa(copy.ca) ? `ConfigMap ${copy.configMap}` : [],
+    ),
     ...all
       .flatMap((claim) => pods(deps, claim.namespace))
       .filter((pod) => readsAtStart(pod, namespaces.includes(pod.metadata.namespace)))

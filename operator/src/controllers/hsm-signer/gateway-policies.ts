@@ -51,17 +51,17 @@ export class GatewayPolicyWatch {
     const target = podTarget(this.#deps.informers, { namespace, name: isNode ? instance : name }, status?.podIP);
     if (!target) return undefined;
     const key = `${namespace}/${metadata.name}`;
-    const last = this.#watch.last(key, metadata.uid)?.status?.signer;
+    const last = this.#watch.last(key, metadata.uid)?.status;
     const reading = await this.#watch.read(
       key,
       metadata.uid!,
       target,
-      isSettled(signer, last) ? CACHE_MS.same : CACHE_MS.other,
+      isSettled(signer, last?.signer) && last?.upstreamError === undefined ? CACHE_MS.same : CACHE_MS.other,
     );
     const node = isNode ? instance : metadata.name;
     const dns = { pod: metadata.name, dns: reading.status?.dns };
     const error = reading.error && (crashOf(pod)?.summary ?? reading.error);
     const signing = reading.status?.signer;
-    return { node, policies: signing?.policies, signing, dns, error };
+    return { node, policies: signing?.policies, signing, dns, error, nodeError: reading.status?.upstreamError };
   }
 }

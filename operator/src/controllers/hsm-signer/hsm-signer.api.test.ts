@@ -756,7 +756,7 @@ it('runs signer pods that follow nodes and keys with placement Deployment, and r
   expect(certificate.uris).toEqual([`quorum-operator://${name}/alpha/node/alpha-signer`]);
   await appears(PODDISRUPTIONBUDGETS, namespace, 'alpha-signer');
   await appears(NETWORKPOLICIES, namespace, 'alpha-signer');
-  await settled(namespace, 'SignersStarting');
+  await settled(namespace, 'NoNode');
 
   await client.create<UntypedObject>(QUORUMNODES, {
     apiVersion: `${GROUP}/v1alpha1`,

@@ -29,6 +29,8 @@ export interface GatewayPolicies {
   readonly dns?: DnsReport;
   /** Reason why the gateway is unreachable. */
   readonly error?: string | undefined;
+  /** Reason why no node responds to the gateway. */
+  readonly nodeError?: string | undefined;
 }
 
 /** Also true for an older gateway that the operator cannot reach, if another one finds it in the database. */

@@ -95,13 +95,17 @@ async function apply(
   return applied;
 }
 
-function secondsUntilDue({ signer, certificates = [], postgres, gateways = [] }: SignerObservation, now: Date): number {
+function secondsUntilDue(
+  { signer, certificates = [], postgres, gateways = [], pods }: SignerObservation,
+  now: Date,
+): number {
+  const hasConsent = (pods?.hostNodes?.length ?? 0) > 0;
   return Math.min(
     ...certificates.map(({ renewAt }) => secondsUntil(renewAt, now)),
     // User-supplied Secrets and the database's claim are not watched.
     postgres ? CLAIM_REQUEUE_SECONDS : USER_SECRET_REQUEUE_SECONDS,
-    ...gateways.map(({ signing }) =>
-      isSettled(signer, signing) ? GATEWAY_POLL_SECONDS.same : GATEWAY_POLL_SECONDS.other,
+    ...gateways.map(({ signing, nodeError }) =>
+      isSettled(signer, signing) && !(hasConsent && nodeError) ? GATEWAY_POLL_SECONDS.same : GATEWAY_POLL_SECONDS.other,
     ),
   );
 }

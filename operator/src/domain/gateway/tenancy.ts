@@ -3,13 +3,13 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { hostedNamespaces, membershipFinding } from '@quorum-operator/common/api/membership.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
-import { HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { parseJson } from '@quorum-operator/common/base/json.ts';
-import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import { otherGatewaysSchema } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { TENANTS_FILE, tenantsFileSchema } from '@quorum-operator/common/contracts/tenants.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
-import { CONFIGMAPS, PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, NAMESPACES, PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { Caches } from '../directory/accepted.ts';
 import { chainDataClaim } from '../retention/objects.ts';
@@ -81,4 +81,21 @@ export function publishedCas(
     published.set(found, new Map(tenants.concat(host).map(({ organization, ca }) => [organization, ca])));
   }
   return { configMap: `${metadata.namespace}/${name}`, cas: found ? published.get(found)! : new Map() };
+}
+
+/** Lists the copies of an organization's CA bundle at its hosts and tenants. A rotation waits until each has the new CA. */
+export function copiesOfCa(informers: Caches, namespace: string): { configMap: string; ca: string }[] {
+  const { [labels.consortium]: consortium = '', [labels.organization]: organization = '' } =
+    informers.of(NAMESPACES).get({ name: namespace })?.metadata.labels ?? {};
+  const nodes = nodesListing(informers, consortium, organization).filter(({ spec }) => !spec.suspend);
+  // A signer without consent must not be able to hold up the rotation.
+  const declared = informers.of(CONSORTIUMS).get({ name: consortium });
+  const signers = signersNaming(informers, consortium, organization).filter(
+    (signer) => hostNodes(informers, signer, declared).length > 0,
+  );
+  return [...nodes, ...signers].flatMap((resource) => {
+    const { configMap, cas } = publishedCas(informers, resource);
+    const ca = cas.get(organization);
+    return ca === undefined ? [] : { configMap, ca };
+  });
 }

@@ -8,7 +8,8 @@ export const upstreamUnavailable = (cause: unknown) =>
     {
       reason: 'node_unavailable',
       retryable: true,
-      action: 'Retry. If the error persists, check the conditions of the QuorumNode (kubectl describe quorumnode).',
+      action:
+        'Retry. If the error persists, check the conditions of the HsmSigner and QuorumNodes (kubectl quorum status).',
     },
     { httpStatus: 502, cause },
   );

@@ -42,9 +42,16 @@ export function canCreatePods(signer: HsmSigner): boolean {
 }
 
 /** Names the side that is missing if the pods have no node to call. */
-export function nodesVerdict({ signer: { spec }, consortium, pods }: SignerObservation): Verdict | undefined {
-  if (pods === undefined || pods.gateways.length > 0) return undefined;
+export function nodesVerdict({ signer: { spec }, consortium, pods, gateways }: SignerObservation): Verdict | undefined {
+  if (pods === undefined) return undefined;
   const host = spec.host?.organization;
+  if (pods.gateways.length > 0) {
+    // A tenant's pods stay ready without a node.
+    const cutOff = host && gateways?.find(({ nodeError }) => nodeError !== undefined);
+    if (!cutOff) return undefined;
+    const message = `No node of host ${host} responds to pod ${cutOff.node}: ${cutOff.nodeError}. If this lasts, ask the host to check its nodes.`;
+    return { kind: 'progressing', reason: reasons.HostNotServing, message };
+  }
   if (host === undefined) {
     const message = `Organization ${spec.organization} has no active QuorumNode, and the signer names no host. Create a QuorumNode, or set spec.host.organization.`;
     return { kind: 'progressing', reason: reasons.NoNode, message };
