@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
 import { certificatesOf, issuedBy, shortFingerprint } from '@quorum-operator/operator/domain/pki/inspect.ts';
-import { getIfExists, getItems, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
-import { type Images, OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
+import { getIfExists, getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
+import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { KINDS, organizationCa, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
@@ -18,6 +18,7 @@ import { readPayloads, sendPayloads } from '../src/scenario/private-payloads.ts'
 import { openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
 import { tesseraClientSecret } from '../src/scenario/tessera-calls.ts';
 import { conditionOf } from '../src/scenario/tessera-nodes.ts';
+import { setTrustSpread } from '../src/scenario/trust-spread.ts';
 
 const alpha = organizationNamespace('alpha');
 const bravo = organizationNamespace('bravo');
@@ -47,11 +48,6 @@ describe.skipIf(!runsSlowScenarios())(
     const leaf = async (secret: string) => textOf(await get('secret', secret), 'tls.crt');
     const annotate = (kind: string, name: string, ...words: string[]) =>
       cluster.kubectl(['annotate', kind, name, '-n', alpha, '--overwrite', ...words]);
-    const setTrustSpread = async (seconds: number) => {
-      const deployment = ['deployment/quorum-operator', '-n', OPERATOR_NAMESPACE];
-      await cluster.kubectl(['set', 'env', ...deployment, `TRUST_SPREAD_SECONDS=${seconds}`]);
-      await kubectlWithin(cluster, 120, ['rollout', 'status', ...deployment]);
-    };
     const uidAndRestarts = async (pod: string) => {
       const { metadata, status } = (await get('pod', pod))!;
       const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
@@ -76,7 +72,7 @@ describe.skipIf(!runsSlowScenarios())(
       ({ cluster, images } = await openSharedCluster());
       issuer = (await onlyExample(cluster)).get('alpha')!;
       // Kubelets of local clusters update a mounted file within 10 s. Other kubelets take up to two minutes.
-      await setTrustSpread(cluster.kind === 'local' ? 45 : 180);
+      await setTrustSpread(cluster, cluster.kind === 'local' ? 45 : 180);
       load = await startGatewayLoad(cluster, images, issuer, GATEWAY);
       const flowing = async () => ((await load.report())?.socket.blocks ?? 0) > 0;
       await poll(flowing, { timeoutMs: 120_000, everyMs: 1_000, what: 'the first block through the gateway' });
@@ -84,7 +80,7 @@ describe.skipIf(!runsSlowScenarios())(
 
     afterAll(async () => {
       await load?.stop();
-      if (cluster) await setTrustSpread(600);
+      if (cluster) await setTrustSpread(cluster, 600);
     });
 
     test("renews five-minute gateway and database certificates in time, and Tessera's on request, without dropping a connection", async () => {

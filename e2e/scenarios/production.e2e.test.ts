@@ -33,7 +33,7 @@ import { COLLECTORS, collectedFiles } from '../src/scenario/log-collector.ts';
 import { type NodeAgents, readyNodeAgents, restrictNodeAgents } from '../src/scenario/node-agents.ts';
 import { DATABASE_NAMESPACE, labelledSpec } from '../src/scenario/payload-database.ts';
 import { DEPLOYMENT_SIGNERS, KUBE_NODES, TESSERA } from '../src/scenario/production.ts';
-import { followGuide, runStep, sendFirstTransaction } from '../src/scenario/production-guide.ts';
+import { addTenant, followGuide, runStep, sendFirstTransaction } from '../src/scenario/production-guide.ts';
 import { openPlatform } from '../src/scenario/production-platform.ts';
 import { restrictedContainer, restrictedPod } from '../src/scenario/restricted-pod.ts';
 import { conditionOf } from '../src/scenario/tessera-nodes.ts';
@@ -70,14 +70,18 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
   }, 1_500_000);
   afterAll(remove);
 
-  test('no checklist control fails', async () => {
+  async function expectNoFailingControl(names: readonly string[]) {
     // An object that is missing from the report has no failing row either, so check that all are present.
-    const there = WITH_PODS.map((name) => ({ id: 'host.hids', name, verdict: 'Pass' }) as const);
+    const there = names.map((name) => ({ id: 'host.hids', name, verdict: 'Pass' }) as const);
     const faults = async () => {
       const now = await report();
       return { missing: unmetRows(now, there), failing: failingRows(failingOf(now)) };
     };
     await expect.poll(faults, { timeout: 600_000, interval: 3_000 }).toEqual({ missing: [], failing: {} });
+  }
+
+  test('no checklist control fails', async () => {
+    await expectNoFailingControl(WITH_PODS);
     await runStep(cluster, '9. Read the checklist');
   }, 700_000);
 
@@ -397,4 +401,9 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
   test("the guide's first administrator sends a transaction that is mined", async () => {
     expect(await sendFirstTransaction(cluster)).toMatch(/"result":"0x[0-9a-f]{64}"}\n"status":"0x1"\n$/);
   }, 300_000);
+
+  test('no checklist control fails with a tenant', async () => {
+    await addTenant(cluster);
+    await expectNoFailingControl(['echo-signer', 'bravo-member']);
+  }, 1_500_000);
 });

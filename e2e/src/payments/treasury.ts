@@ -33,6 +33,7 @@ import {
   tokenSigner,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { noonZone } from '@quorum-operator/signer-sidecar/test/gateway/noon-zone.ts';
+import { issueGatewayCertificate, nameHost } from '@quorum-operator/signer-sidecar/test/gateway/tenancy-fixture.ts';
 import { TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fixture.ts';
 import { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
@@ -109,6 +110,8 @@ export class Treasury {
   follows = false;
   /** Gateways that start while this is set are processes of their own. They follow, and `stop` sends them SIGKILL. */
   spawns = false;
+  /** Set before `start` to use the gateways of a host, whose chain is at `url`. */
+  tenancy: { organization: string; url: string; host: TestPki; ports: number[]; consent(): void } | undefined;
   readonly #cleanUps: (() => unknown)[] = [];
   readonly #sessions = new Map<User, string>();
   readonly #timeZone = noonZone();
@@ -149,7 +152,7 @@ export class Treasury {
       makeIssuer(),
       makeTestToken(KEYS),
       TestPostgres.start(),
-      this.#startChain(),
+      this.tenancy?.url ?? this.#startChain(),
     ]);
     this.store = new PostgresStore(this.postgres.config, log);
     const options = { staticNetwork: true, polling: true, pollingInterval: 100, cacheTimeout: -1 };
@@ -165,6 +168,8 @@ export class Treasury {
       () => Promise.all(this.gateways.map((gateway) => gateway.stop())),
       () => this.#agent.destroy(),
     );
+    if (this.tenancy) await issueGatewayCertificate(this.pki, this.tenancy.organization);
+    this.tenancy?.consent();
     this.#write(policiesDocument([]));
     this.declareIssuers(this.issuer.config!);
     await Promise.all([0, 1].map((index) => this.#startGateway(index)));
@@ -209,10 +214,12 @@ export class Treasury {
       policiesFile: this.pki.file('policies.json'),
     });
     signer.hsm.softhsm = { ...signer.hsm.softhsm!, directory: `${this.hsm.directory}/${name}` };
+    const { organization = 'alpha', host, ports = [] } = this.tenancy ?? {};
     const config = testConfig(this.pki, {
-      node: { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' },
+      node: { name, namespace: 'demo-alpha', organization, consortium: 'demo', role: 'Member' },
       issuers: this.issuer.config,
       upstream: { http: url },
+      ...(host && { upstream: null, doorsFile: nameHost(this.pki, host, ports), ledger: { enabled: false } }),
       limits: { requestsPerSecond: 1_000, burst: 1_000 },
       signer,
     });

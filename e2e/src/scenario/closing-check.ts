@@ -54,9 +54,13 @@ export async function payFirstReference(
 
 /**
  * Expects that a new member syncs from block 0 to the head of the network's other nodes, and that the signer refuses
- * to repeat the `first` payment. Removes the member afterwards.
+ * to repeat each of the `firsts` payments. Removes the member afterwards.
  */
-export async function closingCheck(cluster: Cluster, network: SmallNetwork, first?: FirstPayment): Promise<void> {
+export async function closingCheck(
+  cluster: Cluster,
+  network: SmallNetwork,
+  ...firsts: (FirstPayment | undefined)[]
+): Promise<void> {
   const nodes = (await getItems<QuorumNode>(cluster, ['quorumnodes', '-A'])).filter(
     ({ spec }) => spec.consortiumRef.name === network.name,
   );
@@ -67,7 +71,8 @@ export async function closingCheck(cluster: Cluster, network: SmallNetwork, firs
     );
 
   // 1. Repeat the payment first, so that a second transfer would be in the blocks that the member fetches.
-  const repeated = first && (await pay(cluster, first.payer, first));
+  const payments = firsts.filter((first) => first !== undefined);
+  const repeated = await Promise.all(payments.map((first) => pay(cluster, first.payer, first)));
 
   await applyManifests(cluster, [validator(network, MEMBER, { role: 'Member', deletionPolicy: 'Delete' })]);
   try {
@@ -79,9 +84,10 @@ export async function closingCheck(cluster: Cluster, network: SmallNetwork, firs
     await expect.poll(() => askAll('eth_getBlockByNumber', ...block)).toMatchObject(nodes.map(() => ({ hash })));
 
     // 3. The payee was paid once.
-    if (first === undefined) return;
-    expect(await balanceOf(cluster, network, MEMBER, first)).toBe(first.amount);
-    expect(repeated).toMatchObject({ state: 'refused', reason: 'reference_conflict' });
+    for (const [at, first] of payments.entries()) {
+      expect(await balanceOf(cluster, network, MEMBER, first)).toBe(first.amount);
+      expect(repeated[at]).toMatchObject({ state: 'refused', reason: 'reference_conflict' });
+    }
   } finally {
     await kubectlWithin(cluster, 120, ['delete', 'quorumnode', MEMBER, '-n', namespaceOf(network)]);
     // The claim goes last. A later test must not count it among the volumes that should survive.

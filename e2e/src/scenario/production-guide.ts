@@ -1,10 +1,15 @@
 /** Follows docs/production.md: runs the page's commands and performs its manual steps. */
-import { cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { appendFile, cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
+import { REGION } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { quote } from '@quorum-operator/tools/demo/commands.ts';
+import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, loginKey } from '@quorum-operator/tools/demo/network.ts';
 import type { Output } from '@quorum-operator/tools/demo/output.ts';
 import { createIssuer } from '@quorum-operator/tools/demo/users.ts';
@@ -13,7 +18,7 @@ import { shell, withProxy } from '../docs/quick-start.ts';
 import { PROGRAM } from './kubectl-quorum.ts';
 import { addDatabase, trustClients } from './payload-database.ts';
 import { fillInNetwork, fillInOrganization } from './production.ts';
-import type { Platform } from './production-platform.ts';
+import { handOver, type Platform } from './production-platform.ts';
 
 const PAGE = 'production.md';
 const FILL_IN = '2. Fill in the settings';
@@ -47,6 +52,56 @@ export async function followGuide({ cluster, images, organizations }: Platform, 
   await step('7. Take the first backups');
   await step('8. Add your attestations');
   await attestSharedDatabaseServer(cluster);
+}
+
+/** Adds the tenant echo as docs/tenants.md describes it for Production, at a new member of bravo. */
+export async function addTenant(cluster: Cluster): Promise<void> {
+  const file = (name: string): string => join(homeOf(cluster), 'quorum-production', name);
+  const { directory, ...facts } = await handOver(
+    cluster,
+    'echo',
+    await readFile(file('bravo/database-ca.crt'), 'utf8'),
+  );
+  await cp(directory, file('echo'), { recursive: true });
+  await cp(join(repository, 'examples/production/organization.env'), file('echo/organization.env'));
+  await fillInOrganization(file('echo/organization.env'), 'echo', facts);
+
+  // The cluster has little unreserved CPU left.
+  const resources = { requests: { cpu: '50m' } };
+  const { apiVersion, kind, metadata, spec } = await getJson<QuorumNode>(cluster, [
+    'quorumnode/bravo-validator',
+    '-n',
+    `${CONSORTIUM}-bravo`,
+  ]);
+  const member = {
+    ...spec,
+    role: 'Member',
+    tenants: { organizations: ['echo'] },
+    resources: { ...spec.resources, ...resources },
+    gateway: { resources },
+  };
+  await applyManifests(cluster, [
+    { apiVersion, kind, metadata: { name: 'bravo-member', namespace: metadata.namespace }, spec: member },
+  ]);
+  const [signer, , ...backup] = (await readFile(file('4-organization.yaml'), 'utf8')).split('---\n');
+  const host = `  host: { organization: bravo }\n  gateway: ${JSON.stringify({ resources })}\n`;
+  await writeFile(file('4-organization.yaml'), [signer + host, ...backup].join('---\n'));
+  await appendFile(
+    file('3-consortium.yaml'),
+    `    - { name: echo, jurisdictions: [${REGION}], privacyPolicy: 'https://echo.example/privacy' }\n`,
+  );
+
+  const step = (heading: string, organizations = 'echo'): Promise<string> =>
+    runCommands(
+      cluster,
+      commandsUnder(PAGE, FILL_IN) +
+        commandsUnder(PAGE, heading).replaceAll('alpha bravo charlie delta', organizations),
+    );
+  await step('4. Create the Consortium');
+  await trustClients(cluster, await readFile(file('echo/organization-ca.crt'), 'utf8'));
+  await addDatabase(cluster, 'echo_signer');
+  await step('6. Start the organizations');
+  await step('7. Take the first backups', 'bravo echo');
 }
 
 /** The guide requires a Postgres server per organization. Here one stands in for all, which the checklist reports. */

@@ -124,7 +124,7 @@ async function ensureDatabaseServer(cluster: Cluster, image: string): Promise<st
 }
 
 /** Tokens are created once per cluster, because new tokens would hold other accounts. */
-async function handOver(cluster: Cluster, name: string, databaseCa: string): Promise<Handover> {
+export async function handOver(cluster: Cluster, name: string, databaseCa: string): Promise<Handover> {
   const directory = join(clusterDirectory(cluster.name), 'handover', name);
   const write = async (file: string, content: string | Buffer) => {
     await mkdir(dirname(join(directory, file)), { recursive: true, mode: 0o700 });

@@ -1,0 +1,244 @@
+/** Follows docs/tenants.md. */
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
+import { type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
+import { toBeHex } from 'ethers';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { blocksUnder, commandsUnder } from '../src/docs/page.ts';
+import { shell, userEnvironment, withProxy } from '../src/docs/quick-start.ts';
+import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
+import {
+  balanceOf,
+  closingCheck,
+  type FirstPayment,
+  runsClosingCheck,
+  testClosingCheck,
+} from '../src/scenario/closing-check.ts';
+import { killUntilReplaced } from '../src/scenario/kill-pod.ts';
+import { failingOf, failingRows, liveReport, unmetRows } from '../src/scenario/live-checklist.ts';
+import { removeNetworks } from '../src/scenario/only-example.ts';
+import { deployTokenAs, type Payer, pay } from '../src/scenario/payer.ts';
+import { expectedResults, probeAll } from '../src/scenario/reach.ts';
+import { hasCluster, openSharedCluster } from '../src/scenario/shared-cluster.ts';
+import { setTrustSpread } from '../src/scenario/trust-spread.ts';
+
+const PAGE = 'tenants.md';
+const PROVIDER = { name: 'shared', organization: 'provider' };
+const TENANTS = ['acme', 'globex'];
+const SOON = { timeout: 300_000, interval: 2_000 };
+const of = (organization: string) => ['-n', `shared-${organization}`];
+const login = (tenant: string) =>
+  `kubectl create token default -n shared-${tenant} --audience quorum-operator:shared:${tenant}`;
+
+describe.skipIf(!hasCluster() || !runsClosingCheck())(
+  'tenants (QUORUM_NIGHTLY=1, GOQUORUM_BIN)',
+  { timeout: 900_000 },
+  () => {
+    const firsts: FirstPayment[] = [];
+    let cluster: Cluster;
+    let images: Images;
+    let home: string;
+    let env: NodeJS.ProcessEnv;
+    let token: string;
+    let payees = 0x50_000;
+
+    const newPayee = () => toBeHex(payees++, 20);
+    const step = (heading: string) => shell(commandsUnder(PAGE, heading), env);
+    const reason = (tenant: string) =>
+      getField(cluster, ['hsmsigner/signer', ...of(tenant)], '{.status.conditions[?(@.type=="Ready")].reason}');
+    const nodePods = () =>
+      getField(cluster, ['pods', ...of('provider')], '{.items[*].metadata.uid} {.items[*].status..restartCount}');
+    const payer = async (tenant: string): Promise<Payer> => ({
+      namespace: `shared-${tenant}`,
+      signer: 'signer',
+      password: (await readFile(join(home, `quorum-${tenant}/password`), 'utf8')).trim(),
+      jwt: () => shell(login(tenant), env),
+    });
+
+    async function payOnce(tenant: string): Promise<FirstPayment> {
+      const payee = newPayee();
+      const payment = { token, payee, amount: 7, reference: payee, payer: await payer(tenant) };
+      expect(await pay(cluster, payment.payer, payment)).toMatchObject({ state: 'mined' });
+      return payment;
+    }
+
+    /** Pays from acme during `work`, without retries. Expects every payment to be accepted, and mined once. */
+    async function underLoad(work: () => Promise<unknown>): Promise<void> {
+      const payee = newPayee();
+      const refusals: string[] = [];
+      let sent = 0;
+      let isOver = false;
+      async function send(url: string) {
+        for (; !isOver; await sleep(400)) {
+          const body = JSON.stringify({
+            token,
+            receiver: payee,
+            amount: '1',
+            reference: `${payee}/${sent++}`,
+            wait: 0,
+          });
+          const reply = await fetch(`${url}/v1/transfers`, {
+            method: 'POST',
+            headers: { 'content-type': 'application/json' },
+            body,
+          });
+          const text = await reply.text();
+          if (!reply.ok) refusals.push(text);
+        }
+      }
+      const proxy = `kubectl quorum proxy -n shared-acme --token-command '${login('acme')}' --password-file ~/quorum-acme/password`;
+      await withProxy(
+        proxy,
+        async (url) => {
+          const load = Promise.all([url, url, url, url].map(send));
+          await expect.poll(() => sent, SOON).toBeGreaterThan(20);
+          await work().finally(() => {
+            isOver = true;
+          });
+          await load;
+        },
+        env,
+      );
+      expect(refusals).toEqual([]);
+      await expect.poll(() => balanceOf(cluster, PROVIDER, 'validator', { token, payee }), SOON).toBe(sent);
+    }
+
+    beforeAll(async () => {
+      ({ cluster, images } = await openSharedCluster());
+      await removeNetworks(cluster);
+      home = await mkdtemp(join(tmpdir(), 'quorum-tenants-'));
+      env = await userEnvironment(cluster, home);
+    });
+
+    afterAll(async () => {
+      if (home) await rm(home, { recursive: true, force: true });
+      if (cluster) await setTrustSpread(cluster, 600).then(() => removeNetworks(cluster));
+    });
+
+    test('tenants become Ready once their host consents, and no node restarts', async () => {
+      await step('Add tenants');
+      await shell('kubectl wait quorumnodes --all -n shared-provider --for=condition=Ready --timeout=6m', env);
+      for (const tenant of TENANTS) await expect.poll(() => reason(tenant), SOON).toBe('HostNotServing');
+      const before = await nodePods();
+      await step('Give consent');
+      await step('Create the administrators');
+      expect(await nodePods()).toBe(before);
+    });
+
+    test('one tenant pays the other, whose statement shows the credit', async () => {
+      token = await deployTokenAs(cluster, await payer('acme'));
+      const [payment, statement] = blocksUnder(PAGE, 'Pay another tenant', 'sh').map((block) =>
+        block.replaceAll('<token-address>', token).trim(),
+      );
+      await shell(payment!, env);
+      const payee = await getField(cluster, ['hsmsigner/signer', ...of('globex')], '{.status.accounts[0].address}');
+      const amount = String(await balanceOf(cluster, PROVIDER, 'validator', { token, payee }));
+      await expect
+        .poll(async () => JSON.parse(await shell(`${statement} -o json`, env)), SOON)
+        .toMatchObject({ entries: [{ direction: 'credit', amount }], reconciled: true });
+      for (const tenant of TENANTS) firsts.push(await payOnce(tenant));
+    });
+
+    test("only a tenant's gateways reach the serving nodes, and only their gateway port", async () => {
+      const address = (organization: string, instance: string) =>
+        getField(
+          cluster,
+          [
+            'pods',
+            ...of(organization),
+            '-l',
+            `app.kubernetes.io/instance=${instance},quorum-operator.io/component in (node,signer)`,
+          ],
+          '{.items[0].status.podIP}',
+        );
+      const member = await address('provider', 'member-1');
+      const targets = {
+        gateway: `${member}:8443`,
+        ops: `${member}:9443`,
+        peer: `${member}:30303`,
+        validator: `${await address('provider', 'validator')}:8443`,
+        globex: `${await address('globex', 'signer')}:8443`,
+      };
+      const labels = JSON.parse(
+        await getField(cluster, ['deployment/signer', ...of('acme')], '{.spec.template.metadata.labels}'),
+      );
+      const probers = [
+        { name: 'gateway', namespace: 'shared-acme', labels, allowed: ['gateway'] },
+        { name: 'other', namespace: 'shared-acme', allowed: [] },
+      ];
+      expect(await probeAll(cluster, imageOf(images, 'fixture-client'), probers, targets)).toEqual(
+        expectedResults(probers, targets),
+      );
+    });
+
+    test('the checklist accepts that path, and fails for a wider one', async () => {
+      const report = () => liveReport(cluster, 'shared');
+      const id = 'host.rpc-firewall';
+      await expect.poll(async () => unmetRows(await report(), [{ id, verdict: 'Pass' }]), SOON).toEqual([]);
+      await expect.poll(async () => failingRows(failingOf(await report(), { relaxed: false })), SOON).toEqual({});
+      const from = [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'shared-acme' } } }];
+      const input = JSON.stringify({
+        apiVersion: 'networking.k8s.io/v1',
+        kind: 'NetworkPolicy',
+        metadata: { name: 'wider', namespace: 'shared-provider' },
+        spec: { podSelector: {}, ingress: [{ from, ports: [{ port: 8443 }] }] },
+      });
+      const emergency = await declareEmergency(cluster, "a policy admits all of a tenant's pods");
+      await cluster.kubectl(['create', '-f', '-', ...BREAK_GLASS], { input });
+      await expect
+        .poll(async () => unmetRows(await report(), [{ id, name: 'member-1', verdict: 'Fail', reason: /wider/ }]), SOON)
+        .toEqual([]);
+      await cluster.kubectl(['delete', '-f', '-', ...BREAK_GLASS], { input });
+      await endEmergency(cluster, emergency);
+    });
+
+    test("loses no payment while each of the host's members is killed", () =>
+      underLoad(async () => {
+        for (const member of ['member-1', 'member-2']) {
+          await killUntilReplaced(cluster, 'shared-provider', `${member}-0`);
+          await shell(`kubectl wait quorumnode/${member} -n shared-provider --for=condition=Ready --timeout=4m`, env);
+        }
+      }));
+
+    test("loses no payment while the operator restarts, and the tenant's and the host's CAs are rotated", () =>
+      underLoad(async () => {
+        await setTrustSpread(cluster, 45);
+        const rotate = async (organization: string) => {
+          const ca = ['organization-ca', ...of(organization)];
+          const bundle = () => getField(cluster, ['configmap', ...ca], '{.data.ca\\.crt}');
+          const old = (await bundle()).trim();
+          await cluster.kubectl(['annotate', 'secret', ...ca, 'quorum-operator.io/rotate=1']);
+          await expect.poll(bundle, SOON).not.toContain(old);
+        };
+        await Promise.all(['acme', 'provider'].map(rotate));
+        await payOnce('globex');
+      }));
+
+    test('withdrawn consent leaves one tenant only its records, and restarts no node', async () => {
+      const before = await nodePods();
+      await underLoad(async () => {
+        await step('Withdraw consent');
+        await expect.poll(() => reason('globex'), SOON).toBe('HostNotServing');
+        const as = `-n shared-globex --token-command '${login('globex')}'`;
+        await expect
+          .poll(() => shell(`kubectl quorum balance --token ${token} ${as} 2>&1 || true`, env), SOON)
+          .toContain('unavailable');
+        expect(await shell(`kubectl quorum payments -o json ${as}`, env)).toContain(firsts[1]!.reference);
+      });
+      expect(await nodePods()).toBe(before);
+    });
+
+    test('one tenant gets its own node, and becomes the host of the other', async () => {
+      await step('Give a tenant its own node');
+      await shell(commandsUnder(PAGE, 'Withdraw consent').replace('"acme"', ''), env);
+      await step('Change the host');
+      for (const tenant of TENANTS) await payOnce(tenant);
+    });
+
+    testClosingCheck(() => closingCheck(cluster, PROVIDER, ...firsts));
+  },
+);
