@@ -58,7 +58,7 @@ describe.skipIf(!GOQUORUM_BIN || QUORUM_NIGHTLY !== '1' || !postgresBinaries())(
       small.pay('alice', { token: tokens.get(small), receiver: payee(0), amount: '1', reference, wait: 60, ...more });
 
     beforeAll(async () => {
-      // Small blocks let the file outrun the chain. Without shares, its backlog would be 25 blocks.
+      // Small blocks let the file outrun the chain.
       network = await LocalNetwork.start(GOQUORUM_BIN!, { validators: 1, members: 1, gasLimit: '8000000' });
       cleanUps.push(
         () => network.remove(),
@@ -137,7 +137,6 @@ describe.skipIf(!GOQUORUM_BIN || QUORUM_NIGHTLY !== '1' || !postgresBinaries())(
       await Promise.all([payFile(), payOneByOne(), ...Array.from({ length: 300 }, flood)]).finally(() =>
         agent.destroy(),
       );
-      console.log(JSON.stringify({ blocks, pending, served }));
       expect(file).toMatchObject({ state: 'paid' });
       expect((await bulk.transfersOnChain(tokens.get(bulk)!)).map(({ to }) => to).sort()).toEqual(
         rows.map(({ recipient }) => recipient),

@@ -8,6 +8,7 @@ import { type BaseWallet, Wallet } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
+import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
 import {
   CHAIN_ID,
   makeIssuer,
@@ -19,6 +20,7 @@ import {
   TestChain,
   TestPki,
   testConfig,
+  testSigner,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { issueGatewayCertificate, listTenants, mount, nameHost } from '../../../test/gateway/tenancy-fixture.ts';
 import { LOCAL_METHODS, PASSED_METHODS, PRIVATE_METHODS, TRACE_METHOD } from '../../base/methods.ts';
@@ -32,6 +34,7 @@ const [alpha, acme, globex, issuer] = await Promise.all([
 ]);
 const client = await acme.issue(acme.organization, nodeUri('node', 'acme'));
 const token = await issuer.token('alice', 'rpc://eth_* rpc://txpool_*');
+const hsm = new MemoryHsm(93_000);
 const BLOCK = rpc('eth_blockNumber');
 const HANDSHAKE = /socket hang up|ECONNRESET|alert/;
 const privateFor = [Buffer.alloc(32).toString('base64')];
@@ -50,6 +53,8 @@ const log = pino(
 );
 const start = (pki: TestPki, changes: object) =>
   startGateway(testConfig(pki, { issuers: issuer.config, ...changes }), log, {
+    hsm,
+    checkpoints: noCheckpoints,
     ledger: false,
     pollMs: 50,
     tlsPollMs: 50,
@@ -74,7 +79,7 @@ beforeAll(async () => {
   chain = await TestChain.start('istanbul', ['--no-mining']);
   await issueGatewayCertificate(acme, 'acme');
   listTenants(alpha, { acme, globex }, { pendingTransactions: 4 });
-  host = await start(alpha, hostSettings());
+  host = await start(alpha, { ...hostSettings(), signer: testSigner(hsm.account) });
   tenant = await start(acme, {
     node: { name: 'signer', namespace: 'demo-acme', organization: 'acme', consortium: 'demo', role: 'Signer' },
     upstream: null,
@@ -125,6 +130,10 @@ describe("a tenant's certificate at the host", () => {
     expect(reasonOf(await atHost(BLOCK, { client: await acme.issue(acme.organization, uri) }))).toBe(
       'invalid_certificate',
     );
+  });
+
+  test.each(['/v1/me', '/v1/accounts', '/v1/transactions'])("is refused at the host's %s", async (path) => {
+    expect(reasonOf(await atHost('', { method: 'GET', path }))).toBe('invalid_certificate');
   });
 
   test('fails the handshake of the ops port', async () => {
