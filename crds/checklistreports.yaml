@@ -232,7 +232,7 @@ spec:
                 organizations:
                   description: Access to each organization.
                   type: array
-                  maxItems: 128
+                  maxItems: 512
                   x-kubernetes-list-type: atomic
                   items:
                     type: object

@@ -379,7 +379,7 @@ spec:
                       confirmedBy:
                         description: Remote organizations that have confirmed that their nodes have this transition. The operator cannot query remote nodes.
                         type: array
-                        maxItems: 64
+                        maxItems: 512
                         x-kubernetes-list-type: set
                         items:
                           type: string
@@ -559,7 +559,7 @@ spec:
                   description: The members of the consortium.
                   type: array
                   minItems: 1
-                  maxItems: 64
+                  maxItems: 512
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -645,7 +645,7 @@ spec:
                               maxLength: 430
                               pattern: ^enode:\/\/[0-9a-fA-F]{128}@[0-9a-zA-Z_.:[\]-]{1,253}:[0-9]{1,5}(\?(discport|raftport)=[0-9]{1,5}(&(discport|raftport)=[0-9]{1,5})?)?$
                           tesseraUrls:
-                            description: URLs of the organization's Tessera nodes.
+                            description: URLs of the organization's Tessera nodes, such as https://tessera.example:9000/. An IPv6 address is in brackets.
                             type: array
                             default: []
                             maxItems: 64
@@ -654,12 +654,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 512
-                              pattern: ^https:\/\/[^\s@/?#]+(:[0-9]{1,5})?(\/[^\s@]*)?$
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^\w+://([\w.-]+|\[[\w.:]+])(:\d{1,5})?(/|$)')
-                                  message: must name a host and, if any, a port in digits, such as https://tessera.example:9000/; an IPv6 address is in brackets
-                                - rule: "!isURL(self) || url(self).getPort() == '' || (int(url(self).getPort()) >= 1 && int(url(self).getPort()) <= 65535)"
-                                  message: port must be from 1 to 65535
+                              pattern: ^https:\/\/([\w.-]+|\[[\w.:]+\])(:(0{0,4}[1-9]|0{0,3}[1-9]\d|0{0,2}[1-9]\d\d|0?[1-9]\d{3}|[1-5]\d{4}|6[0-4]\d{3}|65[0-4]\d\d|655[0-2]\d|6553[0-5]))?(\/[^\s@]*)?$
                           cidrs:
                             description: CIDR ranges that the organization's nodes connect from.
                             type: array
@@ -670,11 +665,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 43
-                              pattern: ^[0-9a-fA-F.:]+\/[0-9]{1,3}$
-                            x-kubernetes-validations:
-                              - rule: self.all(entry, entry.matches('^(0*(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])([.]0*(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])){3}/0*(3[0-2]|[12]?[0-9])|[^.]*:.*/0*(12[0-8]|1[01][0-9]|[0-9]?[0-9]))$')) || (oldSelf.hasValue() && oldSelf.value() == self)
-                                message: "must hold CIDR ranges such as 10.0.8.0/24 or 2001:db8::/64: an IPv4 range has four numbers up to 255 and a prefix length up to 32, an IPv6 range a prefix length up to 128"
-                                optionalOldSelf: true
+                              pattern: ^(0*(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])([.]0*(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])){3}\/0?(3[0-2]|[0-2]?[0-9])|[0-9a-fA-F]*:[0-9a-fA-F.:]*\/(12[0-8]|1[01][0-9]|0?[0-9]?[0-9]))$
                           caBundle:
                             description: PEM bundle of the CA that issues the organization's Tessera certificates.
                             type: string
@@ -972,7 +963,7 @@ spec:
                 attestations:
                   description: Attestations for controls that the operator cannot check. The operator warns 30 days before an attestation expires. After it expires, its control fails.
                   type: array
-                  maxItems: 128
+                  maxItems: 2048
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - control
@@ -1051,7 +1042,7 @@ spec:
                   message: "transitions[].algorithm switches an IBFT network to QBFT: set it in at most one entry, and only if consensus.algorithm is IBFT"
                 - rule: "!has(self.transitions) || self.consensus.algorithm != 'Raft'"
                   message: "transitions require QBFT or IBFT: remove them from a Raft network"
-                - rule: "!has(self.transitions) || self.transitions.all(t, !has(t.confirmedBy) || t.confirmedBy.all(c, self.organizations.exists(o, o.name == c && !o.hosted)))"
+                - rule: "!has(self.transitions) || self.transitions.all(t, !has(t.confirmedBy) || sets.contains(self.organizations.map(o, !o.hosted, o.name), t.confirmedBy))"
                   message: "transitions[].confirmedBy must name remote organizations: the operator checks the nodes of hosted organizations itself"
                 - rule: has(self.genesis.__import__) || self.validators.size() > 0
                   message: "validators must list the validators of a new network: only an imported network may omit them"
@@ -1066,17 +1057,23 @@ spec:
                   message: "consensus.algorithm must be QBFT or IBFT: Raft lets a single faulty organization rewrite the chain, and the operator does not run it"
                 - rule: self.environment == 'Development' || has(self.genesis.__import__) || self.validators.size() >= 4
                   message: "validators must be at least 4 outside environment Development: a smaller network tolerates no failure (n >= 3f + 1)"
-                - rule: self.environment == 'Development' || has(self.genesis.__import__) || self.organizations.all(o, self.validators.filter(v, v.organization == o.name).size() <= (self.validators.size() - 1) / 3)
+                - rule: self.environment == 'Development' || has(self.genesis.__import__) || self.validators.all(v, self.validators.filter(w, w.organization == v.organization).size() <= (self.validators.size() - 1) / 3)
                   message: "validators must be spread: no organization may hold more than f = floor((n - 1) / 3) of them outside environment Development, or it alone could halt the chain"
-                - rule: self.validators.all(v, self.organizations.exists(o, o.name == v.organization))
+                - rule: sets.contains(self.organizations.map(o, o.name), self.validators.map(v, v.organization))
                   message: validators[].organization must name an entry of organizations
-                - rule: self.validators.all(v, self.organizations.all(o, o.name != v.organization || o.hosted == has(v.node)))
+                - rule: "[true, false].all(hosted, !sets.intersects(self.organizations.map(o, o.hosted == hosted, o.name), self.validators.map(v, has(v.node) != hosted, v.organization)))"
                   message: validators must be {organization, node} for a hosted organization, and {organization, address, enode} for a remote organization
                 - rule: "self.validators.all(v, self.validators.exists_one(w, w.organization == v.organization && (has(v.node) ? has(w.node) && w.node == v.node : has(w.address) && has(v.address) && w.address == v.address)))"
                   message: validators must not name the same node twice
-                - rule: self.organizations.all(o, !has(o.__namespace__) || self.organizations.exists_one(p, has(p.__namespace__) && p.__namespace__ == o.__namespace__))
+                - rule: (oldSelf.hasValue() && oldSelf.value().organizations == self.organizations) || [0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22].all(a, a * 23 >= size(self.organizations) || [0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22].all(b, b >= a || !sets.intersects([0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22].map(k, a * 23 + k * 1 < size(self.organizations) && has(self.organizations[a * 23 + k * 1].__namespace__), self.organizations[a * 23 + k * 1].__namespace__), [0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22].map(k, b * 23 + k * 1 < size(self.organizations) && has(self.organizations[b * 23 + k * 1].__namespace__), self.organizations[b * 23 + k * 1].__namespace__))))
+                  optionalOldSelf: true
                   message: "organizations must not share a namespace: use one namespace per organization"
-                - rule: "!has(self.attestations) || self.attestations.all(a, a.subject == '' || self.organizations.exists(o, o.name == a.subject))"
+                - rule: (oldSelf.hasValue() && oldSelf.value().organizations == self.organizations) || [0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22].all(a, a * 1 >= size(self.organizations) || [0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22].all(b, b >= a || !sets.intersects([0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22].map(k, a * 1 + k * 23 < size(self.organizations) && has(self.organizations[a * 1 + k * 23].__namespace__), self.organizations[a * 1 + k * 23].__namespace__), [0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22].map(k, b * 1 + k * 23 < size(self.organizations) && has(self.organizations[b * 1 + k * 23].__namespace__), self.organizations[b * 1 + k * 23].__namespace__))))
+                  optionalOldSelf: true
+                  message: "organizations must not share a namespace: use one namespace per organization"
+                - rule: "!has(self.attestations) || sets.contains(self.organizations.map(o, o.name), self.attestations.map(a, a.subject != '' && a.control.startsWith('consortium.'), a.subject))"
+                  message: attestations[].subject must name an entry of organizations, or be left out for the whole consortium
+                - rule: "!has(self.attestations) || sets.contains(self.organizations.map(o, o.name), self.attestations.map(a, a.subject != '' && !a.control.startsWith('consortium.'), a.subject))"
                   message: attestations[].subject must name an entry of organizations, or be left out for the whole consortium
                 - rule: has(self.genesis.__import__) || self.consensus.maxRequestTimeoutSeconds >= 5 * self.consensus.requestTimeoutSeconds
                   message: "consensus.maxRequestTimeoutSeconds must be at least five times requestTimeoutSeconds: with a lower cap, validators may never reach the same round after a partition"
@@ -1553,7 +1550,7 @@ spec:
                 organizations:
                   description: The organizations.
                   type: array
-                  maxItems: 64
+                  maxItems: 512
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1580,7 +1577,7 @@ spec:
                 certificates:
                   description: The certificates that this resource depends on.
                   type: array
-                  maxItems: 256
+                  maxItems: 514
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name

@@ -2442,7 +2442,7 @@ spec:
                 certificates:
                   description: The certificates that this resource depends on.
                   type: array
-                  maxItems: 256
+                  maxItems: 514
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name

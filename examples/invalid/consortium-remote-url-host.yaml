@@ -1,4 +1,4 @@
-# expect: must name a host and, if any, a port in digits
+# expect: remote.tesseraUrls[0] in body should match
 apiVersion: quorum-operator.io/v1alpha1
 kind: Consortium
 metadata:

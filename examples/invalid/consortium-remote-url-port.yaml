@@ -1,4 +1,4 @@
-# expect: port must be from 1 to 65535
+# expect: remote.tesseraUrls[0] in body should match
 apiVersion: quorum-operator.io/v1alpha1
 kind: Consortium
 metadata:

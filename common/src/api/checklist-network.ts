@@ -1,8 +1,9 @@
 /** The part of a ChecklistReport that identifies the network and lists who has access to it. */
-import { z } from 'zod';
-import { integer, listAtomic, text } from './common.ts';
 
-/** Limit of each list. */
+import { z } from 'zod';
+import { integer, listAtomic, MAX_ORGANIZATIONS, text } from './common.ts';
+
+/** Limit of each list but the organizations. */
 export const MAX_ENTRIES = 128;
 export const MAX_TEXT = 512;
 export const COMPONENTS = ['node', 'tessera', 'signer', 'database'] as const;
@@ -57,7 +58,7 @@ export const checklistNetwork = z.object({
   environment: text(63).describe('Environment of the Consortium.'),
   clusterId: text(63).optional().describe('UID of namespace kube-system, which identifies the cluster.'),
   emergencies: list(emergency).describe('Emergencies that are open.'),
-  organizations: list(organization).describe('Access to each organization.'),
+  organizations: listAtomic(z.array(organization).max(MAX_ORGANIZATIONS)).describe('Access to each organization.'),
 });
 
 export type ChecklistNetwork = z.output<typeof checklistNetwork>;

@@ -107,6 +107,7 @@ export const NAME_LENGTH = 40;
 /** Longest names of a Consortium and an organization. Joined by a hyphen, they form a namespace name. */
 export const CONSORTIUM_NAME_LENGTH = 32;
 export const ORGANIZATION_NAME_LENGTH = 30;
+export const MAX_ORGANIZATIONS = 512;
 
 export const objectName = text(253).regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/);
 export const dataKey = text(253).regex(/^[-._a-zA-Z0-9]+$/);
@@ -121,6 +122,14 @@ export const cidr = text(43).regex(/^[0-9a-fA-F.:]+\/[0-9]{1,3}$/);
 const OCTET = '0*(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])';
 /** Allows leading zeros and host bits, which Kubernetes accepted before 1.36. The operator normalizes both. */
 const RANGE = `^(${OCTET}([.]${OCTET}){3}/0*(3[0-2]|[12]?[0-9])|[^.]*:.*/0*(12[0-8]|1[01][0-9]|[0-9]?[0-9]))$`;
+
+/** `cidr` and `validRanges` as one pattern, for a list whose rule would exceed the API server's cost estimate. */
+export const validCidr = text(43).regex(
+  new RegExp(
+    `^(${OCTET}([.]${OCTET}){3}/0?(3[0-2]|[0-2]?[0-9])|[0-9a-fA-F]*:[0-9a-fA-F.:]*/(12[0-8]|1[01][0-9]|0?[0-9]?[0-9]))$`,
+  ),
+  'must be a CIDR range such as 10.0.8.0/24 or 2001:db8::/64',
+);
 
 /** Builds a list's rule that each entry, or the `field` of each entry, is a range that Kubernetes can parse. */
 export function validRanges<T>(field?: keyof T & string): Rule<T[]> {
@@ -346,7 +355,8 @@ export const certificateStatuses = listMap(
           .describe('Time of the next renewal, if the operator renews this certificate on a schedule.'),
       }),
     )
-    .max(256),
+    // A Consortium lists each organization's CA, and two certificates of the operator.
+    .max(MAX_ORGANIZATIONS + 2),
   'name',
 )
   .optional()

@@ -4,7 +4,6 @@ import {
   address,
   CONSORTIUM_NAME_LENGTH,
   certificateStatuses,
-  cidr,
   dataKey,
   date,
   dnsLabel,
@@ -16,6 +15,7 @@ import {
   listAtomic,
   listMap,
   listSet,
+  MAX_ORGANIZATIONS,
   NAME_LENGTH,
   neverAddedOrRemoved,
   ORGANIZATION_NAME_LENGTH,
@@ -26,7 +26,7 @@ import {
   sha256,
   statusBase,
   text,
-  validRanges,
+  validCidr,
 } from './common.ts';
 import type { KindDefinition } from './definition.ts';
 import { geth, networkId } from './geth.ts';
@@ -178,31 +178,23 @@ const validator = rules(
   },
 );
 
-/** Kept short, because the API server's cost estimate multiplies its length by the maximum number of URLs. */
-const HOST_AND_PORT = String.raw`^\w+://([\w.-]+|\[[\w.:]+])(:\d{1,5})?(/|$)`;
+/** 1 to 65535, in at most five digits. */
+const PORT = String.raw`0{0,4}[1-9]|0{0,3}[1-9]\d|0{0,2}[1-9]\d\d|0?[1-9]\d{3}|[1-5]\d{4}|6[0-4]\d{3}|65[0-4]\d\d|655[0-2]\d|6553[0-5]`;
 
-export const tesseraUrl = rules(
-  httpsUrl,
-  {
-    rule: `self.matches(r'${HOST_AND_PORT}')`,
-    message:
-      'must name a host and, if any, a port in digits, such as https://tessera.example:9000/; an IPv6 address is in brackets',
-    check: (self) => new RegExp(HOST_AND_PORT).test(self),
-  },
-  {
-    rule: "!isURL(self) || url(self).getPort() == '' || (int(url(self).getPort()) >= 1 && int(url(self).getPort()) <= 65535)",
-    message: 'port must be from 1 to 65535',
-    check: (self) => {
-      const port = /^[^/]+\/\/[^/]*:(\d+)(\/|$)/.exec(self)?.[1];
-      return port === undefined || (Number(port) >= 1 && Number(port) <= 65535);
-    },
-  },
+/** A pattern, because the API server multiplies a rule's cost by the maximum number of URLs in all organizations. */
+export const tesseraUrl = text(512).regex(
+  new RegExp(String.raw`^https://([\w.-]+|\[[\w.:]+\])(:(${PORT}))?(/[^\s@]*)?$`),
+  'must name a host and, if any, a port from 1 to 65535, such as https://tessera.example:9000/; an IPv6 address is in brackets',
 );
 
 const remote = z.strictObject({
   enodes: listSet(z.array(enode).max(64)).default([]).describe("Enode URLs of the organization's nodes."),
-  tesseraUrls: listSet(z.array(tesseraUrl).max(64)).default([]).describe("URLs of the organization's Tessera nodes."),
-  cidrs: rules(listSet(z.array(cidr).max(64)), validRanges())
+  tesseraUrls: listSet(z.array(tesseraUrl).max(64))
+    .default([])
+    .describe(
+      "URLs of the organization's Tessera nodes, such as https://tessera.example:9000/. An IPv6 address is in brackets.",
+    ),
+  cidrs: listSet(z.array(validCidr).max(64))
     .default([])
     .describe("CIDR ranges that the organization's nodes connect from."),
   caBundle: text(65536)
@@ -371,7 +363,9 @@ const specShape = z.strictObject({
     .describe(
       'The desired validator set. A new genesis starts with these validators. Later changes are applied by validator votes, unless a contract selects the validators. Omit it to run only members of an imported network whose validators others run.',
     ),
-  organizations: listMap(z.array(organization).min(1).max(64), 'name').describe('The members of the consortium.'),
+  organizations: listMap(z.array(organization).min(1).max(MAX_ORGANIZATIONS), 'name').describe(
+    'The members of the consortium.',
+  ),
   discovery: rules(
     z.enum(['Static', 'Enabled']),
     immutable('discovery', 'all members agree on it when the consortium is created'),
@@ -382,7 +376,7 @@ const specShape = z.strictObject({
     ),
   issuerRef,
   documents,
-  attestations: listMap(z.array(attestation).max(128), 'control', 'subject')
+  attestations: listMap(z.array(attestation).max(4 * MAX_ORGANIZATIONS), 'control', 'subject')
     .optional()
     .describe(
       'Attestations for controls that the operator cannot check. The operator warns 30 days before an attestation expires. After it expires, its control fails.',
@@ -405,6 +399,36 @@ type Shape = z.output<typeof specShape>;
 const tolerated = (n: number) => Math.floor((n - 1) / 3);
 const held = (self: Shape, name: string) => self.validators.filter((v) => v.organization === name).length;
 const relaxed = (self: Shape) => self.environment === 'Development' || self.genesis.import !== undefined;
+
+/** Spreads one requirement over several CEL rules, because the API server limits the cost of each to a million steps. */
+function inParts(parts: readonly string[], { check, ...rest }: Omit<Rule<Shape>, 'rule'>): Rule<Shape>[] {
+  return parts.map((rule, index) => (index === 0 ? { rule, ...rest, check } : { rule, ...rest }));
+}
+
+const GRID = Math.ceil(Math.sqrt(MAX_ORGANIZATIONS));
+
+/**
+ * CEL for "no two rows share a namespace", or no two columns, with the organizations laid out in a square. Any two
+ * entries differ in their row or their column. Comparing them pair by pair costs too much, and Kubernetes 1.32 has no
+ * `distinct`.
+ */
+function disjointNamespaces(lines: 'rows' | 'columns'): string {
+  const range = JSON.stringify([...Array(GRID).keys()]);
+  const [across, along] = lines === 'rows' ? [GRID, 1] : [1, GRID];
+  const namespacesIn = (line: string): string => {
+    const index = `${line} * ${across} + k * ${along}`;
+    const namespace = `self.organizations[${index}].__namespace__`;
+    return `${range}.map(k, ${index} < size(self.organizations) && has(${namespace}), ${namespace})`;
+  };
+  // Every status write runs the rule too, which would take seconds.
+  const unchanged = 'oldSelf.hasValue() && oldSelf.value().organizations == self.organizations';
+  return `(${unchanged}) || ${range}.all(a, a * ${across} >= size(self.organizations) || ${range}.all(b, b >= a || !sets.intersects(${namespacesIn('a')}, ${namespacesIn('b')})))`;
+}
+
+/** CEL for "these attestations name known organizations". */
+function knownSubjects(selected: string): string {
+  return `!has(self.attestations) || sets.contains(self.organizations.map(o, o.name), self.attestations.map(a, a.subject != '' && ${selected}, a.subject))`;
+}
 
 const specRules: Rule<Shape>[] = [
   ...transitionRules,
@@ -431,19 +455,19 @@ const specRules: Rule<Shape>[] = [
     check: (self) => relaxed(self) || self.validators.length >= 4,
   },
   {
-    rule: "self.environment == 'Development' || has(self.genesis.__import__) || self.organizations.all(o, self.validators.filter(v, v.organization == o.name).size() <= (self.validators.size() - 1) / 3)",
+    rule: "self.environment == 'Development' || has(self.genesis.__import__) || self.validators.all(v, self.validators.filter(w, w.organization == v.organization).size() <= (self.validators.size() - 1) / 3)",
     message:
       'validators must be spread: no organization may hold more than f = floor((n - 1) / 3) of them outside environment Development, or it alone could halt the chain',
     check: (self) =>
-      relaxed(self) || self.organizations.every((o) => held(self, o.name) <= tolerated(self.validators.length)),
+      relaxed(self) || self.validators.every((v) => held(self, v.organization) <= tolerated(self.validators.length)),
   },
   {
-    rule: 'self.validators.all(v, self.organizations.exists(o, o.name == v.organization))',
+    rule: 'sets.contains(self.organizations.map(o, o.name), self.validators.map(v, v.organization))',
     message: 'validators[].organization must name an entry of organizations',
     check: (self) => self.validators.every((v) => self.organizations.some((o) => o.name === v.organization)),
   },
   {
-    rule: 'self.validators.all(v, self.organizations.all(o, o.name != v.organization || o.hosted == has(v.node)))',
+    rule: '[true, false].all(hosted, !sets.intersects(self.organizations.map(o, o.hosted == hosted, o.name), self.validators.map(v, has(v.node) != hosted, v.organization)))',
     message:
       'validators must be {organization, node} for a hosted organization, and {organization, address, enode} for a remote organization',
     check: (self) =>
@@ -459,22 +483,21 @@ const specRules: Rule<Shape>[] = [
       return new Set(names).size === names.length;
     },
   },
-  {
-    rule: 'self.organizations.all(o, !has(o.__namespace__) || self.organizations.exists_one(p, has(p.__namespace__) && p.__namespace__ == o.__namespace__))',
+  ...inParts([disjointNamespaces('rows'), disjointNamespaces('columns')], {
+    optionalOldSelf: true,
     message: 'organizations must not share a namespace: use one namespace per organization',
     check: (self) => {
       const names = self.organizations.flatMap((o) => o.namespace ?? []);
       return new Set(names).size === names.length;
     },
-  },
-  {
-    rule: "!has(self.attestations) || self.attestations.all(a, a.subject == '' || self.organizations.exists(o, o.name == a.subject))",
+  }),
+  ...inParts(["a.control.startsWith('consortium.')", "!a.control.startsWith('consortium.')"].map(knownSubjects), {
     message: 'attestations[].subject must name an entry of organizations, or be left out for the whole consortium',
     check: (self) =>
       (self.attestations ?? []).every(
         ({ subject }) => subject === '' || self.organizations.some(({ name }) => name === subject),
       ),
-  },
+  }),
   {
     rule: 'has(self.genesis.__import__) || self.consensus.maxRequestTimeoutSeconds >= 5 * self.consensus.requestTimeoutSeconds',
     message:
@@ -618,7 +641,7 @@ export const consortiumStatus = z.object({
           caNotAfter: text(64).optional().describe("Expiry time of the organization's CA certificate, RFC 3339."),
         }),
       )
-      .max(64),
+      .max(MAX_ORGANIZATIONS),
     'name',
   )
     .optional()

@@ -69,7 +69,8 @@ export function membershipFinding(
   }
   const organization = organizationOf(member, consortium);
   if (!organization) {
-    const listed = consortium.spec.organizations.map((entry) => entry.name).join(', ');
+    const names = consortium.spec.organizations.map((entry) => entry.name);
+    const listed = names.length > 16 ? 'no such organization' : names.join(', ');
     return stalled(
       'OrganizationUnknown',
       `spec.organization is ${spec.organization}, but Consortium ${consortium.metadata.name} lists ${listed}.`,

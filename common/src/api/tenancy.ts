@@ -1,6 +1,6 @@
 /** The two sides of a tenancy: an HsmSigner names its host, and the host's QuorumNodes list their tenants. */
 import { z } from 'zod';
-import { dnsLabel, integer, listSet, ORGANIZATION_NAME_LENGTH } from './common.ts';
+import { dnsLabel, integer, listSet, MAX_ORGANIZATIONS, ORGANIZATION_NAME_LENGTH } from './common.ts';
 
 /** Defaults for each tenant at one node. */
 export const TENANT_LIMITS = { requestsPerSecond: 5_000, pendingTransactions: 2_048 } as const;
@@ -16,7 +16,7 @@ export const host = z
 
 export const tenants = z
   .strictObject({
-    organizations: listSet(z.array(dnsLabel(ORGANIZATION_NAME_LENGTH)).max(512))
+    organizations: listSet(z.array(dnsLabel(ORGANIZATION_NAME_LENGTH)).max(MAX_ORGANIZATIONS))
       .default([])
       .describe('Organizations whose signers may read public state and send public transactions here.'),
     requestsPerSecond: integer(100, 100_000)

@@ -5,6 +5,7 @@ import {
   listAtomic,
   listMap,
   listSet,
+  MAX_ORGANIZATIONS,
   ORGANIZATION_NAME_LENGTH,
   type Rule,
   rules,
@@ -38,7 +39,7 @@ const settings = {
 const transition = rules(
   z.strictObject({
     ...settings,
-    confirmedBy: listSet(z.array(dnsLabel(ORGANIZATION_NAME_LENGTH)).max(64))
+    confirmedBy: listSet(z.array(dnsLabel(ORGANIZATION_NAME_LENGTH)).max(MAX_ORGANIZATIONS))
       .optional()
       .describe(
         'Remote organizations that have confirmed that their nodes have this transition. The operator cannot query remote nodes.',
@@ -136,7 +137,7 @@ export const transitionRules: Rule<SpecWithTransitions>[] = [
     check: ({ consensus, transitions: list }) => list === undefined || consensus.algorithm !== 'Raft',
   },
   {
-    rule: '!has(self.transitions) || self.transitions.all(t, !has(t.confirmedBy) || t.confirmedBy.all(c, self.organizations.exists(o, o.name == c && !o.hosted)))',
+    rule: '!has(self.transitions) || self.transitions.all(t, !has(t.confirmedBy) || sets.contains(self.organizations.map(o, !o.hosted, o.name), t.confirmedBy))',
     message:
       'transitions[].confirmedBy must name remote organizations: the operator checks the nodes of hosted organizations itself',
     check: ({ organizations, transitions: list = [] }) =>

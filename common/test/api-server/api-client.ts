@@ -81,7 +81,7 @@ export class ApiClient {
         const warnings = response.headersDistinct.warning ?? [];
         response.on('end', () => resolve({ status: response.statusCode ?? 0, text, warnings }));
       });
-      request.setTimeout(15_000, () => request.destroy(new Error(`${method} ${path}: no answer within 15 s`)));
+      request.setTimeout(40_000, () => request.destroy(new Error(`${method} ${path}: no answer within 40 s`)));
       request.on('error', reject);
       request.end(body);
     });

@@ -2451,7 +2451,7 @@ spec:
                 certificates:
                   description: The certificates that this resource depends on.
                   type: array
-                  maxItems: 256
+                  maxItems: 514
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
