@@ -65,8 +65,8 @@ LABEL org.opencontainers.image.title="quorum-operator" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=programs /src/dist/operator /app
 USER 10000:10000
-# By default, V8 sizes the heap by the host's memory and malloc keeps one arena per thread. For many thousands of nodes,
-# raise the heap in NODE_OPTIONS and set the pod's memory limit to 1.5 times the heap. V8 gets one background thread for
+# By default, V8 sizes the heap by the host's memory and malloc keeps one arena per thread. The chart raises the heap
+# in NODE_OPTIONS to two thirds of the pod's memory limit. V8 gets one background thread for
 # garbage collection and compilation: its default of four contend for a pod's one or two cores.
 ENV NODE_OPTIONS="--max-semi-space-size=8 --max-old-space-size=256 --v8-pool-size=1" MALLOC_ARENA_MAX=2
 ENTRYPOINT ["/usr/local/bin/node", "/app/main.mjs"]

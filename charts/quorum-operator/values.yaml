@@ -26,6 +26,7 @@ certificates:
   # that the kubelet takes to update mounted ConfigMaps (about two minutes). Each CA rotation waits for this period twice.
   trustSpreadSeconds: 600
 
+# The operator's heap grows with the memory limit. 500 tenants need a limit of 1Gi.
 resources:
   requests:
     cpu: 50m

@@ -72,6 +72,12 @@ spec:
               value: {{ $image | quote }}
             {{- end }}
             {{- end }}
+            {{- /* The image's heap of 256 MiB suits the default limit. A higher limit gives the heap two thirds. */}}
+            {{- $heap := divf (include "quorum-operator.amount" ((.Values.resources).limits).memory | float64) 1572864 | int }}
+            {{- if gt $heap 256 }}
+            - name: NODE_OPTIONS
+              value: --max-semi-space-size=8 --max-old-space-size={{ $heap }} --v8-pool-size=1
+            {{- end }}
             - name: LEADER_ELECTION
               value: "true"
             - name: LOG_LEVEL

@@ -39,6 +39,10 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     await expect(goldenDiff(withoutCrds(await renderText()), text)).toMatchFileSnapshot(join(golden, 'full.diff'));
   });
 
+  test("gives the operator's heap two thirds of a raised memory limit", async () => {
+    expect(await renderText({ args: ['--set', 'resources.limits.memory=1.5Gi'] })).toContain('--max-old-space-size=1024 ');
+  });
+
   test('keeps the CRDs on uninstall by default', async () => {
     const crds = (await render()).filter((manifest) => manifest.kind === 'CustomResourceDefinition');
     const kinds = [...kindDefinitions, ...reportDefinitions].map(({ resource }) => resource.kind);
