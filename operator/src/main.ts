@@ -101,7 +101,8 @@ async function main(): Promise<void> {
   });
   volumeMetrics(client.metrics.registry, () => informers.pods.list());
   backupMetrics(client.metrics.registry, () => listForMetrics(informers, QUORUMBACKUPS));
-  const elector = new LeaderElector(client, {
+  // A renewal must not queue behind thousands of lists, as when every namespace's watches expire at once.
+  const elector = new LeaderElector(connect({ userAgent: FIELD_MANAGER, metrics: client.metrics }), {
     namespace: config.namespace,
     name: LEASE_NAME,
     log,

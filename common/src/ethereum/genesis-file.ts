@@ -13,6 +13,8 @@ const MAX_COMPRESSED_BYTES = 1000 * 1024;
 const TOO_LARGE = 'the genesis is too large: the limits are 8 MiB of JSON and 1000 KiB after gzip -9';
 
 const compress = memoize((text) => gzipSync(text, { level: 9 }), 8);
+/** Every organization's namespace has a copy, and all copies share one string. */
+const unpack = memoize((base64) => decompress(Buffer.from(base64, 'base64')).toString(), 4);
 
 /** Decodes UTF-8 or UTF-16, with or without a byte order mark. The text must start with an ASCII character. */
 export function decodeText(bytes: Uint8Array): string {
@@ -68,9 +70,9 @@ export function configMapFile(configMap: ConfigMap, key: string): Buffer | undef
 export function storedGenesis(configMap: ConfigMap | undefined): string | undefined {
   const text = configMap?.data?.[GENESIS_KEY];
   if (typeof text === 'string') return text;
-  const file = configMap && configMapFile(configMap, COMPRESSED_GENESIS_KEY);
+  const file = configMap?.binaryData?.[COMPRESSED_GENESIS_KEY];
   try {
-    return file && decompress(file).toString();
+    return file === undefined ? undefined : unpack(file);
   } catch {
     return undefined;
   }

@@ -55,7 +55,7 @@ export interface ControllerOptions {
    * Minimum time from a key's last reconcile to one triggered by a watch. Coalesces bursts without delaying a single
    * change. Defaults to 0.
    */
-  debounceMs?: number;
+  debounceMs?: number | ((key: Key) => number);
   /** Time that `run` waits for running reconciles on shutdown. Defaults to 30 s. */
   graceMs?: number;
 }
@@ -122,7 +122,7 @@ export class Controller {
     }
   }
 
-  #changed(event: ChangeEvent, keys: (object: KubeObject) => Key[], debounceMs: number): void {
+  #changed(event: ChangeEvent, keys: (object: KubeObject) => Key[], debounce: number | ((key: Key) => number)): void {
     const priority = event.initial ? LOW_PRIORITY : 0;
     const found = new Map<string, Key>();
     // If the owner changed, reconcile the previous owner too.
@@ -132,6 +132,7 @@ export class Controller {
       }
     }
     for (const [text, key] of found) {
+      const debounceMs = typeof debounce === 'number' ? debounce : debounce(key);
       const rest =
         debounceMs === 0
           ? 0

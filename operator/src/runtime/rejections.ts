@@ -34,6 +34,7 @@ export class Rejections {
   readonly #type: ResourceType;
   readonly #object: ResourceWithStatus;
   readonly #found: (Rejection & { readonly leavesReady?: boolean })[] = [];
+  readonly #rejectedIn = new Set<string>();
   #fields: object = {};
   #interrupted = false;
   #retrySeconds = Number.POSITIVE_INFINITY;
@@ -75,6 +76,20 @@ export class Rejections {
       const rejection = rejectionOf(error);
       if (!rejection) throw error;
       this.#interrupted = true;
+      this.add(rejection);
+      return undefined;
+    }
+  }
+
+  /** Like `attempt`, but a rejection skips only the later steps in the same namespace. */
+  async attemptIn<T>(namespace: string, step: () => Promise<T>): Promise<T | undefined> {
+    if (this.#interrupted || this.#rejectedIn.has(namespace)) return undefined;
+    try {
+      return await step();
+    } catch (error) {
+      const rejection = rejectionOf(error);
+      if (!rejection) throw error;
+      this.#rejectedIn.add(namespace);
       this.add(rejection);
       return undefined;
     }

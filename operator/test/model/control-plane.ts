@@ -23,11 +23,14 @@ export class ControlPlane {
   api!: ApiClient;
   /** Resolves with the time at which the current operator process became ready. */
   operatorReady: Promise<number> = Promise.resolve(0);
+  /** Added to the environment of the next operator process. */
+  operatorEnvironment: Record<string, string> = {};
   readonly #checkout: string;
   readonly #controllers: string;
   readonly #processes = new Map<string, ChildProcess>();
   readonly #writes: AuditEntry[] = [];
   #server: ApiServer | undefined;
+  #metricsPort = 0;
   #auditLog = 0;
   #partialLine = '';
 
@@ -81,6 +84,7 @@ export class ControlPlane {
     this.operatorReady = this.operatorReady.then(async () => {
       await this.#kill('operator');
       const [health, metrics] = await Promise.all([freePort(), freePort()]);
+      this.#metricsPort = metrics;
       const delays = process.env.QUORUM_DELAY_SEED ? ['--import', import.meta.resolve('./delayed-operator.ts')] : [];
       await this.#spawn('operator', [process.execPath, ...delays, join(this.#checkout, 'operator/src/main.ts')], {
         ...TEST_IMAGES,
@@ -90,6 +94,7 @@ export class ControlPlane {
         LEADER_ELECTION: 'false',
         HEALTH_PORT: String(health),
         METRICS_PORT: String(metrics),
+        ...this.operatorEnvironment,
       });
       await poll(async () => (await fetch(`http://127.0.0.1:${health}/readyz`)).ok, {
         timeoutMs: 120_000,
@@ -106,6 +111,10 @@ export class ControlPlane {
     this.#partialLine = text.slice(text.lastIndexOf('\n') + 1);
     this.#writes.push(...parseAuditLog(text));
     return this.#writes;
+  }
+
+  async operatorMetrics(): Promise<string> {
+    return (await fetch(`http://127.0.0.1:${this.#metricsPort}/metrics`)).text();
   }
 
   operatorLog(): string[] {

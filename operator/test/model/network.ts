@@ -113,7 +113,7 @@ export class Network {
   }
 }
 
-function randomToken(label: string): Record<string, string> {
+export function randomToken(label: string): Record<string, string> {
   const { file } = createdToken;
   const hex = (bytes: number): string => randomBytes(bytes).toString('hex');
   const keys = file.keys.map((key) => ({ ...key, address: `0x${hex(20)}` }));

@@ -13,6 +13,7 @@ import {
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
 import { GROUP, labels, VERSION } from '@quorum-operator/common/base/names.ts';
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { NAMESPACES, PODS } from '@quorum-operator/common/kube/resources.ts';
 import {
@@ -60,6 +61,8 @@ const INTERVAL_SECONDS = 20;
 const PROBING_INTERVAL_SECONDS = 5;
 /** Minimum time between rounds that are triggered by pod changes. */
 const MIN_INTERVAL_MS = 5_000;
+/** A round sends about five requests per organization. */
+const MIN_INTERVAL_MS_PER_ORGANIZATION = 60;
 
 const TYPES: Readonly<Record<string, ResourceType<ResourceWithStatus>>> = {
   Consortium: CONSORTIUMS,
@@ -87,7 +90,11 @@ export function checklistController(deps: ControllerDeps): Controller {
         keys: ({ spec }) => [{ name: spec.consortiumRef.name }],
       },
     ],
-    debounceMs: MIN_INTERVAL_MS,
+    debounceMs: (key) =>
+      Math.max(
+        MIN_INTERVAL_MS,
+        MIN_INTERVAL_MS_PER_ORGANIZATION * (consortiums.get(key)?.spec.organizations.length ?? 0),
+      ),
     log: deps.log,
     now: deps.now,
     metrics: deps.client.metrics,
@@ -235,7 +242,8 @@ export class Checklist {
   /** A failure is retried in the next round and does not block the rest of the checklist. */
   async #probeIngress(observed: Observations, rejections: ChecklistRejections): Promise<void> {
     const of = [...observed.organizations, ...observed.tesseras].map(({ namespace }) => namespace);
-    const namespaces = [...new Set(of)].filter((namespace) => namespace !== '');
+    // A namespace that is not prepared has no pods to probe, and reading it would fail the probe for all.
+    const namespaces = [...new Set(of)].filter((namespace) => this.#deps.informers.isFollowing(namespace));
     try {
       this.#probeResults.recordIngress(
         await this.#ingressProbe.advance(observed, namespaces, this.#enforcement.changedAt),
@@ -290,10 +298,13 @@ export class Checklist {
     rejections: ChecklistRejections,
   ): Promise<void> {
     const own = Map.groupBy(rows, ({ kind, namespace, name }) => `${kind}/${namespace}/${name}`);
-    for (const { kind, namespace, name } of [...observed.nodes, ...observed.tesseras, ...observed.signers]) {
-      const about = own.get(`${kind}/${namespace}/${name}`) ?? [];
-      await this.#writeStatus(TYPES[kind]!, { metadata: { namespace, name } }, about, specs).catch(rejections.record);
-    }
+    await mapConcurrently(
+      [...observed.nodes, ...observed.tesseras, ...observed.signers],
+      async ({ kind, namespace, name }) => {
+        const about = own.get(`${kind}/${namespace}/${name}`) ?? [];
+        await this.#writeStatus(TYPES[kind]!, { metadata: { namespace, name } }, about, specs).catch(rejections.record);
+      },
+    );
     await clearRejected(this.#deps, consortium.metadata.name).catch(rejections.record);
     await this.#writeStatus(CONSORTIUMS, consortium, rows, specs, rejections);
   }

@@ -21,30 +21,27 @@ const PROBE_HOURS = 24;
 
 type ManagedDeps = Pick<ControllerDeps, 'client' | 'applier' | 'informers' | 'now'>;
 
-/** Requests a probe certificate from each namespace's issuer, only for its `ca.crt`, which reveals the CA to trust. */
-export async function applyProbes(deps: ManagedDeps, consortium: Consortium, claims: readonly Claim[]): Promise<void> {
+/** Requests a probe certificate from a namespace's issuer, only for its `ca.crt`, which reveals the CA to trust. */
+export async function applyProbe(deps: ManagedDeps, consortium: Consortium, claim: Claim): Promise<void> {
   const { issuerRef: issuer } = consortium.spec;
-  if (!issuer) return;
+  if (!issuer || claim.isTesseraNamespace) return;
+  const { namespace, organization } = claim;
   const name = consortium.metadata.name;
-  for (const { namespace, organization } of claims.filter(
-    ({ state, isTesseraNamespace }) => state !== 'blocked' && !isTesseraNamespace,
-  )) {
-    const desired = certificateManifest({
-      namespace,
-      name: ISSUER_PROBE_NAME,
-      labels: organizationLabels(name, organization.name),
-      issuer,
-      hours: PROBE_HOURS,
-      commonName: `${name}/${organization.name}`,
-      usages: ['server'],
-    });
-    try {
-      const live = await deps.client.get(CERTIFICATES, { namespace, name: ISSUER_PROBE_NAME });
-      await deps.applier.apply(CERTIFICATES, desired, live ?? null);
-    } catch (error) {
-      // `gatherCertManagerCa` gets the same error and reports it.
-      if (!unavailable(error)) throw error;
-    }
+  const desired = certificateManifest({
+    namespace,
+    name: ISSUER_PROBE_NAME,
+    labels: organizationLabels(name, organization.name),
+    issuer,
+    hours: PROBE_HOURS,
+    commonName: `${name}/${organization.name}`,
+    usages: ['server'],
+  });
+  try {
+    const live = await deps.client.get(CERTIFICATES, { namespace, name: ISSUER_PROBE_NAME });
+    await deps.applier.apply(CERTIFICATES, desired, live ?? null);
+  } catch (error) {
+    // `gatherCertManagerCa` gets the same error and reports it.
+    if (!unavailable(error)) throw error;
   }
 }
 

@@ -3,6 +3,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import {
   CONFIGMAPS,
   LIMITRANGES,
@@ -35,7 +36,7 @@ import { Rejections } from '../../runtime/rejections.ts';
 import { applyAll } from './apply-children.ts';
 import { breakGlassDue } from './break-glass.ts';
 import { children, namespaceAndRbac } from './build/children.ts';
-import { applyProbes } from './cert-manager.ts';
+import { applyProbe } from './cert-manager.ts';
 import { type Decision, decide } from './decide.ts';
 import { emergencyCondition, endEmergencies, openEmergencies, watchEmergencies } from './emergencies.ts';
 import { expiries, expiriesOfOwner } from './expiries.ts';
@@ -91,6 +92,8 @@ const TRANSITION_REQUEUE_MS = 15_000;
 
 /** Each new node changes the directory that all nodes read. This pause between reconciles batches those updates. */
 const DEBOUNCE_MS = 250;
+/** A reconcile computes for about a millisecond per organization, and must leave time for the other controllers. */
+const DEBOUNCE_MS_PER_ORGANIZATION = 10;
 
 /** @param votes state of the votes on remote validators, which a separate controller conducts */
 export function consortiumController(deps: ControllerDeps, votes = new RemoteValidatorVotes(deps)): Controller {
@@ -137,7 +140,8 @@ export function consortiumController(deps: ControllerDeps, votes = new RemoteVal
     log: deps.log,
     now: deps.now,
     metrics: deps.client.metrics,
-    debounceMs: DEBOUNCE_MS,
+    debounceMs: (key) =>
+      Math.max(DEBOUNCE_MS, DEBOUNCE_MS_PER_ORGANIZATION * (consortiums.get(key)?.spec.organizations.length ?? 0)),
     reconcile: async (key) => {
       const consortium = consortiums.get(key);
       if (consortium === undefined) return requeueAtExpiry(deps, await endEmergencies(deps, deletedConsortium(key)));
@@ -201,25 +205,23 @@ function deletedConsortium({ name }: Key): Consortium {
   return { apiVersion: apiVersionOf(CONSORTIUMS), kind: CONSORTIUMS.kind, metadata: { name } } as Consortium;
 }
 
-/** After a rejection the remaining writes are skipped, and the status is still built from what can be observed. */
+/** A rejection skips the remaining writes in its namespace. The status is still built from what can be observed. */
 async function converge(deps: ConsortiumDeps, consortium: Consortium, votes: VoteState | undefined): Promise<Outcome> {
   const operatorCa = await ensureOperatorCa(deps);
   const claims = await prepareNamespaces(deps, consortium, await gatherClaims(deps, consortium));
-  await write(deps, () => applyProbes(deps, consortium, claims));
   const { observation: gathered, decision } = await createMissing(deps, consortium, claims, operatorCa);
   const observation = { ...gathered, votes };
   const desiredByNamespace = Map.groupBy(
     children(observation, memberDirectory(observation), decision.forks),
-    ({ manifest }) => manifest.metadata.namespace,
+    ({ manifest }) => manifest.metadata.namespace!,
   );
-  await Promise.all(
-    [...desiredByNamespace.values()].map((ofNamespace) => write(deps, () => applyAll(deps, ofNamespace))),
+  await mapConcurrently([...desiredByNamespace], ([namespace, desired]) =>
+    deps.rejections.attemptIn(namespace, () => applyAll(deps, desired)),
   );
   await write(deps, () => ensureMonitoringAccess(deps));
   const emergencies =
     (await deps.rejections.attempt(() => watchEmergencies(deps, consortium))) ?? openEmergencies(deps, consortium);
-  const stopped = decision.findings.some(({ kind }) => kind === 'stalled');
-  const due = stopped ? undefined : await write(deps, () => rotateCas(deps, consortium, observation));
+  const due = decision.halted ? undefined : await write(deps, () => rotateCas(deps, consortium, observation));
   return report(deps, observation, decision, due, emergencies);
 }
 
@@ -238,12 +240,12 @@ async function prepareNamespaces(
 ): Promise<Claim[]> {
   const unusable = new Set<string>();
   const unblocked = claims.filter(({ state }) => state !== 'blocked');
-  await Promise.all(
-    unblocked.map(async (claim) => {
-      const prepared = await deps.rejections.attempt(() => prepareNamespace(deps, consortium, claim).then(() => true));
-      if (!prepared && !(await followNamespace(deps, claim.namespace))) unusable.add(claim.organization.name);
-    }),
-  );
+  await mapConcurrently(unblocked, async (claim) => {
+    const prepared = await deps.rejections.attemptIn(claim.namespace, () =>
+      prepareNamespace(deps, consortium, claim).then(() => true),
+    );
+    if (!prepared && !(await followNamespace(deps, claim.namespace))) unusable.add(claim.organization.name);
+  });
   return claims.map((claim) => {
     if (!unusable.has(claim.organization.name)) return claim;
     const message = `The namespace of organization ${claim.organization.name} cannot be prepared. See condition Applied.`;
@@ -265,6 +267,7 @@ async function prepareNamespace(deps: ControllerDeps, consortium: Consortium, cl
     });
   }
   await deps.informers.addNamespace(claim.namespace);
+  await applyProbe(deps, consortium, claim);
 }
 
 async function createMissing(
@@ -313,7 +316,9 @@ async function report(
   const breakGlassExpiry = breakGlassDue(emergencies);
   // The user's ConfigMap lacks the operator's labels, so no watch reports a change.
   const polled = consortium.spec.genesis.import?.configMapRef !== undefined;
-  if (verdict.kind === 'stalled' && breakGlassExpiry === undefined && !polled) return verdict;
+  // Rotations and transitions go on while only a tenant is stalled.
+  const isTenantStalled = !decision.halted && decision.findings.some(({ kind }) => kind === 'stalled');
+  if (verdict.kind === 'stalled' && !isTenantStalled && breakGlassExpiry === undefined && !polled) return verdict;
   const attestations = attestationsDue(consortium, observation.now);
   const times = [
     observation.operatorCa.renewAt,

@@ -4,7 +4,14 @@ import { type Finding, reasons } from '../../domain/reasons/consortium.ts';
 import { stalled, waiting } from '../../runtime/finding.ts';
 import { type GenesisResolution, type KnownGenesis, resolveGenesis } from './genesis-source.ts';
 import { validatorName } from './genesis-validators.ts';
-import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
+import {
+  hostedValidators,
+  identityOf,
+  isPeerBlocked,
+  type Observation,
+  type ObservedNode,
+  peerOrganizations,
+} from './observation.ts';
 import { type ForkPlan, planForks } from './transitions/plan.ts';
 
 export type Step =
@@ -21,14 +28,22 @@ export interface Decision {
   readonly genesis: GenesisResolution;
   /** Chain configuration for the nodes. Undefined while the genesis is unknown. */
   readonly forks?: ForkPlan | undefined;
-  /** Objects to create before deciding again. Empty while stalled, because a key created by mistake is permanent. */
+  /** Whether a stalled finding concerns more than one tenant. */
+  readonly halted: boolean;
+  /** Objects to create before deciding again. Empty while halted, because a key created by mistake is permanent. */
   readonly steps: readonly Step[];
 }
 
-export type Policy = (observation: Observation, genesis: GenesisResolution) => readonly Finding[];
+/** A finding with `organization` concerns only that organization's namespace or CA. */
+export type Policy = (
+  observation: Observation,
+  genesis: GenesisResolution,
+) => readonly (Finding & { readonly organization?: string })[];
 
 export const namespacesOwned: Policy = ({ claims, tesseraClaims = [] }) =>
-  [...claims, ...tesseraClaims].flatMap((claim) => claim.finding ?? []);
+  [...claims, ...tesseraClaims].flatMap(({ finding, organization }) =>
+    finding ? { ...finding, organization: organization.name } : [],
+  );
 
 export const discoverySupported: Policy = ({ consortium }) =>
   consortium.spec.discovery === 'Enabled'
@@ -42,29 +57,32 @@ export const discoverySupported: Policy = ({ consortium }) =>
     : [];
 
 export const casUsable: Policy = ({ organizations }) =>
-  organizations.flatMap(({ namespace, ca }) =>
+  organizations.flatMap(({ name, namespace, ca }) =>
     ca.kind === 'invalid'
-      ? [
-          stalled(
+      ? {
+          organization: name,
+          ...stalled(
             'certificates',
             reasons.AuthorityInvalid,
             `Secret ${namespace}/organization-ca is invalid: ${ca.message.replace(/\.$/, '')}. Restore it from your backup.`,
           ),
-        ]
+        }
       : [],
   );
 
 export const casNotLost: Policy = ({ consortium, organizations }) =>
   organizations.flatMap(({ name, namespace, ca, managed }) => {
+    if (ca.kind !== 'absent' || managed) return [];
     const known = consortium.status?.organizations?.find((organization) => organization.name === name)?.caNotAfter;
-    if (ca.kind !== 'absent' || managed || known === undefined) return [];
-    return [
-      stalled(
+    if (known === undefined) return [];
+    return {
+      organization: name,
+      ...stalled(
         'certificates',
         reasons.KeyLost,
         `Secret ${namespace}/organization-ca, the CA of organization ${name}, is missing. The operator does not generate a replacement, because other members trust the existing CA. Restore the Secret with keys tls.crt and tls.key from your backup (docs/runbooks/KeyLost.md).`,
       ),
-    ];
+    };
   });
 
 export const issuersReady: Policy = ({ organizations }) =>
@@ -203,9 +221,13 @@ const policies: readonly Policy[] = [
 export function decide(observation: Observation): Decision {
   const genesis = resolveGenesis(observation);
   const findings = policies.flatMap((policy) => policy(observation, genesis));
-  const steps = findings.some((finding) => finding.kind === 'stalled') ? [] : nextSteps(observation, genesis);
+  const peers = peerOrganizations(observation);
+  const stalledAt = new Set(findings.filter(({ kind }) => kind === 'stalled').map(({ organization }) => organization));
+  const halted = [...stalledAt].some((name) => name === undefined || peers.has(name));
+  const organizations = observation.organizations.filter(({ name }) => !stalledAt.has(name));
+  const steps = halted ? [] : nextSteps(observation, organizations, genesis);
   const forks = genesis.kind === 'known' ? planForks(observation, genesis) : undefined;
-  return { findings, genesis, forks, steps };
+  return { findings, genesis, forks, halted, steps };
 }
 
 /**
@@ -220,8 +242,11 @@ function isNew({ quorumNode }: ObservedNode, { spec }: Consortium): boolean {
  * Plans keys first, and the genesis once every key is known. A step is planned only while its object is absent, so
  * repeated rounds terminate.
  */
-function nextSteps(observation: Observation, genesis: GenesisResolution): Step[] {
-  const { organizations } = observation;
+function nextSteps(
+  observation: Observation,
+  organizations: Observation['organizations'],
+  genesis: GenesisResolution,
+): Step[] {
   const keys: Step[] = [
     ...organizations
       .filter(({ ca, managed }) => ca.kind === 'absent' && !managed)
@@ -233,8 +258,13 @@ function nextSteps(observation: Observation, genesis: GenesisResolution): Step[]
       .filter(({ clusterIP }) => clusterIP === undefined)
       .map((node) => ({ kind: 'peerService' as const, node })),
   ];
-  // A blocked claim, such as a terminating namespace, may hide keys that belong in the genesis.
-  if (keys.length > 0 || genesis.kind !== 'known' || observation.claims.length !== organizations.length) return keys;
+  const peers = peerOrganizations(observation);
+  const peerLacksKey = keys.some((step) => step.kind !== 'authority' || peers.has(step.organization));
+  if (peerLacksKey || genesis.kind !== 'known' || isPeerBlocked(observation)) return keys;
+  return [...keys, ...genesisSteps(organizations, genesis)];
+}
+
+function genesisSteps(organizations: Observation['organizations'], genesis: KnownGenesis): Step[] {
   const outdated = organizations.filter((one) => genesis.provisional && (one.genesis ?? genesis.text) !== genesis.text);
   if (outdated.length > 0) return outdated.map(({ namespace }) => ({ kind: 'discardGenesis', namespace }));
   return organizations

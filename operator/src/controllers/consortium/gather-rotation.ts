@@ -20,7 +20,7 @@ type GatherDeps = Pick<ReadDeps, 'informers'>;
  * Both lists are empty outside a rotation.
  * @param secret Secret `organization-ca`, which must be valid
  * @param namespaces the organization's namespace and its Tessera namespace
- * @param all every hosted namespace of the Consortium, because other organizations' Tesseras also trust this CA
+ * @param all the namespaces of the organizations in the member directory, whose Tesseras trust each other's CAs
  */
 export function gatherRotation(
   deps: GatherDeps,
@@ -51,16 +51,18 @@ function untrusting(deps: GatherDeps, state: CaState, namespaces: readonly strin
     const isOwn = namespaces.includes(metadata.namespace);
     return isOwn || !trusted || trusted.includes(shortFingerprint(certificatesOf(state.current)[0]!));
   };
+  // A tenant's CA is not in `members-ca`.
+  const peers = all.some((claim) => namespaces.includes(claim.namespace)) ? all : [];
   return [
     ...namespaces.flatMap((namespace) => configMap(namespace, objectNames.organizationCa)),
-    ...all.flatMap((claim) => configMap(claim.namespace, objectNames.membersCa)),
+    ...peers.flatMap((claim) => configMap(claim.namespace, objectNames.membersCa)),
     ...leaves(deps, namespaces)
       .filter((secret) => missesNextCa(secretText(secret, 'ca.crt')))
       .map((secret) => `Secret ${secret.metadata.namespace}/${secret.metadata.name}`),
     ...copiesOfCa(deps.informers, namespaces[0]!).flatMap((copy) =>
       missesNextCa(copy.ca) ? `ConfigMap ${copy.configMap}` : [],
     ),
-    ...all
+    ...peers
       .flatMap((claim) => pods(deps, claim.namespace))
       .filter((pod) => readsAtStart(pod, namespaces.includes(pod.metadata.namespace)))
       .filter(podMissesNextCa)

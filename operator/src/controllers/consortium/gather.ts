@@ -4,6 +4,7 @@ import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import { configMapFile, decodeGenesisFile, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { type NodeIdentity, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
@@ -51,6 +52,18 @@ export async function gather(
 ): Promise<Observation> {
   const usable = claims.filter((claim) => claim.state !== 'blocked');
   const organizationClaims = usable.filter(({ isTesseraNamespace: tesseraNamespace }) => !tesseraNamespace);
+  const stored = storedDirectory(
+    organizationClaims.map(({ namespace }) =>
+      deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.members(consortium.metadata.name) }),
+    ),
+  );
+  const listed = stored && new Set(stored.organizations.map(({ name }) => name));
+  // The stored directory may not list a new Tessera yet.
+  const peers = usable.filter(
+    ({ organization, namespace }) =>
+      listed?.has(organization.name) !== false || listPeerTesseras(deps.informers, namespace).length > 0,
+  );
+  const byOrganization = Map.groupBy(usable, ({ organization }) => organization.name);
   return {
     consortium,
     now: deps.now(),
@@ -65,16 +78,12 @@ export async function gather(
     operatorCa,
     claims: claims.filter(({ isTesseraNamespace: tesseraNamespace }) => !tesseraNamespace),
     tesseraClaims: claims.filter(({ isTesseraNamespace: tesseraNamespace }) => tesseraNamespace),
-    organizations: await Promise.all(
-      organizationClaims.map((claim) => gatherOrganization(deps, consortium, claim, usable)),
+    organizations: await mapConcurrently(organizationClaims, (claim) =>
+      gatherOrganization(deps, consortium, claim, byOrganization.get(claim.organization.name)!, peers),
     ),
     nodes: (await Promise.all(organizationClaims.map((claim) => gatherNodes(deps, consortium, claim)))).flat(),
     imported: await gatherImport(deps, consortium),
-    stored: storedDirectory(
-      organizationClaims.map(({ namespace }) =>
-        deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.members(consortium.metadata.name) }),
-      ),
-    ),
+    stored,
   };
 }
 
@@ -82,16 +91,15 @@ async function gatherOrganization(
   deps: GatherDeps,
   consortium: Consortium,
   claim: Claim,
-  all: readonly Claim[],
+  own: readonly Claim[],
+  peers: readonly Claim[],
 ): Promise<ObservedOrganization> {
   const { namespace, organization } = claim;
-  const tesseraNamespace = all.find(
-    (one) => one.isTesseraNamespace && one.organization.name === organization.name,
-  )?.namespace;
+  const tesseraNamespace = own.find((one) => one.isTesseraNamespace)?.namespace;
   const namespaces = tesseraNamespace === undefined ? [namespace] : [namespace, tesseraNamespace];
   const genesisKey = { namespace, name: objectNames.genesis(consortium.metadata.name) };
   const [ca, genesis] = await Promise.all([
-    gatherCa(deps, consortium, namespaces, all),
+    gatherCa(deps, consortium, namespaces, peers),
     // The cache may still hold a copy that was just replaced.
     isProvisional(consortium) ? deps.client.get(CONFIGMAPS, genesisKey) : readObject(deps, CONFIGMAPS, genesisKey),
   ]);
@@ -125,7 +133,7 @@ async function gatherCa(
   deps: GatherDeps,
   consortium: Consortium,
   namespaces: readonly string[],
-  all: readonly Claim[],
+  peers: readonly Claim[],
 ): Promise<Pick<ObservedOrganization, 'ca' | 'caSecret' | 'rotation' | 'managed'>> {
   const { issuerRef } = consortium.spec;
   const namespace = namespaces[0]!;
@@ -137,7 +145,7 @@ async function gatherCa(
   }
   const secret = await readObject(deps, SECRETS, { namespace, name: objectNames.organizationCa });
   if (!secret) return { ca: { kind: 'absent' } };
-  const rotation = tryParse(() => gatherRotation(deps, secret, namespaces, all));
+  const rotation = tryParse(() => gatherRotation(deps, secret, namespaces, peers));
   if (rotation.kind !== 'present') return { ca: rotation };
   return rotation.value
     ? {

@@ -9,7 +9,14 @@ import {
   sortDirectory,
 } from '../../domain/directory/directory.ts';
 import { knownUrl } from '../../domain/tessera/parent.ts';
-import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
+import {
+  hostedValidators,
+  identityOf,
+  isPeerBlocked,
+  type Observation,
+  type ObservedNode,
+  peerOrganizations,
+} from './observation.ts';
 
 type Organization = Consortium['spec']['organizations'][number];
 
@@ -20,10 +27,13 @@ type Organization = Consortium['spec']['organizations'][number];
 export function memberDirectory(observation: Observation): MemberDirectory | undefined {
   const { spec, metadata, status } = observation.consortium;
   const complete = hostedValidators(observation).every((node) => identityOf(node) && node.clusterIP);
-  if (!complete || observation.claims.length !== observation.organizations.length) return undefined;
-  const organizations = spec.organizations.map((organization) =>
-    organization.hosted ? hosted(observation, organization) : remote(observation, organization),
-  );
+  if (!complete || isPeerBlocked(observation)) return undefined;
+  const peers = peerOrganizations(observation);
+  const organizations = spec.organizations
+    .filter(({ name }) => peers.has(name))
+    .map((organization) =>
+      organization.hosted ? hosted(observation, organization) : remote(observation, organization),
+    );
   return sortDirectory({
     consortium: metadata.name,
     chainId: spec.chainId,

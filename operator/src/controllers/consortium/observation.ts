@@ -110,6 +110,32 @@ export function hostedValidators(observation: Observation): ObservedNode[] {
   return observation.nodes.filter((node) => node.declared);
 }
 
+/**
+ * Names the organizations in the member directory and in `members-ca`: remote ones, and those with a node or Tessera.
+ * Every namespace has a copy of both, so tenants are left out. A listed organization stays, because a Tessera that
+ * trusts its CA would restart.
+ */
+export function peerOrganizations({ consortium: { spec }, organizations, nodes, stored }: Observation): Set<string> {
+  const observed = new Set(organizations.map(({ name }) => name));
+  const withNodes = new Set([
+    ...[...spec.validators, ...nodes].map(({ organization }) => organization),
+    ...organizations.filter(({ tesseraNodes }) => tesseraNodes.length > 0).map(({ name }) => name),
+    ...(stored?.organizations ?? []).map(({ name }) => name),
+  ]);
+  // Without a directory, nothing shows that a blocked namespace has no nodes.
+  const peers = spec.organizations.filter(
+    ({ name, hosted }) => !hosted || withNodes.has(name) || (!stored && !observed.has(name)),
+  );
+  return new Set(peers.map(({ name }) => name));
+}
+
+/** Whether a blocked claim, such as a terminating namespace, may hide keys or a CA that other organizations need. */
+export function isPeerBlocked(observation: Observation): boolean {
+  const peers = peerOrganizations(observation);
+  const observed = new Set(observation.organizations.map(({ name }) => name));
+  return observation.claims.some(({ organization: { name } }) => peers.has(name) && !observed.has(name));
+}
+
 export function identityOf(node: ObservedNode): NodeIdentity | undefined {
   return node.key.kind === 'present' ? node.key.value : undefined;
 }

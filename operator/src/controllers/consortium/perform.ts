@@ -1,5 +1,6 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { CONFIGMAPS, SECRETS, SERVICES } from '@quorum-operator/common/kube/resources.ts';
@@ -8,17 +9,24 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import { nodeKeySecret } from '../../domain/directory/node-key-secret.ts';
 import { CA_DAYS } from '../../domain/pki/rotate.ts';
 import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
+import type { Rejections } from '../../runtime/rejections.ts';
 import { caSecret } from './build/ca-secret.ts';
 import { genesisConfigMap } from './build/genesis-config-map.ts';
 import type { Decision, Step } from './decide.ts';
 import { genesisData } from './genesis-source.ts';
 
-type PerformDeps = Pick<ControllerDeps, 'applier' | 'client' | 'events' | 'now' | 'preconditions'>;
+type PerformDeps = Pick<ControllerDeps, 'applier' | 'client' | 'events' | 'now' | 'preconditions'> & {
+  readonly rejections: Rejections;
+};
 
 /** Keys, CAs and the genesis are only created, so an object that appeared in the meantime is kept. */
 export async function perform(deps: PerformDeps, consortium: Consortium, decision: Decision): Promise<void> {
   await deps.preconditions.requireUnchanged(consortium);
-  await Promise.all(decision.steps.map((step) => performStep(deps, consortium, decision, step)));
+  await mapConcurrently(decision.steps, (step) =>
+    deps.rejections.attemptIn(('node' in step ? step.node : step).namespace, () =>
+      performStep(deps, consortium, decision, step),
+    ),
+  );
 }
 
 async function performStep(deps: PerformDeps, consortium: Consortium, decision: Decision, step: Step): Promise<void> {

@@ -14,7 +14,8 @@ it.each([
   const organizations = [{ ...observation.organizations[0]!, rotation }];
   const informers = { of: () => ({ get: () => ({ metadata: { name: 'organization-ca', resourceVersion } }) }) };
   const client = { patch: vi.fn() };
-  await rotateCas({ client, informers, preconditions: unchanged, now: () => now } as never, consortium(), {
+  const rejections = { attemptIn: (_namespace: string, step: () => Promise<void>) => step() };
+  await rotateCas({ client, rejections, informers, preconditions: unchanged, now: () => now } as never, consortium(), {
     ...observation,
     organizations,
   });

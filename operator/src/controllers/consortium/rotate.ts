@@ -5,10 +5,13 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import { takeRotationStep } from '../../domain/pki/rotate.ts';
 import { readObject } from '../../domain/read-object.ts';
 import { type Reason, reasons } from '../../domain/reasons/consortium.ts';
+import type { Rejections } from '../../runtime/rejections.ts';
 import type { Observation } from './observation.ts';
 import { decideRotations, type OrganizationRotation } from './rotations.ts';
 
-type RotateDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'now' | 'preconditions'>;
+type RotateDeps = Pick<ControllerDeps, 'client' | 'informers' | 'events' | 'now' | 'preconditions'> & {
+  readonly rejections: Rejections;
+};
 
 /** Requeue delay while a rotation waits for other objects. Those are watched, so this is only a fallback. */
 const REQUEUE_MS = 30_000;
@@ -20,7 +23,8 @@ export async function rotateCas(
   observation: Observation,
 ): Promise<Date | undefined> {
   const rotations = decideRotations(observation);
-  for (const rotation of rotations) await applyStep(deps, consortium, observation, rotation);
+  for (const rotation of rotations)
+    await deps.rejections.attemptIn(rotation.namespace, () => applyStep(deps, consortium, observation, rotation));
   const times = rotations.map(({ decision }) => {
     if ('at' in decision && decision.at) return decision.at.getTime();
     return observation.now.getTime() + REQUEUE_MS;

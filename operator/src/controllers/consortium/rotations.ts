@@ -9,6 +9,8 @@ import type { Observation } from './observation.ts';
  */
 export const ACCEPTED_ANNOTATION = 'quorum-operator.io/authority-accepted';
 
+const MAX_SENTENCES = 16;
+
 export interface OrganizationRotation {
   readonly organization: string;
   readonly namespace: string;
@@ -30,10 +32,12 @@ export function decideRotations(observation: Observation): OrganizationRotation[
 
 export function rotationMessage(observation: Observation): string | undefined {
   const sentences = decideRotations(observation).flatMap((rotation) => sentence(observation, rotation) ?? []);
-  return sentences.length > 0 ? sentences.join('; ') : undefined;
+  const more = sentences.length > MAX_SENTENCES ? [`${sentences.length - MAX_SENTENCES} more are rotating`] : [];
+  return sentences.length > 0 ? [...sentences.slice(0, MAX_SENTENCES), ...more].join('; ') : undefined;
 }
 
 function sentence(observation: Observation, { organization, namespace, decision }: OrganizationRotation) {
+  if (decision.kind === 'rest') return undefined;
   const state = observation.organizations.find(({ name }) => name === organization)?.rotation?.state;
   if (!state) return undefined;
   const subject = `Organization ${organization} is rotating to a new CA`;

@@ -274,11 +274,13 @@ function validatorSet({ consortium: { spec, status }, votes }: Observation): Con
 
 function organizationRecords(observation: Observation): ConsortiumStatus['organizations'] {
   const { consortium, claims, organizations } = observation;
+  const claimed = new Map(claims.map((claim) => [claim.organization.name, claim]));
+  const observed = new Map(organizations.map((one) => [one.name, one]));
+  const remotes = new Map(remoteCaExpiries(observation).map((one) => [one.organization, one]));
+  const records = new Map(consortium.status?.organizations?.map(({ name, caNotAfter }) => [name, caNotAfter]));
   return consortium.spec.organizations.map(({ name }) => {
-    const claim = claims.find(({ organization }) => organization.name === name);
-    const { ca, managed } = organizations.find((organization) => organization.name === name) ?? {};
-    const remote = remoteCaExpiries(observation).find(({ organization }) => organization === name);
-    const recorded = consortium.status?.organizations?.find((organization) => organization.name === name)?.caNotAfter;
+    const [claim, remote, recorded] = [claimed.get(name), remotes.get(name), records.get(name)];
+    const { ca, managed } = observed.get(name) ?? {};
     // `caNotAfter` is how a lost CA is detected. Omit it under cert-manager, so that `spec.issuerRef` can be removed
     // later.
     const hostedExpiry = ca?.kind !== 'present' ? recorded : managed ? undefined : expiry(ca.value);

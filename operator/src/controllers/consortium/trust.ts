@@ -1,5 +1,6 @@
 import { bundle, stableTrustBundle, trustBundle } from '../../domain/pki/ca.ts';
 import type { Observation, ObservedOrganization } from './observation.ts';
+import { isPeerBlocked, peerOrganizations } from './observation.ts';
 
 /** PEM bundle that an organization's own pods trust, with the issuing CA first. Undefined while it has no CA. */
 export function organizationBundle({ ca, rotation, managed }: ObservedOrganization): string | undefined {
@@ -9,12 +10,15 @@ export function organizationBundle({ ca, rotation, managed }: ObservedOrganizati
 }
 
 /**
- * Returns each organization's CA bundle by name. Undefined while a hosted CA is unknown, so that the bundle never
+ * Returns each peer organization's CA bundle by name. Undefined while one of them is unknown, so that the bundle never
  * shrinks by accident. The order stays the same when a new CA starts issuing, to avoid restarting Tessera.
  */
-export function memberBundles({ consortium, organizations, claims }: Observation): Map<string, string> | undefined {
-  if (claims.length !== organizations.length || organizations.some(({ ca }) => ca.kind !== 'present')) return undefined;
-  const pems = [...consortium.spec.organizations]
+export function memberBundles(observation: Observation): Map<string, string> | undefined {
+  const peers = peerOrganizations(observation);
+  const organizations = observation.organizations.filter(({ name }) => peers.has(name));
+  if (isPeerBlocked(observation) || organizations.some(({ ca }) => ca.kind !== 'present')) return undefined;
+  const pems = observation.consortium.spec.organizations
+    .filter(({ name }) => peers.has(name))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, remote }): [string, string] => {
       const hosted = organizations.find((organization) => organization.name === name);

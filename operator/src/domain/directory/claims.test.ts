@@ -42,6 +42,14 @@ describe('a namespace', () => {
     ]);
   });
 
+  it('stays with its organization when a new entry names it too', () => {
+    const of = consortium({
+      organizations: [...consortium().spec.organizations, { name: 'echo', namespace: 'demo-alpha' }],
+    });
+    const claims = decideClaims(of, [of], new Map([namespace('demo-alpha', ownerLabels('alpha'))]));
+    expect([claims[0]!.state, claims.at(-1)!.finding?.reason]).toEqual(['ours', 'NamespaceConflict']);
+  });
+
   it('claims no namespace for a remote organization', () => {
     const of = consortium({
       organizations: [

@@ -37,11 +37,15 @@ export function decideClaims(
   namespaces: ReadonlyMap<string, Namespace>,
 ): Claim[] {
   const claims = namespacesOf(consortium);
+  const byNamespace = Map.groupBy(claims, ({ namespace }) => namespace);
   const decided = claims.map((claim): Claim => {
+    const live = namespaces.get(claim.namespace);
+    // An organization keeps its namespace when a new entry names it too.
+    const isHolder = live?.metadata.labels?.[labels.organization] === claim.organization.name;
     const finding =
-      sharedWithin(claim, claims) ??
-      claimedByAnother(consortium, claim, others, namespaces.get(claim.namespace)) ??
-      ownershipProblem(consortium, claim, namespaces.get(claim.namespace));
+      (isHolder ? undefined : sharedWithin(claim, byNamespace.get(claim.namespace)!)) ??
+      claimedByAnother(consortium, claim, others, live) ??
+      ownershipProblem(consortium, claim, live);
     if (finding) return { ...claim, state: 'blocked', finding };
     return { ...claim, state: namespaces.has(claim.namespace) ? 'ours' : 'create' };
   });
@@ -76,10 +80,10 @@ export function namespacesOf(consortium: Consortium): Named[] {
   return [...own, ...tesseraNamespaces];
 }
 
+/** @param claims the claims on the same namespace */
 function sharedWithin(claim: Named, claims: readonly Named[]): Finding | undefined {
   const other = claims.find(
     (candidate) =>
-      candidate.namespace === claim.namespace &&
       candidate.organization.name !== claim.organization.name &&
       // Another organization's Tessera namespace never blocks an organization's own namespace.
       (claim.isTesseraNamespace || !candidate.isTesseraNamespace),

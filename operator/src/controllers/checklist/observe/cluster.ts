@@ -1,3 +1,4 @@
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import { NAMESPACES, NODES, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
@@ -102,12 +103,10 @@ async function observeRefusals(
 ): Promise<Reading<RefusalObservation[]>> {
   const probe = (what: string, path: string) =>
     readings.readCached(`refusal of ${what}`, INTERVAL_SECONDS, () => testRefusal(deps, what, path));
-  return combineRefusals(
-    await Promise.all([
-      ...namespaces.map((one) => probe(`exec in ${one}`, `/api/v1/namespaces/${one}/pods/${PROBE_TARGET_NAME}/exec`)),
-      probe('nodes/proxy', `/api/v1/nodes/${PROBE_TARGET_NAME}/proxy/exec`),
-    ]),
+  const execs = await mapConcurrently(namespaces, (one) =>
+    probe(`exec in ${one}`, `/api/v1/namespaces/${one}/pods/${PROBE_TARGET_NAME}/exec`),
   );
+  return combineRefusals([...execs, await probe('nodes/proxy', `/api/v1/nodes/${PROBE_TARGET_NAME}/proxy/exec`)]);
 }
 
 /** Combines the responses, with the time of the oldest. A missing response does not hide an admitted request. */

@@ -5,8 +5,6 @@ import type { GatewayObservation, TesseraStatusObservation } from '../observatio
 import { parseMetrics } from './metrics-text.ts';
 import type { Readings } from './readings.ts';
 
-const CONCURRENCY = 16;
-
 export interface GatewayAddress {
   readonly name: string;
   /** Identifies the pod, so that a replacement pod does not inherit cached responses. */
@@ -38,22 +36,4 @@ export async function queryTesseraSidecar(
     readings.read(`status ${pod}`, async () => (await gateways.status(target)) as unknown as TesseraStatusObservation),
   ]);
   return { evidence, status };
-}
-
-/** Keeps the order of the items. */
-export async function mapConcurrently<T, R>(
-  items: readonly T[],
-  work: (item: T, index: number) => Promise<R>,
-): Promise<R[]> {
-  const results = new Array<R>(items.length);
-  let next = 0;
-  const worker = async () => {
-    while (next < items.length) {
-      const index = next;
-      next += 1;
-      results[index] = await work(items[index]!, index);
-    }
-  };
-  await Promise.all(Array.from({ length: Math.min(CONCURRENCY, items.length) }, worker));
-  return results;
 }

@@ -4,6 +4,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import { PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
@@ -25,7 +26,7 @@ import type {
 import { observeCluster } from './cluster.ts';
 import { observeDatabase } from './database.ts';
 import { observeGateway } from './gateway-access.ts';
-import { mapConcurrently, queryTesseraSidecar } from './gateways.ts';
+import { queryTesseraSidecar } from './gateways.ts';
 import { observeKeyAccess } from './key-access.ts';
 import { observeLeftoverKeys } from './leftover-keys.ts';
 import { withNetworkAccess } from './network-access.ts';

@@ -1,6 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { HSMSIGNERS, QUORUMBACKUPS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import {
   CLUSTERROLEBINDINGS,
   CLUSTERROLES,
@@ -41,7 +42,7 @@ export async function observeKeyAccess(
 ): Promise<Map<string, Reading<KeyExposure[]>>> {
   const rbac = new RbacReader(deps.client);
   const byOrganization = Map.groupBy(namespacesOf(consortium), ({ organization }) => organization.name);
-  const entries = [...byOrganization].map(async ([organization, places]) => {
+  const entries = await mapConcurrently([...byOrganization], async ([organization, places]) => {
     const own = places.map(({ namespace }) => namespace);
     if (!own.every((namespace) => deps.informers.isFollowing(namespace))) return [];
     const reading = await readings.readCached(
@@ -54,7 +55,7 @@ export async function observeKeyAccess(
     );
     return [[organization, reading] as const];
   });
-  return new Map((await Promise.all(entries)).flat());
+  return new Map(entries.flat());
 }
 
 function guardedIn({ informers }: ReadDeps, namespace: string): Guarded {

@@ -1,6 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import { labels, ports } from '@quorum-operator/common/base/names.ts';
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import type { NetworkPolicy, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { NAMESPACES, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
@@ -14,7 +15,6 @@ import { databasePods } from '../../../domain/workload/networking/database-pods.
 import type { Observations, PodAccessObservation, ReplicaObservation } from '../observations.ts';
 import { podsOf, type WithPods } from '../transient.ts';
 import { currentSpecs } from './current-specs.ts';
-import { mapConcurrently } from './gateways.ts';
 import { hasEnded } from './pods.ts';
 import type { Readings } from './readings.ts';
 

@@ -1,4 +1,5 @@
 import { ports } from '@quorum-operator/common/base/names.ts';
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import type { ReachEvidence } from '@quorum-operator/common/contracts/evidence.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
@@ -12,7 +13,6 @@ import type {
   TesseraObservation,
 } from '../observations.ts';
 import { isTransient, podsOf, type WithPods } from '../transient.ts';
-import { mapConcurrently } from './gateways.ts';
 import type { Readings } from './readings.ts';
 
 /** Forbidden connections that one pod probes per round. */

@@ -1,4 +1,5 @@
 import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { listAccepted } from '../../../domain/directory/accepted.ts';
@@ -17,7 +18,7 @@ export async function probeBackups(
     backups: await backupsOf(deps, readings, one),
   });
   const [organizations, tesseras] = await Promise.all([
-    Promise.all(observed.organizations.map((one) => (one.declared.hosted ? probe(one) : one))),
+    mapConcurrently(observed.organizations, async (one) => (one.declared.hosted ? probe(one) : one)),
     // A backup covers only its own namespace.
     Promise.all(observed.tesseras.map((one) => (one.declared.spec.segment === 'Namespace' ? probe(one) : one))),
   ]);

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import type { IngressProbeFindings } from '@quorum-operator/common/contracts/evidence.ts';
 import type { NetworkPolicy, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { JOBS, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resources.ts';
@@ -140,7 +141,7 @@ export class IngressProbe {
     const policies = await this.#policies([
       ...new Set([...namespaces, ...vaultNamespaces(observed), config.namespace]),
     ]);
-    const versions = versionsOf(policies);
+    const versions = createHash('sha256').update(versionsOf(policies)).digest('hex');
     const pods = Map.groupBy([...targetsOf(observed), ...(await vaultsOf(observed))], ({ pod }) => pod);
     const networks = new Map([...pods].map(([uid, own]) => [uid, networkHash(requested, versions, own)]));
     state.tried = new Map([...state.tried].filter(([uid]) => pods.has(uid)));
@@ -171,7 +172,7 @@ export class IngressProbe {
 
   async #policies(namespaces: readonly string[]): Promise<NetworkPolicy[]> {
     const { client } = this.#deps;
-    const lists = await Promise.all(namespaces.map((namespace) => client.list(NETWORKPOLICIES, { namespace })));
+    const lists = await mapConcurrently(namespaces, (namespace) => client.list(NETWORKPOLICIES, { namespace }));
     return lists.flatMap(({ items }) => items);
   }
 

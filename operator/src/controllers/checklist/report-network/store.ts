@@ -5,6 +5,7 @@ import {
   MAX_TEXT,
   type OrganizationAccess,
 } from '@quorum-operator/common/api/checklist-network.ts';
+import { MAX_ORGANIZATIONS } from '@quorum-operator/common/api/common.ts';
 import { sizeOf, truncate } from '../report-size.ts';
 
 /** Size limit of all organizations together. Each hosted one has an equal share, so none can displace another. */
@@ -18,7 +19,7 @@ export function storableNetwork(network: ChecklistNetwork): ChecklistNetwork {
   return {
     ...identity,
     emergencies: emergencies.slice(0, MAX_ENTRIES),
-    organizations: organizations.slice(0, MAX_ENTRIES).map((organization) => within(share, organization)),
+    organizations: organizations.slice(0, MAX_ORGANIZATIONS).map((organization) => within(share, organization)),
   };
 }
 

@@ -7,7 +7,7 @@ import { trustedIn } from '../../../domain/pki/request.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { inOrganization, type OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 
-/** ConfigMaps with key `ca.crt`: the organization's CA, the bundle of all organizations' CAs, and the operator's CA. */
+/** ConfigMaps with key `ca.crt`: the organization's CA, the peer organizations' CAs, and the operator's CA. */
 export const caConfigMaps = [objectNames.organizationCa, objectNames.membersCa, objectNames.operatorCa] as const;
 
 export function caConfigMap(
@@ -27,10 +27,18 @@ export function caConfigMap(
   );
 }
 
+export interface MembersCa {
+  readonly pem: string;
+  readonly annotations: Record<string, string>;
+}
+
 /** @param members PEM CA certificates by organization */
-export function membersCaConfigMap(scope: OrganizationScope, members: ReadonlyMap<string, string>): ConfigMap {
-  const configMap = caConfigMap(scope, objectNames.membersCa, bundle([...members.values()]));
+export function membersCa(members: ReadonlyMap<string, string>): MembersCa {
   const owners = Object.fromEntries([...members].map(([name, pem]) => [name, trustedIn(pem)]));
-  const annotations = { [MEMBER_CAS_ANNOTATION]: JSON.stringify(owners) };
+  return { pem: bundle([...members.values()]), annotations: { [MEMBER_CAS_ANNOTATION]: JSON.stringify(owners) } };
+}
+
+export function membersCaConfigMap(scope: OrganizationScope, { pem, annotations }: MembersCa): ConfigMap {
+  const configMap = caConfigMap(scope, objectNames.membersCa, pem);
   return { ...configMap, metadata: { ...configMap.metadata, annotations } };
 }

@@ -13,7 +13,7 @@ import {
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { peerService } from '../../../domain/consensus/peer-service.ts';
 import type { Claim } from '../../../domain/directory/claims.ts';
-import { type MemberDirectory, sortDirectory } from '../../../domain/directory/directory.ts';
+import { type MemberDirectory, renderDirectory } from '../../../domain/directory/directory.ts';
 import { bundle } from '../../../domain/pki/ca.ts';
 import type { OrganizationScope } from '../../../domain/workload/children/organization-labels.ts';
 import { mayBeTrusted } from '../decide.ts';
@@ -23,7 +23,7 @@ import type { ForkPlan } from '../transitions/plan.ts';
 import { memberBundles, organizationBundle } from '../trust.ts';
 import { allowDns } from './allow-dns.ts';
 import { allowMonitoring } from './allow-monitoring.ts';
-import { caConfigMap, membersCaConfigMap } from './ca-config-map.ts';
+import { caConfigMap, type MembersCa, membersCa, membersCaConfigMap } from './ca-config-map.ts';
 import { defaultDeny } from './default-deny.ts';
 import { limitRange } from './limit-range.ts';
 import { membersConfigMap } from './members-config-map.ts';
@@ -64,6 +64,14 @@ export function children(
   directory: MemberDirectory | undefined,
   forks?: ForkPlan | undefined,
 ): Child[] {
+  // Publish no CA until it is certain that no two organizations share one.
+  const isTrusted = mayBeTrusted(observation);
+  const members = isTrusted ? memberBundles(observation) : undefined;
+  const shared: Shared = {
+    isTrusted,
+    membersCa: members && membersCa(members),
+    directory: directory && renderDirectory(directory),
+  };
   return observation.organizations.flatMap((organization) => {
     const { name, namespace, tesseraNamespace } = organization;
     const scope: OrganizationScope = {
@@ -72,21 +80,28 @@ export function children(
       namespace,
     };
     return [
-      ...commonChildren(observation, directory, organization, scope),
+      ...commonChildren(observation, shared, organization, scope),
       ...(forks && forks.accepted.length > 0
         ? [{ type: CONFIGMAPS, manifest: configurationConfigMap(scope, forks.configuration) }]
         : []),
       // A separate Tessera namespace gets CA certificates, but no chain configuration and no CA key.
       ...(tesseraNamespace === undefined
         ? []
-        : commonChildren(observation, directory, organization, { ...scope, namespace: tesseraNamespace })),
+        : commonChildren(observation, shared, organization, { ...scope, namespace: tesseraNamespace })),
     ];
   });
 }
 
+/** What is the same in every namespace, computed once. */
+interface Shared {
+  readonly isTrusted: boolean;
+  readonly membersCa: MembersCa | undefined;
+  readonly directory: string | undefined;
+}
+
 function commonChildren(
   observation: Observation,
-  directory: MemberDirectory | undefined,
+  shared: Shared,
   organization: Observation['organizations'][number],
   scope: OrganizationScope,
 ): Child[] {
@@ -97,8 +112,8 @@ function commonChildren(
     { type: RESOURCEQUOTAS, manifest: quota(scope) },
     { type: LIMITRANGES, manifest: limitRange(scope) },
     ...peerServices(observation, scope),
-    ...caBundles(observation, organization, scope),
-    ...(directory ? [{ type: CONFIGMAPS, manifest: membersConfigMap(scope, sortDirectory(directory)) }] : []),
+    ...caBundles(observation, shared, organization, scope),
+    ...(shared.directory ? [{ type: CONFIGMAPS, manifest: membersConfigMap(scope, shared.directory) }] : []),
   ];
 }
 
@@ -115,6 +130,7 @@ function peerServices(observation: Observation, scope: OrganizationScope): Child
 
 function caBundles(
   observation: Observation,
+  { isTrusted, membersCa: members }: Shared,
   organization: Observation['organizations'][number],
   scope: OrganizationScope,
 ): Child[] {
@@ -122,9 +138,7 @@ function caBundles(
     type: CONFIGMAPS,
     manifest: caConfigMap(scope, name, pem, issuer),
   });
-  // Publish no CA until it is certain that no two organizations share one.
-  const own = mayBeTrusted(observation) ? organizationBundle(organization) : undefined;
-  const members = mayBeTrusted(observation) ? memberBundles(observation) : undefined;
+  const own = isTrusted ? organizationBundle(organization) : undefined;
   return [
     configMap(objectNames.operatorCa, bundle([observation.operatorCa.caPem])),
     ...(own === undefined ? [] : [configMap(objectNames.organizationCa, own, organization.managed?.issuer)]),

@@ -145,7 +145,8 @@ it('keeps the pod template of a Tessera when an organization without Tessera joi
   const before = (await get(STATEFULSETS, 'box'))!.spec.template;
   expect(before.metadata!.annotations![TRUSTS_ANNOTATION]!.split('-')).toHaveLength(1);
   const organizations = [...testConsortium(consortium).spec.organizations, { name: 'charlie' }];
-  await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations } });
+  const { validators } = testConsortium(consortium, ['alpha', 'bravo', 'charlie']).spec;
+  await client.patch(CONSORTIUMS, { name: consortium }, { spec: { organizations, validators } });
   const cached = () => operator.deps.informers.of(CONFIGMAPS).get({ namespace, name: 'members-ca' });
   await until(async () => certificatesOf(cached()?.data?.['ca.crt'] ?? '').length === 3, 'members-ca has the new CA');
   // The reconcile of this change sees the new CA.
