@@ -135,7 +135,10 @@ describe(`a Consortium with ${COUNT} tenants`, { timeout: TIMEOUT_MS }, () => {
     const start = operatorWrites().length;
     await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespaceOf('blocked') } });
     for (const manifest of namespaceWithoutSecrets('full')) await apply(manifest);
+    const host = `/apis/apps/v1/namespaces/${namespaceOf('alpha')}/statefulsets/member`;
+    const { template } = (await get(host)).spec;
     await join(['late'], [...tenants, 'blocked', 'full', 'late']);
+    expect((await get(host)).spec.template, "the host's pod").toEqual(template);
     const others = new Set(tenants.map(namespaceOf));
     const writes = operatorWrites()
       .slice(start)
