@@ -31,6 +31,8 @@ export interface Watch {
   informer: InformerView<any>;
   // biome-ignore lint/suspicious/noExplicitAny: the type depends on the informer
   keys(object: any): Key[];
+  /** Ignores updates that leave the generation unchanged, such as status writes. */
+  specOnly?: boolean;
 }
 
 export interface ControllerOptions {
@@ -98,7 +100,11 @@ export class Controller {
     const unregister = [
       this.#metrics.onScrape(() => this.#scrape()),
       primary.onChange((event) => this.#changed(event, (object) => [keyOf(object)], 0)),
-      ...watches.map(({ informer, keys }) => informer.onChange((event) => this.#changed(event, keys, debounceMs))),
+      ...watches.map(({ informer, keys, specOnly }) =>
+        informer.onChange((event) => {
+          if (!specOnly || changesSpec(event)) this.#changed(event, keys, debounceMs);
+        }),
+      ),
     ];
     try {
       const synced = Promise.all([primary.synced, ...watches.map(({ informer }) => informer.synced)]);
@@ -274,6 +280,10 @@ export class Controller {
       this.#metrics.queueDepth.set({ ...labels, priority: String(priority) }, depths.get(priority) ?? 0);
     }
   }
+}
+
+function changesSpec({ type, old, object: { metadata } }: ChangeEvent): boolean {
+  return type !== 'updated' || old?.metadata.uid !== metadata.uid || old?.metadata.generation !== metadata.generation;
 }
 
 /** Returns a `Watch.keys` function that maps an object to its controlling owner of this kind. */

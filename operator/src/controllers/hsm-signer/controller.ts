@@ -72,12 +72,9 @@ function watches(deps: ControllerDeps): Watch[] {
         reportedRestoreProblem(node) ? all(node.metadata.namespace, ({ spec }) => isEmbedded(spec.database)) : [],
     },
     {
-      // Signers with their own Deployment call the gateways of their organization's nodes, or of its host's.
+      // Signers with their own Deployment call the gateways of their organization's nodes.
       informer: deps.informers.of(QUORUMNODES),
-      keys: (node: QuorumNode) => [
-        ...all(node.metadata.namespace, ({ spec }) => spec.placement === 'Deployment'),
-        ...signersNaming(deps.informers, node.spec.consortiumRef.name, node.spec.organization).map(keyOf),
-      ],
+      keys: (node: KubeObject) => all(node.metadata.namespace, ({ spec }) => spec.placement === 'Deployment'),
     },
     {
       // They also record the state of the network's Tesseras.
@@ -90,6 +87,12 @@ function watches(deps: ControllerDeps): Watch[] {
             indexesLedger(spec) &&
             spec.consortiumRef.name === tessera.spec.consortiumRef.name,
         ),
+    },
+    {
+      informer: deps.informers.of(QUORUMNODES),
+      specOnly: true,
+      keys: ({ spec }: QuorumNode) =>
+        signersNaming(deps.informers, spec.consortiumRef.name, spec.organization).map(keyOf),
     },
     {
       informer: deps.informers.of(CONSORTIUMS),

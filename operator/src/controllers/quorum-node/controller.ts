@@ -102,6 +102,7 @@ function watches(deps: ControllerDeps): Watch[] {
     },
     {
       informer: deps.informers.of(HSMSIGNERS),
+      specOnly: true,
       keys: ({ spec }: HsmSigner) =>
         nodesListing(deps.informers, spec.consortiumRef.name, spec.organization).map(keyOf),
     },

@@ -11,7 +11,7 @@ export function attestation(observed: Observations, control: string, subject: st
   const remedy = `Add an entry to spec.attestations of the Consortium with control ${control}${subject ? `, subject ${subject}` : ''}, url, sha256, by, date and expires.`;
   if (found.length === 0) return failUnmetRequirement('declarations', `no attestation ${claim}`, remedy);
   const ends = new Map(
-    attestationEnds({ attestations }).map((one) => [`${one.control}/${one.subject}`, one.end] as const),
+    attestationEnds({ attestations: found }).map((one) => [`${one.control}/${one.subject}`, one.end] as const),
   );
   const endOf = (one: (typeof found)[number]) => ends.get(`${one.control}/${one.subject}`);
   const valid = found.filter((one) => {

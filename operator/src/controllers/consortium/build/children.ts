@@ -92,7 +92,7 @@ export function children(
   });
 }
 
-/** What is the same in every namespace, computed once. */
+/** Content that is the same in every namespace, and so computed once. */
 interface Shared {
   readonly isTrusted: boolean;
   readonly membersCa: MembersCa | undefined;
