@@ -126,6 +126,7 @@ export async function startSigner(
     changes: configuration.start(signer.context, issuers, overrides.configuredAt),
     users: credentials?.services,
     reportKey: service?.key,
+    hasLedger: config.ledger.enabled,
   });
   const written = overrides.chained && { log: overrides.chained, folder: tmpdir() };
   return {

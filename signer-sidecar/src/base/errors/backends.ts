@@ -1,4 +1,4 @@
-import { failed, oversized, unavailable } from './kinds.ts';
+import { failed, oversized, unavailable, conflict } from './kinds.ts';
 import { codes, RpcError } from './rpc-error.ts';
 
 export const upstreamUnavailable = (cause: unknown) =>
@@ -137,6 +137,13 @@ export const internalError = (cause: unknown) =>
 export function toRpcError(error: unknown): RpcError {
   return error instanceof RpcError ? error : internalError(error);
 }
+
+export const ledgerDisabled = (): RpcError =>
+  conflict(
+    'ledger_disabled',
+    "this signer's ledger index is off",
+    'Set spec.ledger.enabled: true in the HsmSigner. Statements and events work without the index.',
+  );
 
 /** Not a 5xx and not retryable: the same report would load the database again. */
 export const reportTimeout = (question: string, cause?: unknown) =>

@@ -5,7 +5,7 @@ import {
 } from '@quorum-operator/common/contracts/ledger-queries.ts';
 import { z } from 'zod';
 import type { Store } from '../../adapters/store/store.ts';
-import { invalidParams } from '../../base/errors.ts';
+import { invalidParams, ledgerDisabled } from '../../base/errors.ts';
 import { parseQuery, timeParameter as time } from '../../base/rest-input.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { queryReport } from './queries.ts';
@@ -57,7 +57,7 @@ const reportSchema = z
 export const READ_SCOPE = 'ledger:read';
 export const ADMIN_SCOPE = 'ledger:admin';
 
-export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
+export function ledgerRoutes(store: Store, organization: string, enabled = true): RestRoute[] {
   const report = route({
     method: 'GET',
     path: '/v1/ledger/{question}',
@@ -67,6 +67,7 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
     query: reportQuery,
     responses: { 200: { description: 'The report.', body: reportSchema } },
     handle: async ({ params, query }) => {
+      if (!enabled) throw ledgerDisabled();
       const name = params.question as LedgerQueryName;
       if (!LEDGER_QUERIES.includes(name)) {
         throw invalidParams(`unknown ledger report ${name}`, { action: `Use one of ${LEDGER_QUERIES.join(', ')}.` });
@@ -83,6 +84,7 @@ export function ledgerRoutes(store: Store, organization: string): RestRoute[] {
     fields: { from: 'The first block to scan.', to: 'The last block to scan, inclusive.' },
     responses: { 202: { description: 'The rescan was queued.', body: z.strictObject({ id: z.int() }) } },
     handle: async ({ body: { from, to } }) => {
+      if (!enabled) throw ledgerDisabled();
       if (to < from)
         throw invalidParams('"to" must not be less than "from"', {
           action: 'Set "from" to the first block of the range and "to" to the last.',

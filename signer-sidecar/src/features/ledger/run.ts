@@ -1,8 +1,8 @@
-/** The observer runs only if the gateway has a database. Peer events and metrics need none. */
+/** The observer runs only if the gateway has a database, and the ledger is on. Peer events and metrics need none. */
 import { dirname, join } from 'node:path';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { TESSERA_STATES_FILE } from '@quorum-operator/common/contracts/tessera-states.ts';
-import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
+import { type LineOutput, noOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
 import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
@@ -12,6 +12,7 @@ import type { Store } from '../../adapters/store/store.ts';
 import type { Metrics } from '../../base/metrics.ts';
 import type { LineContext } from './events.ts';
 import { HeadSignal } from './heads.ts';
+import { holdLease } from './lease.ts';
 import { Members } from './members.ts';
 import { LedgerMetrics } from './metrics.ts';
 import { NetworkTesseras } from './network-tesseras.ts';
@@ -42,11 +43,13 @@ export interface Ledger {
   stop(): Promise<void>;
 }
 
-export function startLedger({ config, chain, state, store, status, metrics, output, log }: LedgerParts): Ledger {
+export function startLedger({ config, chain, state, store, status, metrics, log, ...parts }: LedgerParts): Ledger {
   const { registry } = metrics;
   const { node } = config;
   const members = new Members(config.ledger.membersFile, log);
-  const tables = store === undefined ? undefined : new LedgerStore(store);
+  const { enabled = true } = config.ledger;
+  const output = enabled ? parts.output : noOutput;
+  const tables = store && enabled ? new LedgerStore(store) : undefined;
   const context: LineContext = {
     consortium: node.consortium,
     organization: node.organization,
@@ -70,6 +73,11 @@ export function startLedger({ config, chain, state, store, status, metrics, outp
       : undefined;
   tesseras?.start();
   const heads = new HeadSignal(tables === undefined ? undefined : config.upstream?.ws, log);
+  const lease = {
+          holder: `${node.name}/${Date.now().toString(36)}`,
+          chainKey: `${config.chain.genesisSha256}/${config.chain.configHash}`,
+          earlierChainKeys: config.chain.earlier,
+  };
   const observer =
     tables === undefined
       ? undefined
@@ -83,9 +91,7 @@ export function startLedger({ config, chain, state, store, status, metrics, outp
           heads,
           ...context,
           node: node.name,
-          holder: `${node.name}/${Date.now().toString(36)}`,
-          chainKey: `${config.chain.genesisSha256}/${config.chain.configHash}`,
-          earlierChainKeys: config.chain.earlier,
+...lease,
           log,
           options: {
             retentionDays: config.ledger.retentionDays,
@@ -94,12 +100,13 @@ export function startLedger({ config, chain, state, store, status, metrics, outp
           },
         });
   observer?.start();
+  const holder = observer ?? (store && holdLease({ ...lease, store: new LedgerStore(store) }, log));
   return {
-    isLeader: () => observer?.isLeader === true,
+    isLeader: () => holder?.isLeader === true,
     stop: async () => {
       heads.close();
       stopRepair?.();
-      await Promise.all([observer?.stop(), peers?.stop(), tesseraWatcher?.stop(), tesseras?.stop()]);
+      await Promise.all([holder?.stop(), peers?.stop(), tesseraWatcher?.stop(), tesseras?.stop()]);
       members.close();
     },
   };

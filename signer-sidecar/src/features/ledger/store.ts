@@ -19,6 +19,9 @@ export class OtherChainError extends Error {
   override name = 'OtherChainError';
 }
 
+/** Ends the name of a lease holder whose ledger is off. An observer takes the lease from such a holder at once. */
+export const NOT_INDEXING = '/not-indexing';
+
 export class LedgerStore {
   readonly sums: Sums;
   readonly #store: Store;
@@ -51,7 +54,8 @@ export class LedgerStore {
       `INSERT INTO ledger_lease AS l (chain, holder, term, expires_at) VALUES ($2, $1, 1, now() + make_interval(secs => $3))
        ON CONFLICT (single) DO UPDATE SET holder = $1, expires_at = now() + make_interval(secs => $3),
          term = CASE WHEN l.holder = $1 AND l.expires_at > now() THEN l.term ELSE l.term + 1 END
-       WHERE l.chain = ANY($4::text[]) AND (l.holder = $1 OR l.expires_at <= now())
+       WHERE l.chain = ANY($4::text[]) AND (l.holder = $1 OR l.expires_at <= now()
+         OR (l.holder LIKE '%${NOT_INDEXING}' AND $1 NOT LIKE '%${NOT_INDEXING}'))
        RETURNING term`,
       [holder, chain, seconds, known],
     );

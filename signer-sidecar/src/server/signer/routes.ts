@@ -37,10 +37,12 @@ export interface RouteParts {
   readonly users: CredentialServices | undefined;
   /** Absent without a service token. */
   readonly reportKey: CheckpointKey | undefined;
+  /** Default: true. */
+  readonly hasLedger?: boolean | undefined;
 }
 
 /** Lists the REST routes of all features, for the gateway and for the OpenAPI document. */
-export function signerRoutes({ context, tickets, changes, users, reportKey }: RouteParts): RestRoute[] {
+export function signerRoutes({ context, tickets, changes, users, reportKey, hasLedger }: RouteParts): RestRoute[] {
   const { store, organization } = context;
   const named = (feature: RestRoute[]): RestRoute[] => feature.map((route) => namingUsers(context, route));
   const authenticate = (caller: Caller, method: string): Promise<string[]> =>
@@ -58,7 +60,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey }: Ro
     databaseRoutes(context),
     named(eventRoutes(context)),
     named(freezeRoutes(context)),
-    ledgerRoutes(store, organization),
+    ledgerRoutes(store, organization, hasLedger),
     paymentFileRoutes(context),
     payeeRoutes(context),
     policyRoutes(store, organization),
