@@ -1,17 +1,6 @@
-import { existsSync } from 'node:fs';
-import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cacheDirectory } from '@quorum-operator/common/test/programs/cache.ts';
-import { run } from '@quorum-operator/common/test/programs/process.ts';
 import type { BuiltImage } from '@quorum-operator/tools/images/build.ts';
-
-/** Each release's commit, and the package that builds its images. */
-const RELEASES = {
-  '0.1.0': { commit: '67c9a0d577c756fe28b4b33b582ded611a59322d', builder: 'e2e' },
-  '0.3.0': { commit: '2e132f04e1383dc009afc36561da624dcfcb2228', builder: 'tools' },
-  '0.4.0': { commit: 'a54e70038c0c7abb013f5a3c3441ec7d196fb4fc', builder: 'tools' },
-  '0.5.0': { commit: '7f8fcf05a6f2e128f144c41ea6a00fffbf44e1ae', builder: 'tools' },
-} as const;
+import { RELEASES, runInRelease } from '@quorum-operator/tools/release/checkout.ts';
 
 export interface Release {
   readonly chart: string;
@@ -21,20 +10,12 @@ export interface Release {
   readonly images: readonly BuiltImage[];
 }
 
-/**
- * Builds the released images with the release's own scripts and lockfile. The checkout stays in the cache. Throws if
- * the clone lacks the released commit.
- */
+/** Builds the released images with the release's own scripts. */
 export async function buildRelease(repository: string, version: keyof typeof RELEASES): Promise<Release> {
-  const { commit, builder } = RELEASES[version];
-  const checkout = join(cacheDirectory(), 'releases', commit);
-  if (!existsSync(checkout)) await extract(repository, commit, checkout);
   // Release 0.1.0 cannot start today's Postgres fixture, which is as strict as the official image.
   const targets = ['operator', 'signer-sidecar', 'fixture-postgres'] as const;
-  // The Node.js that started npm has its headers installed, which the launcher needs to compile native modules offline.
-  const node = process.env.npm_node_execpath ?? process.execPath;
-  const build = [join('scripts', 'run.mjs'), join(builder, 'src', 'images', 'main.ts')];
-  const { stdout } = await run(node, [...build, ...targets], { cwd: checkout });
+  const build = join(RELEASES[version].builder, 'src', 'images', 'main.ts');
+  const { checkout, stdout } = await runInRelease(repository, version, [build, ...targets]);
   const images = targets.map((name) => {
     const [, image, file] = new RegExp(`^(\\S+/${name}:\\S+) (.+)$`, 'm').exec(stdout) ?? [];
     if (!image || !file) throw new Error(`the release's build reported no image ${name}:\n${stdout}`);
@@ -46,15 +27,4 @@ export async function buildRelease(repository: string, version: keyof typeof REL
     plugin: join(checkout, 'cli', 'src', 'main.ts'),
     images,
   };
-}
-
-async function extract(repository: string, commit: string, checkout: string): Promise<void> {
-  const { code } = await run('git', ['cat-file', '-e', commit], { cwd: repository, allowFailure: true });
-  if (code !== 0) throw new Error(`This clone lacks the released commit ${commit}. Run: git fetch --unshallow`);
-  const [partial, archive] = [`${checkout}.partial`, `${checkout}.tar`];
-  await mkdir(partial, { recursive: true });
-  await run('git', ['archive', '--output', archive, commit], { cwd: repository });
-  await run('tar', ['-xf', archive, '-C', partial]);
-  await rm(archive);
-  await rename(partial, checkout);
 }

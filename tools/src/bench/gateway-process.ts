@@ -9,6 +9,7 @@ import type {
   GatewayConfig,
   GatewayConfigInput,
 } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { ISSUERS_FILE_VARIABLE } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
@@ -47,6 +48,10 @@ export interface GatewayOptions {
   readonly name?: string;
   /** The gateway of the node to use if `upstream` is null, as with `placement: Deployment`. */
   readonly through?: NodeGateway | undefined;
+  /** The main file of another release. */
+  readonly program?: string;
+  /** Changes the configuration, and writes further files, before the gateway starts. */
+  readonly prepare?: (config: GatewayConfig, pki: TestPki) => Promise<GatewayConfig>;
 }
 
 export interface NodeGateway {
@@ -78,7 +83,8 @@ export interface Gateway {
 export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const pki = options.through?.pki ?? (await TestPki.create());
   const [issuer, port, opsPort] = await Promise.all([makeIssuer(), freePort(), freePort()]);
-  const child = spawnGateway(signingConfig(options, pki, issuer.config, port, opsPort), pki, options);
+  const config = signingConfig(options, pki, issuer.config, port, opsPort);
+  const child = spawnGateway((await options.prepare?.(config, pki)) ?? config, pki, options);
   const stop = async () => {
     await child.stop();
     if (options.through === undefined) pki.remove();
@@ -114,7 +120,9 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
 /** Starts the gateway of a node that has no signer. Does not wait until it listens. */
 export async function startNodeGateway(upstream: GatewayConfigInput['upstream']): Promise<NodeGateway> {
   const [pki, port] = await Promise.all([TestPki.create(), freePort()]);
-  const config = testConfig(pki, { upstream, listen: listeners(port, 0), logging: { level: 'info' } });
+  const doorsFile = pki.file('doors.json');
+  writeFileSync(doorsFile, JSON.stringify({ doors: [] }));
+  const config = testConfig(pki, { upstream, doorsFile, listen: listeners(port, 0), logging: { level: 'info' } });
   const { pid, stop } = spawnGateway(config, pki, {});
   return { pid, port, pki, stop: () => stop().then(() => pki.remove()) };
 }
@@ -122,15 +130,17 @@ export async function startNodeGateway(upstream: GatewayConfigInput['upstream'])
 export function spawnGateway(
   config: GatewayConfig,
   pki: TestPki,
-  { nodeFlags = [], launcher = [] }: Pick<GatewayOptions, 'nodeFlags' | 'launcher'>,
+  { nodeFlags = [], launcher = [], program = PROGRAM }: Pick<GatewayOptions, 'nodeFlags' | 'launcher' | 'program'>,
 ): { pid: number; stop(signal?: NodeJS.Signals): Promise<void> } {
   const file = pki.file(`${config.node.name}.json`);
   writeFileSync(file, JSON.stringify(config));
+  const issuersFile = pki.file(`${config.node.name}-issuers.json`);
+  writeFileSync(issuersFile, JSON.stringify({ issuers: config.issuers }));
   const flags = [...nodeFlags, ...profilingFlags()];
-  const command = [...launcher, process.execPath, ...flags, PROGRAM, GATEWAY, '--config', file];
+  const command = [...launcher, process.execPath, ...flags, program, GATEWAY, '--config', file];
   const child = spawn(command[0]!, command.slice(1), {
     stdio: ['ignore', 'ignore', 'inherit'],
-    env: { ...process.env, ...environmentOfImage() },
+    env: { ...process.env, ...environmentOfImage(), [ISSUERS_FILE_VARIABLE]: issuersFile },
   });
   const exited = once(child, 'exit');
   const stop = async (signal: NodeJS.Signals = 'SIGTERM') => {

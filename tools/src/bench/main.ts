@@ -27,6 +27,7 @@ import { scale } from './scale.ts';
 import { floodBench } from './signer/flood.ts';
 import { networkBench } from './signer/network.ts';
 import { signerBench } from './signer/signer.ts';
+import { idleTenantsBench, tenantTransferBench } from './tenants/tenants.ts';
 
 const benches: readonly Bench[] = [
   signerBench,
@@ -45,6 +46,8 @@ const benches: readonly Bench[] = [
   followingBench,
   statementBench,
   fullBlockBench,
+  idleTenantsBench,
+  tenantTransferBench,
   ledgerBench,
   bringUpBench,
   steadyBench,

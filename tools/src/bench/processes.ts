@@ -57,11 +57,19 @@ export function cpuSecondsOf(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
 }
 
-/** CPU time of a process and its descendants, including exited ones such as Postgres's autovacuum workers. */
-export function treeCpuSeconds(ancestor: number): number {
-  return [ancestor, ...descendants(ancestor)]
+/** CPU time of processes and their descendants, including exited ones such as Postgres's autovacuum workers. */
+export function treeCpuSeconds(...ancestors: number[]): number {
+  return ancestors
+    .flatMap((pid) => [pid, ...descendants(pid)])
     .flatMap((pid) => readStat(pid) ?? [])
     .reduce((sum, facts) => sum + facts.cpuSeconds + facts.exitedCpuSeconds, 0);
+}
+
+/** Memory of a process and its descendants. A shared page is divided among the processes that map it. */
+export function treeMemoryMib(ancestor: number): number {
+  return [ancestor, ...descendants(ancestor)]
+    .map((pid) => Number(/^Pss:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]))
+    .reduce((sum, kib) => sum + kib / 1024, 0);
 }
 
 export function residentMib(pid: number): number {

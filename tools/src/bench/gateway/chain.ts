@@ -13,11 +13,20 @@ const word = (value: string | bigint): string => toBeHex(value, 32).slice(2);
 const transferData = (to: string, amount: bigint): string => `0xa9059cbb${word(to)}${word(amount)}`;
 const TRANSFER = transferData(PAYEE, 1n);
 
-export type Genesis = Pick<LocalNetworkOptions, 'gasLimit' | 'blockPeriodSeconds'>;
+export type Genesis = Pick<LocalNetworkOptions, 'gasLimit' | 'blockPeriodSeconds' | 'members'>;
 
 export interface Receipt {
   readonly blockNumber: string;
   readonly status: string;
+}
+
+export interface ChainNode {
+  readonly pid: number;
+  readonly upstream: { http: string; ws: string };
+}
+
+function upstreamOf({ httpPort, wsPort }: LocalNode): ChainNode['upstream'] {
+  return { http: `http://127.0.0.1:${httpPort}`, ws: `ws://127.0.0.1:${wsPort}` };
 }
 
 /** One real GoQuorum validator with the operator's genesis and flags, and an ERC-20 token that the accounts under test hold. */
@@ -57,7 +66,7 @@ export class TokenChain {
 
   async #deploy(holders: readonly string[]): Promise<void> {
     await this.#network.until('GoQuorum answers', 60, async () => (await this.#network.blockNumber(this.#node)) >= 0);
-    const raws = [await this.#sign({ data: tokenCreation(this.#key.account.address, SHARE * 10n), gas: 1_000_000n })];
+    const raws = [await this.#sign({ data: tokenCreation(this.#key.account.address, SHARE * 100n), gas: 1_000_000n })];
     for (const holder of holders) {
       raws.push(await this.#sign({ to: this.contract, data: transferData(holder, SHARE), gas: GAS }));
     }
@@ -87,8 +96,17 @@ export class TokenChain {
     return { port: this.#node.httpPort };
   }
 
-  get upstream(): { http: string; ws: string } {
-    return { http: `http://127.0.0.1:${this.#node.httpPort}`, ws: `ws://127.0.0.1:${this.#node.wsPort}` };
+  get upstream(): ChainNode['upstream'] {
+    return upstreamOf(this.#node);
+  }
+
+  /** Waits until the members have the validator's blocks. */
+  async members(): Promise<ChainNode[]> {
+    const head = await this.#network.blockNumber(this.#node);
+    const members = this.#network.nodes.slice(1);
+    for (const node of members)
+      await this.#network.until('a member is synced', 120, async () => (await this.#network.blockNumber(node)) >= head);
+    return members.map((node) => ({ pid: node.process!.pid!, upstream: upstreamOf(node) }));
   }
 
   /** Builds `eth_sendRawTransaction` requests with the next nonces. The caller must send all of them. */

@@ -28,10 +28,10 @@ export async function mine(
   return { acceptedPerS, first: Math.min(...blocks), last: Math.max(...blocks) };
 }
 
-/** Waits until the repair loop and the ledger observer have recorded every transaction, so that their work counts in this turn. */
+/** Waits until the repair loop and any ledger observer have recorded every transaction, so that their work counts in this turn. */
 export function settled(postgres: TestPostgres): Promise<void> {
   const sql = `SELECT 1 WHERE NOT EXISTS (SELECT FROM transactions WHERE status IN ('signed', 'sent'))
-    AND (SELECT next_block FROM ledger_scans WHERE kind = 'head') > (SELECT max(block_number) FROM transactions)`;
+    AND (SELECT max(block_number) FROM transactions) < ALL (SELECT next_block FROM ledger_scans WHERE kind = 'head')`;
   const done = async () => (await postgres.sql(sql)).length > 0;
   return poll(done, { timeoutMs: 120_000, everyMs: 500, what: 'the gateway to record all receipts' });
 }

@@ -12,7 +12,7 @@ import { IN_FLIGHT, missing, TestBed } from './test-bed.ts';
 const ROUNDS = 5;
 const TRANSFERS = scaled(2_000);
 
-type Bed = Awaited<ReturnType<TestBed['single']>>;
+export type Bed = Awaited<ReturnType<TestBed['single']>>;
 type Sample = Record<'perS' | 'cpuUs' | 'gatewayUs' | 'databaseUs' | 'nodeUs', number>;
 
 const name = {
@@ -66,7 +66,7 @@ export const backlogBench: Bench = {
 };
 
 /** The rate is that of the responses. The CPU also covers `finish`. */
-async function measure(
+export async function measure(
   { chain, gateway, postgres }: Bed,
   checked: boolean,
   count: number,

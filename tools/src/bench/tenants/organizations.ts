@@ -1,0 +1,75 @@
+import { writeFileSync } from 'node:fs';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { DATABASE_FILE } from '@quorum-operator/common/contracts/signer-database.ts';
+import { nodeUri, type TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import type { ChainNode, TokenChain } from '../gateway/chain.ts';
+import type { TestBed } from '../gateway/test-bed.ts';
+import { enrolPayer, limitedPolicy } from '../gateway/token-rules.ts';
+import type { Bed } from '../gateway/transfer.ts';
+import { type GatewayOptions, type NodeGateway, startNodeGateway } from '../gateway-process.ts';
+
+/** A member with its gateway. */
+export interface Host {
+  readonly node: ChainNode;
+  readonly gateway: NodeGateway;
+  readonly tenants: { organization: string; ca: string }[];
+}
+
+export async function startHost(testBed: TestBed, node: ChainNode): Promise<Host> {
+  const gateway = testBed.adopt(await startNodeGateway(node.upstream), ({ stop }) => stop());
+  return { node, gateway, tenants: [] };
+}
+
+/** Starts a Postgres, and a gateway with both HSM tokens. The gateway's endpoint is that of a user under token rules. */
+export async function startOrganization(
+  testBed: TestBed,
+  chain: TokenChain,
+  token: TestToken,
+  options: Partial<GatewayOptions>,
+): Promise<Bed> {
+  const postgres = await testBed.postgres();
+  const gateway = await testBed.gateway(chain, token, postgres, {
+    ...options,
+    policies: [limitedPolicy(chain.contract)],
+    prepare: async (config, pki) => withServiceToken((await options.prepare?.(config, pki)) ?? config, pki, token),
+  });
+  const [identity] = await postgres.sql('SELECT id, false AS create, closed FROM database_identity');
+  writeFileSync(gateway.pki.file(DATABASE_FILE), JSON.stringify(identity));
+  return { chain, postgres, gateway: { ...gateway, endpoint: await enrolPayer(gateway) } };
+}
+
+function withServiceToken(config: GatewayConfig, pki: TestPki, { record }: TestToken): GatewayConfig {
+  const signer = config.signer!;
+  const { label, serial, keys } = record.service!;
+  const pinFile = pki.file('service-pin');
+  writeFileSync(pinFile, 'service-4711');
+  const softhsm = { ...signer.hsm.softhsm!, directory: pki.file('service-token') };
+  const hsm = { ...signer.hsm, tokenLabel: label, tokenSerial: serial, pinFile, softhsm };
+  return { ...config, signer: { ...signer, service: { hsm, keyId: keys[0]!.id } } };
+}
+
+/** Gives a gateway its own organization and CA, and the host's consent with the default limits. */
+export function tenantOf({ gateway: host, tenants }: Host): Partial<GatewayOptions> {
+  return {
+    upstream: null,
+    async prepare(config, pki) {
+      const organization = `tenant-${tenants.length}`;
+      tenants.push({ organization, ca: pki.organization.certificatePem });
+      writeFileSync(host.pki.file('tenants.json'), JSON.stringify({ tenants }));
+      const { certificatePem, keyPem } = await pki.issue(pki.organization, nodeUri('node', organization));
+      writeFileSync(pki.tls.certFile, certificatePem);
+      writeFileSync(pki.tls.keyFile, keyPem);
+      const doorsFile = pki.file('doors.json');
+      const doors = [{ name: 'host', url: `https://127.0.0.1:${host.port}` }];
+      const ca = host.pki.organization.certificatePem;
+      writeFileSync(doorsFile, JSON.stringify({ doors, host: { organization: config.node.organization, ca } }));
+      return {
+        ...config,
+        doorsFile,
+        node: { ...config.node, organization, role: 'Signer' },
+        ledger: { ...config.ledger, enabled: false },
+      };
+    },
+  };
+}
