@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { z } from 'zod';
+import { Repeater } from './repeater.ts';
 
 /** Short compared with the minute that kubelet can take to update a mounted ConfigMap. */
 const POLL_MS = 5_000;
@@ -35,6 +36,7 @@ export function pollJsonFile<T>(
     }
   };
   check();
-  const timer = setInterval(check, pollMs).unref();
-  return { check, close: () => clearInterval(timer) };
+  const repeater = new Repeater();
+  repeater.startInterval(check, pollMs);
+  return { check, close: () => void repeater.stop() };
 }

@@ -1,5 +1,6 @@
 import pg from 'pg';
 import type { Logger } from 'pino';
+import { Repeater } from '../../base/repeater.ts';
 import { CONNECT_MS, PostgresClient, type Timeouts, WATCHDOG_TICKS } from './postgres-client.ts';
 import { describeError, isLoginRefusal, sqlState, suggestsFailover } from './postgres-errors.ts';
 import type { PostgresLogin } from './postgres-login.ts';
@@ -35,7 +36,7 @@ export class PostgresPools {
   readonly #timeouts: Timeouts;
   readonly #pools: Record<PoolName, pg.Pool>;
   readonly #clients = new Map<PostgresClient, { pool: pg.Pool; inUse: boolean; retired: boolean }>();
-  readonly #watch: NodeJS.Timeout;
+  readonly #watch = new Repeater();
   #server: string | undefined;
 
   constructor(options: PoolsOptions) {
@@ -46,11 +47,11 @@ export class PostgresPools {
       idle_in_transaction_session_timeout: 15_000,
     };
     this.#pools = { main: this.#newPool(options.connections), apart: this.#newPool(APART) };
-    this.#watch = setInterval(() => {
+    this.#watch.startInterval(() => {
       for (const client of this.#clients.keys()) client.tick();
       this.#pools.main.options.max = options.connections;
       this.#pools.apart.options.max = APART;
-    }, options.queryTimeoutMs / WATCHDOG_TICKS).unref();
+    }, options.queryTimeoutMs / WATCHDOG_TICKS);
   }
 
   #newPool(max: number): pg.Pool {
@@ -147,6 +148,6 @@ export class PostgresPools {
 
   async close(): Promise<void> {
     await Promise.all([this.#pools.main.end(), this.#pools.apart.end()]);
-    clearInterval(this.#watch);
+    await this.#watch.stop();
   }
 }

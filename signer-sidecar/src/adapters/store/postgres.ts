@@ -1,6 +1,7 @@
 /** Connects in the background, and again after every loss. */
 import type pg from 'pg';
 import type { Logger } from 'pino';
+import { Repeater } from '../../base/repeater.ts';
 import { buildIndexes, mayBuildIndexes, migrate, missingIndexes } from './migrate.ts';
 import { PostgresClient } from './postgres-client.ts';
 import { describeError, isConnectionLoss, isUnprepared, sqlState } from './postgres-errors.ts';
@@ -32,17 +33,15 @@ export class PostgresStore implements Driver {
   readonly #login: PostgresLogin;
   readonly #pools: PostgresPools;
   readonly #log: Logger;
-  readonly #checkMs: number;
+  readonly #repeater = new Repeater();
   readonly #waiting: { resolve: () => void; reject: (error: Error) => void }[] = [];
   readonly #guard: ConnectionGuard | undefined;
   #migrated: boolean;
   #ready = false;
   #full = false;
   #lastError: string | undefined;
-  #closed = false;
   /** Whether to use prepared statements. Disabled once the server loses one. */
   #prepares = true;
-  #timer: NodeJS.Timeout | undefined;
   #builder: PostgresClient | undefined;
 
   constructor(config: PostgresConfig, log: Logger, options: PostgresOptions = {}) {
@@ -50,11 +49,10 @@ export class PostgresStore implements Driver {
     this.#guard = options.guard;
     this.#migrated = options.guard !== undefined;
     this.#log = log;
-    this.#checkMs = checkMs;
     this.#login = new PostgresLogin(config);
     const onLoss = (error: Error) => this.#lost(error);
     this.#pools = new PostgresPools({ login: this.#login, connections, queryTimeoutMs, log, onLoss });
-    void this.#check();
+    this.#repeater.start(() => this.#check(), checkMs);
   }
 
   ready(): boolean {
@@ -132,7 +130,6 @@ export class PostgresStore implements Driver {
   }
 
   async #check(): Promise<void> {
-    if (this.#closed) return;
     try {
       const wasFull = this.#full;
       if (this.#migrated) await assertWritable({ query: this.#unguardedQuery }, wasFull);
@@ -142,7 +139,6 @@ export class PostgresStore implements Driver {
       // #fail and the pools have recorded a StoreUnavailableError already.
       if (!(error instanceof StoreUnavailableError)) this.#lost(error as Error);
     }
-    if (!this.#closed) this.#timer = setTimeout(() => void this.#check(), this.#checkMs).unref();
   }
 
   async #migrate(): Promise<void> {
@@ -213,8 +209,7 @@ export class PostgresStore implements Driver {
   };
 
   async close(): Promise<void> {
-    this.#closed = true;
-    clearTimeout(this.#timer);
+    void this.#repeater.stop();
     for (const { reject } of this.#waiting.splice(0))
       reject(new StoreUnavailableError('the database connection was closed'));
     this.#builder?.destroy();

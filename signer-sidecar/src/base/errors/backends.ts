@@ -1,4 +1,4 @@
-import { failed, oversized, unavailable, conflict } from './kinds.ts';
+import { conflict, failed, oversized, unavailable } from './kinds.ts';
 import { codes, RpcError } from './rpc-error.ts';
 
 export const upstreamUnavailable = (cause: unknown) =>

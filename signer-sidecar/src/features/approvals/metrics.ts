@@ -1,5 +1,6 @@
 import { Gauge, type Registry } from 'prom-client';
 import type { Queries } from '../../adapters/store/store.ts';
+import { Repeater } from '../../base/repeater.ts';
 import { type ApprovalCounts, countApprovals } from './rows.ts';
 
 const POLL_MS = 3_000;
@@ -34,7 +35,7 @@ const GAUGES = [
  */
 export class ApprovalMetrics {
   readonly #queries: Queries;
-  readonly #timer: NodeJS.Timeout;
+  readonly #repeater = new Repeater();
   #latest: readonly ApprovalCounts[] | undefined;
   #isReading = false;
 
@@ -50,11 +51,11 @@ export class ApprovalMetrics {
       };
       const gauge: Gauge = new Gauge({ name, help, labelNames: ['account'], registers: [registry], collect });
     }
-    this.#timer = setInterval(() => void this.#read(), POLL_MS).unref();
+    this.#repeater.startInterval(() => this.#read(), POLL_MS);
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    void this.#repeater.stop();
   }
 
   async #read(): Promise<void> {

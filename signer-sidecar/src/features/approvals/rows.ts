@@ -310,5 +310,7 @@ export function countApprovals(queries: Queries): Promise<ApprovalCounts[]> {
        WHERE closed IS NULL AND expires_at > now() AND token LIKE '${FILE}%' AND (has_failed_rows OR has_unsigned_rows(a.id))
          AND coalesce(paying_until <= now(), (SELECT true FROM payments WHERE approval_id = a.id LIMIT 1))
        GROUP BY address) AS stopped USING (address)`,
+    [],
+    'approvals-count',
   );
 }

@@ -185,9 +185,13 @@ async function readState(queries: Queries): Promise<State> {
   const [last] = await queries.query<Record<string, string | number>>(
     `SELECT number, hash, checkpoint, extract(epoch FROM now() - created_at) AS age,
        extract(epoch FROM created_at) AS made FROM audit_checkpoints ORDER BY number DESC LIMIT 1`,
+    [],
+    'checkpoint-last',
   );
   const rows = await queries.query<{ writer: string; sequence: string | number; hash: string }>(
     'SELECT writer, sequence, hash FROM audit_heads WHERE sequence > 0',
+    [],
+    'checkpoint-heads',
   );
   const heads = rows.map(({ writer, sequence, hash }) => ({ writer, sequence: Number(sequence), hash })).sort(byWriter);
   return {

@@ -36,6 +36,7 @@ export async function readQuorum(queries: Queries, { organization, signer }: Sig
        (SELECT version FROM declared_configurations WHERE organization = $1 AND signer = $2) AS "declaredVersion"
      FROM database_identity`,
     [organization, signer],
+    'quorum-read',
   );
   return row!;
 }

@@ -26,7 +26,7 @@ import { type MissingNonces, recordMissing, recordsBetween, unsettledAccounts } 
 import { markCompared } from './rows.ts';
 import type { SignerDatabase } from './signer-database.ts';
 
-const CHECK_MS = 500;
+const CHECK_MS = 1_000;
 const HASHES_AT_ONCE = 50;
 
 type Behind = MissingNonces & { readonly keyId: string };

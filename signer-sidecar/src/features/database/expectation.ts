@@ -56,7 +56,7 @@ export class Expectation {
 /** `withoutFile` is the ConfigMap of an earlier operator. */
 function readMount(policiesFile: string): NonNullable<Expected['file']> | 'withoutFile' | 'missing' {
   if (!existsSync(policiesFile)) return 'missing';
-  const policies = realpathSync(policiesFile);
+  const policies = realpathSync.native(policiesFile);
   const path = join(dirname(policies), DATABASE_FILE);
   // Policies last: if the kubelet deletes this version meanwhile, database.json must not seem absent.
   if (!existsSync(path)) return existsSync(policies) ? 'withoutFile' : 'missing';

@@ -28,9 +28,16 @@ export async function readIdentity(queries: Queries): Promise<Found> {
     "SELECT to_regclass('schema_migrations') IS NOT NULL AS migrated, to_regclass('database_identity') IS NOT NULL AS named",
   );
   if (!tables!.named) return tables!.migrated ? 'unnamed' : 'empty';
+  return readIdentityRow(queries);
+}
+
+/** Throws if the table is missing. */
+export async function readIdentityRow(queries: Queries, statement?: string): Promise<Found> {
   const [row] = await queries.query<IdentityRow>(
     `SELECT id, replaces, loaded, loaded_from AS "loadedFrom", compared, closed, switched_at AS "switchedAt",
        ARRAY(SELECT address FROM accounts) AS accounts FROM database_identity`,
+    [],
+    statement,
   );
   return row ?? 'unnamed';
 }

@@ -13,7 +13,15 @@ import { Repeater } from '../../base/repeater.ts';
 import { decide, isOfSigner, switchesClosed } from './decide.ts';
 import { Expectation, type Expected } from './expectation.ts';
 import { GuardedStore } from './guarded-store.ts';
-import { type Found, type IdentityRow, markAccepted, markUncompared, readIdentity, setClosed } from './rows.ts';
+import {
+  type Found,
+  type IdentityRow,
+  markAccepted,
+  markUncompared,
+  readIdentity,
+  readIdentityRow,
+  setClosed,
+} from './rows.ts';
 
 const CHECK_MS = 1_000;
 
@@ -126,7 +134,9 @@ export class SignerDatabase {
     try {
       await this.#driver.whenReady();
       const expected = this.#expectation.read();
-      const { kind, found } = await this.#driver.unguarded((queries, exec) => this.#admit(queries, exec, expected));
+      const { kind, found } =
+        (await this.#confirm(expected)) ??
+        (await this.#driver.unguarded((queries, exec) => this.#admit(queries, exec, expected)));
       if (kind === 'own') await this.#use(found as IdentityRow, expected);
       else
         this.#report(kind === 'foreign' && typeof found === 'object' ? { state: kind, id: found.id } : { state: kind });
@@ -138,6 +148,14 @@ export class SignerDatabase {
     }
     this.#checked.resolve();
     this.#checked = Promise.withResolvers();
+  }
+
+  /** Confirms the database in use with a single statement. Returns undefined if `#admit` must decide. */
+  async #confirm(expected: Expected): Promise<{ kind: 'own'; found: Found } | undefined> {
+    const found = this.#own && (await readIdentityRow(this.#driver, 'identity-read').catch(() => undefined));
+    if (typeof found !== 'object' || found.id !== this.#own?.id) return undefined;
+    const decision = decide(found, expected, this.#addresses);
+    return decision.kind === 'own' && !decision.accept && !decision.compare ? { kind: 'own', found } : undefined;
   }
 
   /** Decides and migrates in one transaction, so that both concern the same database. */

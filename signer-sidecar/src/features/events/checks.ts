@@ -22,7 +22,21 @@ interface Check {
   readonly hasRival: boolean;
 }
 
-function dueChecks(queries: Queries, kind: 'payment' | 'approval' | 'file'): Promise<Check[]> {
+const KINDS = ['payment', 'approval', 'file'] as const;
+type Kind = (typeof KINDS)[number];
+
+export type DueWork = Record<Kind | 'outbox', boolean>;
+
+/** Reports which kinds of checks are due, and whether events wait to be published. */
+export async function readDueWork(queries: Queries): Promise<DueWork> {
+  const checks = KINDS.map(
+    (kind) => `(SELECT min(due_at) <= now() FROM event_checks WHERE kind = '${kind}') IS TRUE AS ${kind}`,
+  );
+  const sql = `SELECT ${checks.join(', ')}, (SELECT min(n) FROM event_outbox) IS NOT NULL AS outbox`;
+  return (await queries.query<DueWork>(sql, [], 'events-due'))[0]!;
+}
+
+function dueChecks(queries: Queries, kind: Kind): Promise<Check[]> {
   return queries.query(
     `SELECT n::text, subject, coalesce((SELECT reopenings FROM transactions WHERE id = c.subject), 0) AS reopenings,
        (SELECT true FROM signed_transfers s JOIN transactions t USING (address, nonce)

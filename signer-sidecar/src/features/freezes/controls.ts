@@ -1,6 +1,7 @@
 import type { ControlsObservation } from '@quorum-operator/common/contracts/status.ts';
 import { Gauge, type Registry } from 'prom-client';
 import type { Store } from '../../adapters/store/store.ts';
+import { Repeater } from '../../base/repeater.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { hasOlderGateway } from '../upgrades/older-gateways.ts';
 import { readFreezes } from './rows.ts';
@@ -12,7 +13,7 @@ export class ControlsWatch {
   readonly #store: Store;
   readonly #accounts: readonly Account[];
   readonly #frozen: Gauge;
-  readonly #timer: NodeJS.Timeout;
+  readonly #repeater = new Repeater();
   #latest: ControlsObservation = {};
 
   constructor(store: Store, accounts: readonly Account[], registry: Registry) {
@@ -24,7 +25,7 @@ export class ControlsWatch {
       labelNames: ['account'],
       registers: [registry],
     });
-    this.#timer = setInterval(() => void this.#read().catch(() => undefined), POLL_MS).unref();
+    this.#repeater.startInterval(() => this.#read(), POLL_MS);
   }
 
   latest(): ControlsObservation {
@@ -32,7 +33,7 @@ export class ControlsWatch {
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    void this.#repeater.stop();
   }
 
   async #read(): Promise<void> {

@@ -6,7 +6,12 @@ import { NOT_INDEXING } from './store.ts';
 
 /** Holds the observer's lease while the ledger is off, because statements and events run at the lease's holder. */
 export function holdLease(
-  { store, chainKey, earlierChainKeys, ...parts }: Pick<ObserverParts, 'store' | 'holder' | 'chainKey' | 'earlierChainKeys'>,
+  {
+    store,
+    chainKey,
+    earlierChainKeys,
+    ...parts
+  }: Pick<ObserverParts, 'store' | 'holder' | 'chainKey' | 'earlierChainKeys'>,
   log: Logger,
 ): { readonly isLeader: boolean; stop(): Promise<void> } {
   const { leaseSeconds, pollMs } = defaultObserver;

@@ -74,9 +74,9 @@ export function startLedger({ config, chain, state, store, status, metrics, log,
   tesseras?.start();
   const heads = new HeadSignal(tables === undefined ? undefined : config.upstream?.ws, log);
   const lease = {
-          holder: `${node.name}/${Date.now().toString(36)}`,
-          chainKey: `${config.chain.genesisSha256}/${config.chain.configHash}`,
-          earlierChainKeys: config.chain.earlier,
+    holder: `${node.name}/${Date.now().toString(36)}`,
+    chainKey: `${config.chain.genesisSha256}/${config.chain.configHash}`,
+    earlierChainKeys: config.chain.earlier,
   };
   const observer =
     tables === undefined
@@ -91,7 +91,7 @@ export function startLedger({ config, chain, state, store, status, metrics, log,
           heads,
           ...context,
           node: node.name,
-...lease,
+          ...lease,
           log,
           options: {
             retentionDays: config.ledger.retentionDays,

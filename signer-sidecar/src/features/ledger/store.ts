@@ -58,6 +58,7 @@ export class LedgerStore {
          OR (l.holder LIKE '%${NOT_INDEXING}' AND $1 NOT LIKE '%${NOT_INDEXING}'))
        RETURNING term`,
       [holder, chain, seconds, known],
+      'ledger-lease',
     );
     if (row !== undefined) return Number(row.term);
     const [held] = await this.#store.query<{ chain: string }>('SELECT chain FROM ledger_lease');

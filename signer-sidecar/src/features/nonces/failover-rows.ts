@@ -23,6 +23,7 @@ export async function readCheckIn(queries: Queries, name: string): Promise<Check
     `SELECT ${SERVER} AS server, EXISTS (SELECT 1 FROM gateways WHERE server <> ${SERVER}) AS unchecked, NOT EXISTS (
        SELECT 1 FROM gateways WHERE name = $1 AND seen_at > now() - make_interval(secs => ${RENEW_SECONDS})) AS due`,
     [name],
+    'check-in-read',
   );
   return row!;
 }

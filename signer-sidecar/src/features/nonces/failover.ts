@@ -4,9 +4,11 @@
  * recent transactions, and no nonce is allocated on the new server until all have done so. See
  * docs/adr/0031-recovery-after-a-database-failover.md.
  */
+
 import type { Logger } from 'pino';
 import { type ChainClient, getNonce, getTransactions } from '../../adapters/geth/chain.ts';
 import type { Store } from '../../adapters/store/store.ts';
+import { Repeater } from '../../base/repeater.ts';
 import type { AuditLog } from '../audit/log.ts';
 import type { NewTransaction } from '../transactions/rows.ts';
 import {
@@ -45,8 +47,8 @@ export class FailoverRecovery {
   /** The server that has all recent transactions. */
   #server: string | undefined;
   #checking: Promise<void> | undefined;
-  #timer: NodeJS.Timeout | undefined;
-  #stopped = false;
+  readonly #repeater = new Repeater();
+  #started = false;
 
   constructor(parts: FailoverParts) {
     this.#parts = parts;
@@ -64,27 +66,25 @@ export class FailoverRecovery {
   }
 
   start(): void {
+    this.#started = true;
     const turn = () =>
-      void this.check().catch((error) =>
-        this.#parts.log.debug({ err: error }, 'failed to check for a database failover'),
-      );
-    this.#timer = setInterval(turn, CHECK_MS).unref();
-    turn();
+      this.check().catch((error) => this.#parts.log.debug({ err: error }, 'failed to check for a database failover'));
+    this.#repeater.startInterval(turn, CHECK_MS);
+    void turn();
   }
 
   /** Stops checking and deregisters this gateway, so that the others do not wait for it. */
   async stop(): Promise<void> {
     const { store, audit } = this.#parts;
-    this.#stopped = true;
-    clearInterval(this.#timer);
-    if (this.#timer === undefined || !store.ready()) return;
+    void this.#repeater.stop();
+    if (!this.#started || !store.ready()) return;
     await this.#checking?.catch(() => undefined);
     await checkOut(store, audit.node).catch(() => undefined);
   }
 
   /** Concurrent calls share one check. */
   check(): Promise<void> {
-    if (this.#stopped) return Promise.resolve();
+    if (this.#repeater.stopped) return Promise.resolve();
     this.#checking ??= this.#check().finally(() => {
       this.#checking = undefined;
     });

@@ -30,10 +30,8 @@ export async function insertSignedTransfer(queries: Queries, transfer: SignedTra
 const IS_OPEN = "status <> 'mined' AND (status = 'signed' OR ended_at > now() - interval '10 minutes')";
 
 export async function hasOpenTransfers(queries: Queries, address: string): Promise<boolean> {
-  return (
-    (await queries.query(`SELECT 1 FROM signed_transfers WHERE address = $1 AND ${IS_OPEN} LIMIT 1`, [address]))
-      .length > 0
-  );
+  const sql = `SELECT 1 FROM signed_transfers WHERE address = $1 AND ${IS_OPEN} LIMIT 1`;
+  return (await queries.query(sql, [address], 'transfers-open')).length > 0;
 }
 
 /** Lists open transfers with a nonce below `used`. Private ones come last, because their party may be down. */

@@ -2,6 +2,7 @@
  * Watches policies.json. kubelet swaps the whole directory through its `..data` symlink, so the directory is watched
  * and not the file. An invalid file leaves the previous policies in effect.
  */
+
 import { existsSync, type FSWatcher, readFileSync, realpathSync, statSync, watch } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { PolicyFileStatus } from '@quorum-operator/common/contracts/status.ts';
@@ -17,13 +18,14 @@ import {
   STATEMENT_TOKENS_FILE,
 } from '@quorum-operator/common/policies/document.ts';
 import type { Logger } from 'pino';
+import { Repeater } from '../../base/repeater.ts';
 import type { LoadedPolicies } from './engine.ts';
 
 export class PolicyFile {
   readonly #file: string;
   readonly #log: Logger;
   readonly #watcher: FSWatcher | undefined;
-  readonly #poll: NodeJS.Timeout;
+  readonly #repeater = new Repeater();
   #settle: NodeJS.Timeout | undefined;
   #text: string | undefined;
   #snapshot: LoadedPolicies | undefined;
@@ -42,7 +44,7 @@ export class PolicyFile {
     this.check();
     this.#watcher = this.#watch();
     // Poll too: a directory that does not exist yet cannot be watched, and a watch can miss a change.
-    this.#poll = setInterval(() => this.check(), pollMs).unref();
+    this.#repeater.startInterval(() => this.check(), pollMs);
   }
 
   #watch(): FSWatcher | undefined {
@@ -114,7 +116,7 @@ export class PolicyFile {
   }
 
   close(): void {
-    clearInterval(this.#poll);
+    void this.#repeater.stop();
     clearTimeout(this.#settle);
     this.#watcher?.close();
   }

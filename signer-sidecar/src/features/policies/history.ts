@@ -1,5 +1,6 @@
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { Repeater } from '../../base/repeater.ts';
 import { PayeeHistory } from './payee-history.ts';
 
 const POLL_MS = 5_000;
@@ -16,7 +17,7 @@ export class PolicyHistory {
   readonly #source: Source;
   readonly #unstored = new Map<string, PolicySnapshot>();
   #storedHash: string | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #repeater = new Repeater();
 
   constructor(queries: Queries, organization: string, source: Source) {
     this.payees = new PayeeHistory(queries, organization);
@@ -28,11 +29,11 @@ export class PolicyHistory {
   start(): void {
     const record = (): void => void this.record().catch(() => undefined);
     record();
-    this.#timer = setInterval(record, POLL_MS).unref();
+    this.#repeater.startInterval(record, POLL_MS);
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    void this.#repeater.stop();
   }
 
   /**

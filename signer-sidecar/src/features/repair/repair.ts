@@ -26,6 +26,8 @@ const FORGET_KEYS_MS = 3_600_000;
 const WARN_AT = 5;
 const WARN_EVERY = 30;
 const PRIVATE_GRACE = 5;
+/** An account whose transactions are all mined is compared with the chain in one of this many passes. */
+const SETTLED_PASSES = 5;
 
 export interface RepairOptions {
   intervalMs: number;
@@ -90,6 +92,9 @@ export class Repair {
   readonly #suspects = new Map<string, ReadonlySet<string>>();
   /** Consecutive failures, by account and step. */
   readonly #failures = new Map<string, number>();
+  /** Accounts whose last pass found no transaction open and no nonce unmined. */
+  readonly #settled = new Set<string>();
+  #passes = 0;
   #foreign = 0;
   #forgotKeysAt = Number.NEGATIVE_INFINITY;
   readonly #repeater = new Repeater();
@@ -125,15 +130,21 @@ export class Repair {
 
   async #all(): Promise<void> {
     await this.#forgetKeys();
+    if (++this.#passes % SETTLED_PASSES === 0) this.#settled.clear();
     for (const account of this.#context.accounts.all()) {
       if (this.#repeater.stopped) return;
       await this.#attempt(account, 'checking pending transactions', async () => {
+        const { address } = account;
+        if (this.#settled.has(address) && (await openTransactions(this.#context.store, address, 1)).open.length === 0)
+          return;
+        this.#settled.delete(address);
         let report: RepairReport;
         // One pass per interval would settle at most 500 transactions a second, fewer than a chain mines.
         do {
           report = await this.repairAccount(account);
           this.#onReport(account, report);
         } while (report.mined === PASS_SIZE && !this.#repeater.stopped);
+        if (report.open + report.nonceGap === 0) this.#settled.add(address);
       });
       for (const [step, sweep] of Object.entries(this.#sweeps)) {
         await this.#attempt(account, step, () => sweep(account.address));

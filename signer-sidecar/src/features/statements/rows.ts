@@ -13,7 +13,11 @@ import { type Holding, isSameHolding, type Posting, type Progress, type Scan } f
 const ROWS_AT_ONCE = 500;
 
 export function readScans(queries: Queries): Promise<Scan[]> {
-  return queries.query('SELECT address, token, tessera, followed, range FROM statement_scans ORDER BY address, token');
+  return queries.query(
+    'SELECT address, token, tessera, followed, range FROM statement_scans ORDER BY address, token',
+    [],
+    'scans-read',
+  );
 }
 
 /** Keeps the range of a scan that exists. */
@@ -31,8 +35,12 @@ const IS_RECOVERING = `EXISTS (SELECT FROM gateways WHERE server <> ${SERVER})`;
 
 /** Returns the scans that may advance now. */
 export function activeScans(queries: Queries): Promise<Scan[]> {
-  return queries.query(`SELECT address, token, tessera, followed, range FROM statement_scans
-    WHERE followed AND NOT ${IS_RECOVERING} ORDER BY address, token`);
+  return queries.query(
+    `SELECT address, token, tessera, followed, range FROM statement_scans
+    WHERE followed AND NOT ${IS_RECOVERING} ORDER BY address, token`,
+    [],
+    'scans-active',
+  );
 }
 
 /** Replaces ranges that no other writer has changed, and returns their holdings. */
@@ -47,6 +55,7 @@ async function moveScans(
      FROM json_to_recordset($1::json) AS m (address text, token text, range jsonb, next jsonb, current boolean)
      WHERE (s.address, s.token, s.range) = (m.address, m.token, m.range) AND NOT ${IS_RECOVERING} RETURNING s.address, s.token`,
     [JSON.stringify(rows)],
+    'scans-move',
   );
 }
 
@@ -139,5 +148,6 @@ export function readHealth(queries: Queries, addresses: readonly string[]): Prom
        GROUP BY 1, 2) AS recent USING (address, token)
      WHERE followed AND address = ANY ($1::text[])`,
     [addresses],
+    'scans-health',
   );
 }

@@ -4,13 +4,15 @@ import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 import type { Registry } from 'prom-client';
 import type { Store } from '../../adapters/store/store.ts';
+import { cached } from '../../base/cached.ts';
 import { Repeater } from '../../base/repeater.ts';
-import { checkApprovals, checkFiles, checkPayments } from '../events/checks.ts';
+import { checkApprovals, checkFiles, checkPayments, readDueWork } from '../events/checks.ts';
 import { pruneEvents, publishEvents } from '../events/rows.ts';
 import type { OutcomeContext } from '../payments/context.ts';
 import { combineOldPostings } from './entry-rows.ts';
 import { followHoldings, type StatementContext } from './holdings.ts';
 import { exportHealth } from './metrics.ts';
+import type { Scan } from './scan.ts';
 import { Scanner } from './scanner.ts';
 
 /** Statements and events each get this share of the ledger's size limit in addition. */
@@ -19,7 +21,7 @@ const MIN_BYTES = 64 * 2 ** 20;
 /** The limit where the ledger has none. */
 const DEFAULT_BYTES = 16 * 2 ** 30;
 /** Time for history between two reads of new blocks. */
-const BACKFILL_MS = 500;
+const BACKFILL_MS = 700;
 /** Time for a review, or for new blocks, before the other gets its turn. */
 const TURN_MS = 10_000;
 
@@ -66,18 +68,30 @@ export function startStatements({ context, isLeader, ledgerBytes, registry }: St
   }
 
   every(3_000, () => true, { 'starting statements': () => followHoldings(context) });
+  let complete: Scan[] | undefined;
   const scanning = {
-    'reading allowances': () => scanner.review(),
-    'reading statements': () => scanner.forwards(),
-    'reading old statements': () => scanner.backwards(),
+    'reading allowances': async () => {
+      complete = undefined;
+      complete = await scanner.completeScans();
+      return !complete && scanner.review();
+    },
+    'reading statements': async () => {
+      const more = await scanner.forwards(complete);
+      if (more) complete = undefined;
+      return more;
+    },
+    'reading old statements': async () => !complete && scanner.backwards(),
   };
-  every(1_000, isLeader, scanning, [TURN_MS, TURN_MS, BACKFILL_MS]);
-  every(1_000, isLeader, { "checking payments' outcomes": () => checkPayments(context) });
+  every(2_000, isLeader, scanning, [TURN_MS, TURN_MS, BACKFILL_MS]);
+  const due = cached(() => readDueWork(store), 250);
   every(1_000, isLeader, {
-    'checking approvals': () => checkApprovals(store),
-    'publishing events': () => publishEvents(store),
+    "checking payments' outcomes": async () => (await due()).payment && checkPayments(context),
   });
-  every(1_000, isLeader, { 'checking approved files': () => checkFiles(context) });
+  every(1_000, isLeader, {
+    'checking approvals': async () => (await due()).approval && checkApprovals(store),
+    'publishing events': async () => Object.values(await due()).includes(true) && publishEvents(store),
+  });
+  every(1_000, isLeader, { 'checking approved files': async () => (await due()).file && checkFiles(context) });
   every(60_000, isLeader, {
     'deleting old events': () => pruneEvents(store, maxBytes),
     'combining entries': () => combineOldPostings(store),

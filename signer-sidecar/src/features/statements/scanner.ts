@@ -1,6 +1,7 @@
 /** Advances all scans by one bounded piece at a time. */
 import { type ChainClient, getHead, getHeader } from '../../adapters/geth/chain.ts';
 import { readLineage } from '../accounts/lineages.ts';
+import { publishEvents } from '../events/rows.ts';
 import { pauseAt } from '../ledger/size-limit.ts';
 import { attribute } from './attribute.ts';
 import { combine, quotaOf, roomAt } from './combining.ts';
@@ -23,11 +24,14 @@ import {
 } from './scan.ts';
 
 const MAX_BLOCKS = 16_384;
+/** The root of a trie without entries. */
+const EMPTY_ROOT = '0x56e81f171bcc55a6ff8345e692c0f86e5b48e01b996cadc001622fb5e363b421';
 const SLOW_MS = 2_000;
-/** Interval at which a balance without new entries is compared with the chain's. */
-const CHECK_MS = 10_000;
+/** A balance without new entries is compared with the chain's in the first pass after this time, so every 10 seconds. */
+const CHECK_MS = 9_000;
 
-type Step = (node: ChainClient, scans: Scan[], head: BlockId) => Promise<boolean>;
+/** @param isEmpty whether the blocks after the scans are known to have no transactions */
+type Step = (node: ChainClient, scans: Scan[], head: BlockId, isEmpty: boolean) => Promise<boolean>;
 
 const isReviewed = ({ range }: Scan): boolean => range.reviewed === range.to.block;
 
@@ -47,12 +51,21 @@ export class Scanner {
     this.#maxBytes = maxBytes;
   }
 
-  /** Reads new blocks for every scan, whatever the size of the table. Returns whether more are ready. */
-  async forwards(): Promise<boolean> {
+  /** Returns the active scans, unless `review` or `backwards` has work. */
+  async completeScans(): Promise<Scan[] | undefined> {
+    const scans = await activeScans(this.#context.store);
+    return scans.every((scan) => isReviewed(scan) && scan.range.from.block === 0) ? scans : undefined;
+  }
+
+  /**
+   * Reads new blocks for every scan, whatever the size of the table. Returns whether more are ready.
+   * @param active saves reading the scans again
+   */
+  async forwards(active?: Scan[]): Promise<boolean> {
     const isDue = performance.now() - this.#checkedAt > CHECK_MS;
     if (isDue) this.#checkedAt = performance.now();
-    const groups = await this.#groups(({ range }) => range.to.blockHash);
-    return this.#runAll(groups, (node, scans, head) => this.#advance(node, scans, head, isDue));
+    const groups = await this.#groups(({ range }) => range.to.blockHash, active);
+    return this.#runAll(groups, (...step) => this.#advance(...step, isDue));
   }
 
   /**
@@ -77,8 +90,8 @@ export class Scanner {
   }
 
   /** Groups the scans that can share their reads, and leaves out those without a key. */
-  async #groups(keyOf: (scan: Scan) => string | false): Promise<Scan[][]> {
-    const scans = (await activeScans(this.#context.store)).filter(keyOf);
+  async #groups(keyOf: (scan: Scan) => string | false, active?: Scan[]): Promise<Scan[][]> {
+    const scans = (active ?? (await activeScans(this.#context.store))).filter(keyOf);
     return [...Map.groupBy(scans, (scan) => `${scan.tessera}/${keyOf(scan)}`).values()];
   }
 
@@ -94,10 +107,15 @@ export class Scanner {
 
   #run(scans: Scan[], step: Step): Promise<boolean> {
     return atNode(this.#context, scans[0]!.tessera, async (node) => {
-      const head = blockIdOf(await getHead(node));
+      const header = await getHead(node);
+      const head = blockIdOf(header);
       const { to } = scans[0]!.range;
-      if (await isLost(node, head, to)) return this.#rewind(scans[0]!);
-      return head.block >= to.block && step(node, scans, head);
+      const isNext = header.parentHash === to.blockHash;
+      if (!isNext && (await isLost(node, head, to))) return this.#rewind(scans[0]!);
+      return (
+        head.block >= to.block &&
+        step(node, scans, head, head.block === to.block || (isNext && header.transactionsRoot === EMPTY_ROOT))
+      );
     });
   }
 
@@ -108,12 +126,12 @@ export class Scanner {
     return true;
   }
 
-  async #advance(node: ChainClient, scans: Scan[], head: BlockId, isDue: boolean): Promise<boolean> {
+  async #advance(node: ChainClient, scans: Scan[], head: BlockId, isEmpty: boolean, isDue: boolean): Promise<boolean> {
     const { store } = this.#context;
     const { block } = scans[0]!.range.to;
     if (block === head.block && !isDue) return false;
     const request = { scans, start: block + 1, end: head.block, head: head.block };
-    const piece = block === head.block ? emptyPiece(block) : await this.#read(node, 'forwards', request);
+    const piece = isEmpty ? emptyPiece(head.block) : await this.#read(node, 'forwards', request);
     const { reached, isWhole, nonces } = piece;
     const end = reached === head.block ? head : blockIdOf(await getHeader(node, reached));
     const progress: AttributedProgress[] = [];
@@ -130,6 +148,7 @@ export class Scanner {
       });
     }
     await storeProgress(store, progress, head.block);
+    if (progress.some(({ postings }) => postings.length > 0)) await publishEvents(store);
     return reached < head.block;
   }
 

@@ -2,12 +2,14 @@
  * Tickets authenticate WebSocket clients that can set only a URL, such as viem and browser code without subprotocols.
  * URLs end up in logs, so a ticket is read-only and short-lived, and the database stores only its hash.
  */
+
 import { randomBytes } from 'node:crypto';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import { badTicket, missingToken, throwDatabaseError, tooManyTickets } from '../../base/errors.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
+import { Repeater } from '../../base/repeater.ts';
 import { Scopes } from '../../base/scopes.ts';
 import { sessionInvalid, userDisabled } from '../users/refusals.ts';
 import { findUser } from '../users/rows.ts';
@@ -38,7 +40,7 @@ export class Tickets {
   readonly #queries: Queries;
   readonly #organization: string;
   readonly #opened = new Set<Opened>();
-  #timer: NodeJS.Timeout | undefined;
+  readonly #repeater = new Repeater();
 
   constructor(store: Queries, organization: string) {
     this.#queries = {
@@ -49,11 +51,11 @@ export class Tickets {
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.check().catch(() => undefined), CHECK_MS).unref();
+    this.#repeater.startInterval(() => this.check(), CHECK_MS);
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    void this.#repeater.stop();
   }
 
   /**

@@ -240,6 +240,7 @@ export async function openTransactions(
      FROM nonces n LEFT JOIN transactions t ON t.address = n.address AND t.status IN ('signed', 'sent')
      WHERE n.address = $1 ORDER BY t.nonce LIMIT $2`,
     [address, limit],
+    'transactions-open',
   );
   const open = rows.flatMap((row) =>
     row.id === null

@@ -59,6 +59,7 @@ export async function hasOlderGateway(store: Pick<Store, 'kind' | 'query'>, migr
          WHERE datname = current_database() AND application_name = 'quorum-operator-signer'
            AND (state <> 'idle' OR state_change > now() - interval '10 seconds') IS NOT FALSE) AS older`,
     [migration ?? 0],
+    'gateways-older',
   );
   return row!.older;
 }

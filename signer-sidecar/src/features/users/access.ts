@@ -2,6 +2,7 @@
  * Authorizes signing by the user's own open session or password. Grants are cached without any secret, so the check
  * costs one map lookup per signature.
  */
+
 import { createHmac, randomBytes, randomUUID } from 'node:crypto';
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
@@ -10,6 +11,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { AccessProof, Caller } from '../../base/caller.ts';
 import { databaseUnavailable, type RpcError } from '../../base/errors.ts';
 import { identityKey } from '../../base/identity.ts';
+import { Repeater } from '../../base/repeater.ts';
 import type { Authorizer, LoginHold } from '../signing/authorization.ts';
 import type { Organization } from './organization.ts';
 import { sessionInvalid, sessionRequired, toRefusal } from './refusals.ts';
@@ -50,7 +52,7 @@ export class Access implements Authorizer {
   readonly #opening = new Map<string, Promise<Grant>>();
   readonly #passwordKey = randomBytes(32);
   #checkedAt = 0;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #repeater = new Repeater();
 
   constructor(organization: Organization) {
     this.#organization = organization;
@@ -61,11 +63,11 @@ export class Access implements Authorizer {
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.check().catch(() => undefined), CHECK_MS).unref();
+    this.#repeater.startInterval(() => this.check(), CHECK_MS);
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    void this.#repeater.stop();
   }
 
   authorize(caller: Caller): string[] | Promise<string[]> {

@@ -5,6 +5,7 @@ import type { Store } from '../../adapters/store/store.ts';
 import { databaseUnavailable, RpcError } from '../../base/errors.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
 import { isFilterMethod } from '../../base/methods.ts';
+import { Repeater } from '../../base/repeater.ts';
 import { userDeleted, userDisabled } from './refusals.ts';
 import { removedUsers } from './rows.ts';
 
@@ -42,7 +43,7 @@ export class DisabledUsers {
   #disabled: ReadonlyMap<string, () => RpcError> | undefined;
   #started = 0;
   #applied = 0;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #repeater = new Repeater();
 
   constructor(store: Pick<Store, 'query' | 'whenReady'>, organization: string) {
     this.#store = store;
@@ -54,11 +55,11 @@ export class DisabledUsers {
       () => this.refresh(),
       () => undefined,
     );
-    this.#timer = setInterval(() => void this.refresh(), REFRESH_MS).unref();
+    this.#repeater.startInterval(() => this.refresh(), REFRESH_MS);
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    void this.#repeater.stop();
   }
 
   /** Keeps the last list if the database is unavailable. Never rejects. */

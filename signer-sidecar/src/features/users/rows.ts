@@ -76,6 +76,7 @@ export function removedUsers(
     `SELECT issuer, subject, true AS deleted FROM deleted_users WHERE organization = $1
      UNION ALL SELECT issuer, subject, false FROM users WHERE organization = $1 AND state = 'disabled'`,
     [organization],
+    'users-removed',
   );
 }
 

@@ -61,6 +61,7 @@ export async function validGrants(
      UNION ALL SELECT u.id, w.salt FROM users u JOIN wrapped_keys w ON w.user_id = u.id
        WHERE u.id = ANY($2::uuid[]) AND u.state = 'active'`,
     [ids.sessions, ids.users, now],
+    'grants-valid',
   );
   return {
     sessions: new Set(rows.filter(({ salt }) => salt === null).map(({ id }) => id)),

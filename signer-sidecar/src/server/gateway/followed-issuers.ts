@@ -1,4 +1,5 @@
 /** A token verifier that reloads its issuers from a file, and lets a token with a new key wait for that key. */
+
 import { hash } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
@@ -16,6 +17,7 @@ import { decodeJwt, decodeProtectedHeader } from 'jose';
 import type { Logger } from 'pino';
 import { badToken, databaseNotAccepted, databaseUnavailable, keyPending } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
+import { Repeater } from '../../base/repeater.ts';
 import type { RestRoute } from '../../base/rest-route.ts';
 import { isSame } from '../../features/configuration/configuration.ts';
 import type { Trust } from '../../features/configuration/trust.ts';
@@ -29,7 +31,7 @@ export interface FollowOptions {
   maxWaiting: number;
 }
 
-const defaults: FollowOptions = { pollMs: 250, waitMs: 15_000, maxWaiting: 256 };
+const defaults: FollowOptions = { pollMs: 1_000, waitMs: 15_000, maxWaiting: 256 };
 
 interface KeyName {
   issuer: string;
@@ -47,7 +49,7 @@ export class FollowedIssuers extends TokenVerifier {
   readonly #file: string | undefined;
   readonly #log: Logger;
   readonly #options: FollowOptions;
-  readonly #poll: NodeJS.Timeout | undefined;
+  readonly #repeater = new Repeater();
   readonly #events = new EventEmitter().setMaxListeners(0);
   /** Unknown and removed keys, oldest first, with the `performance.now()` until which tokens wait for them. */
   readonly #missing = new Map<string, number>();
@@ -73,7 +75,7 @@ export class FollowedIssuers extends TokenVerifier {
     this.#log = log;
     this.#options = { ...defaults, ...options };
     if (file === undefined) this.#declared = { issuers: configured, at: Date.now() };
-    else this.#poll = setInterval(() => this.reload(), this.#options.pollMs).unref();
+    else this.#repeater.startInterval(() => this.reload(), this.#options.pollMs);
     this.review();
     this.reload();
   }
@@ -144,7 +146,7 @@ export class FollowedIssuers extends TokenVerifier {
   }
 
   close(): void {
-    clearInterval(this.#poll);
+    void this.#repeater.stop();
   }
 
   #replace(issuers: readonly IssuersFileEntry[]): void {
