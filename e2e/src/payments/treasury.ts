@@ -108,6 +108,8 @@ export class Treasury {
   signerName: string | undefined;
   /** Set before `start` to run the observer, whose lease statements and outcome events need. */
   follows = false;
+  /** `spec.ledger.enabled` of the gateways that start next. */
+  hasLedger = true;
   /** Gateways that start while this is set are processes of their own. They follow, and `stop` sends them SIGKILL. */
   spawns = false;
   /** Set before `start` to use the gateways of a host, whose chain is at `url`. */
@@ -221,6 +223,7 @@ export class Treasury {
       upstream: { http: url },
       ...(host && { upstream: null, doorsFile: nameHost(this.pki, host, ports), ledger: { enabled: false } }),
       limits: { requestsPerSecond: 1_000, burst: 1_000 },
+      ledger: { enabled: this.hasLedger },
       signer,
     });
     if (this.spawns) return this.#spawnGateway(index, config);

@@ -18,3 +18,16 @@ test.each([
   await vi.advanceTimersByTimeAsync(1_000);
   expect([starts, await stopped]).toEqual([[0, 200], stopAt + waits]);
 });
+
+test('runs tasks at the same multiples of their period, in turns, and a hanging one stops neither', async () => {
+  vi.useFakeTimers({ now: 0 });
+  onTestFinished(() => void vi.useRealTimers());
+  const starts = { hanging: [] as number[], quick: [] as number[] };
+  const [first, second] = [new Repeater(), new Repeater()];
+  first.startInterval(() => new Promise(() => starts.hanging.push(Date.now())), 1_000);
+  await vi.advanceTimersByTimeAsync(300);
+  second.start(async () => starts.quick.push(Date.now()), 1_000);
+  await vi.advanceTimersByTimeAsync(2_000);
+  await Promise.all([first.stop(), second.stop()]);
+  expect(starts).toEqual({ hanging: [1_000, 2_000], quick: [300, 1_050, 2_050] });
+});

@@ -15,6 +15,7 @@ import { limitModuleLogs } from '../adapters/hsm/module-logs.ts';
 import { cached } from '../base/cached.ts';
 import { createLogger } from '../base/log.ts';
 import { Metrics } from '../base/metrics.ts';
+import { Repeater } from '../base/repeater.ts';
 import { readTlsFiles, TlsWatcher } from '../base/tls-files.ts';
 import { startLedger } from '../features/ledger/run.ts';
 import { sizeLimit } from '../features/ledger/size-limit.ts';
@@ -128,9 +129,11 @@ export async function startGateway(
     overrides.tlsPollMs,
   );
   let nodeUp = false;
-  const watchNode = setInterval(async () => {
-    nodeUp = await responds();
-  }, overrides.pollMs ?? 5_000).unref();
+  const watchNode = new Repeater();
+  watchNode.startInterval(async () => {
+    const polled = forwarding.nodes.own ?? forwarding.nodes.first();
+    nodeUp = (polled?.up && polled.head !== undefined) || (await responds());
+  }, overrides.pollMs ?? 5_000);
   metrics.gauge('quorum_door_node_up', '1 if geth responded to a recent status check.', () => (nodeUp ? 1 : 0));
   listening = { users: await gateway.listen(), ops: await ops.listen() };
   const isWarm = () => (signing?.status().ready ?? true) && (!nodes.host || nodes.first()?.head !== undefined);
@@ -157,7 +160,7 @@ export async function startGateway(
   const stop = async () => {
     log.info('stopping: moving clients to other gateways');
     probes.drain();
-    clearInterval(watchNode);
+    void watchNode.stop();
     dns.stop();
     await gateway.drain();
     await statements?.stop();

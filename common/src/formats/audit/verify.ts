@@ -7,7 +7,7 @@ import { canonicalJson } from '../../base/canonical-json.ts';
 import type { Anchor } from './anchor-data.ts';
 import { checkpointDigest, GENESIS, type Head, type SignedCheckpoint, sha256 } from './chain.ts';
 import type { Gap } from './entry.ts';
-import { parsePublicKey, signerOf } from './verify-keys.ts';
+import { parsePublicKey, type Recover, signerOf } from './verify-keys.ts';
 import { type EntryLine, parseLine } from './verify-lines.ts';
 
 export { isSignedCheckpoint } from './verify-lines.ts';
@@ -21,6 +21,7 @@ export interface VerifyOptions {
   anchors?: readonly Anchor[] | undefined;
   /** A known checkpoint after which the export begins. */
   since?: SignedCheckpoint | undefined;
+  recover?: Recover;
   /** Maximum number of faults to report. Further faults are only counted. */
   maxFaults?: number;
 }
@@ -220,7 +221,7 @@ export class AuditVerifier {
   /** @returns the problem with the hash or signature, if any */
   #checkSigned({ checkpoint, hash, signature }: SignedCheckpoint): string | undefined {
     if (sha256(canonicalJson(checkpoint)) !== hash) return 'changed: its hash does not match its content';
-    const key = signerOf(checkpointDigest(checkpoint), signature);
+    const key = signerOf(checkpointDigest(checkpoint), signature, this.#options.recover);
     if (key !== undefined && this.#keys.includes(key)) return undefined;
     return 'invalid signature: it does not match the given public key';
   }

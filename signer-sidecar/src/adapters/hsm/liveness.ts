@@ -1,3 +1,4 @@
+import { Repeater } from '../../base/repeater.ts';
 import type { HsmTuning } from './tuning.ts';
 
 interface LivenessCallbacks {
@@ -19,6 +20,7 @@ export class Liveness {
   readonly #callbacks: LivenessCallbacks;
   #lastSigned = 0;
   #pingSent: number | undefined;
+  #pings: Repeater | undefined;
   #timers: NodeJS.Timeout[] = [];
   #late: NodeJS.Timeout | undefined;
 
@@ -40,14 +42,16 @@ export class Liveness {
   watch(): void {
     this.pause();
     this.#pingSent = undefined;
+    this.#pings = new Repeater();
+    this.#pings.startInterval(() => this.#ping(), this.#tuning.pingIntervalMs);
     this.#timers.push(
-      setInterval(() => this.#ping(), this.#tuning.pingIntervalMs),
       setInterval(() => this.#checkHealth(), this.#tuning.healthIntervalMs),
       setTimeout(() => this.#callbacks.stable(), this.#tuning.stableAfterMs),
     );
   }
 
   pause(): void {
+    void this.#pings?.stop();
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers = [];
     clearTimeout(this.#late);

@@ -19,7 +19,7 @@ import { TokenSlot } from './token-slot.ts';
 import type { HsmOptions } from './types.ts';
 import type { LoginStep } from './wire.ts';
 
-const HOLD_CHECK_MS = 500;
+const HOLD_CHECK_MS = 2_000;
 /** Delay before retrying a token that reports a locked PIN, in case it has been unlocked. */
 const LOCKED_MS = 60_000;
 /** Reading a key blocks signing, so the periodic check pauses after each key for this many times as long as the key took. */

@@ -1,7 +1,15 @@
+import type { Recover } from '@quorum-operator/common/formats/audit/verify-keys.ts';
 import secp256k1 from 'secp256k1/bindings.js';
 import { HsmError } from './errors.ts';
 
 const scratch = Buffer.allocUnsafeSlow(65);
+
+/** Much cheaper than ethers' recovery, which takes milliseconds. */
+export const recoverNatively: Recover = (digest, { r, s, v }) => {
+  const signature = Buffer.from(r.slice(2) + s.slice(2), 'hex');
+  secp256k1.ecdsaRecover(signature, v - 27, Buffer.from(digest.slice(2), 'hex'), false, scratch);
+  return `0x${scratch.toString('hex')}`;
+};
 
 /**
  * Converts a raw PKCS#11 ECDSA signature (r‖s, 64 bytes) to Ethereum's form: low-s, with a recovery id. Comparing the

@@ -29,7 +29,7 @@ export const defaultTuning: HsmTuning = {
   startTimeoutMs: 30_000,
   loginTimeoutMs: 60_000,
   loginRenewMs: 5_000,
-  pingIntervalMs: 1_000,
+  pingIntervalMs: 3_000,
   pingTimeoutMs: 5_000,
   restartFirstMs: 250,
   restartMaxMs: 30_000,

@@ -3,7 +3,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
 import { type ApprovalCounts, countApprovals } from './rows.ts';
 
-const POLL_MS = 3_000;
+const POLL_MS = 10_000;
 
 const GAUGES = [
   { count: 'pending', name: 'quorum_signer_approvals_pending', help: 'Approval requests that are pending.' },

@@ -12,6 +12,7 @@ import type { Queries, Store } from '../../adapters/store/store.ts';
 import { scrapedGauge } from '../../base/scraped-gauge.ts';
 import { exportAudit } from './export.ts';
 import type { OwnEntries } from './own-entries.ts';
+import { recoverNatively } from '../../adapters/hsm/signature.ts';
 import { isIntact, modificationCounters, verifySignatures, verifyStored } from './verify-stored.ts';
 
 /** Checkpoints per step of the tail verification. Progress is recorded after each step. */
@@ -173,7 +174,7 @@ export class AuditCheck {
 
   async #verify(since: SignedCheckpoint, keys: readonly string[]): Promise<number> {
     const { store, log, own } = this.#parts;
-    const verifier = new AuditVerifier({ publicKey: keys, since });
+    const verifier = new AuditVerifier({ publicKey: keys, since, recover: recoverNatively });
     let lines = 0;
     let end = '';
     const pause = this.#createPause();

@@ -5,6 +5,7 @@
  * transferred or held in memory.
  */
 
+import { recoverNatively } from '../../adapters/hsm/signature.ts';
 import {
   type Checkpoint,
   checkpointDigest,
@@ -126,7 +127,7 @@ export async function* verifySignatures(store: Queries, to: number, count: numbe
   );
   for (const { checkpoint: text, signature } of rows) {
     const checkpoint = JSON.parse(text) as Checkpoint;
-    const good = signerOf(checkpointDigest(checkpoint), signature) === checkpoint.signedBy.publicKey;
+    const good = signerOf(checkpointDigest(checkpoint), signature, recoverNatively) === checkpoint.signedBy.publicKey;
     yield good
       ? undefined
       : { checkpoint: checkpoint.number, what: 'the signature does not match the key named in the checkpoint' };

@@ -42,7 +42,7 @@ export function exportHealth(
       gauge.reset();
       for (const scan of scans) gauge.set({ account: scan.address, token: scan.token || 'native' }, scan[field]);
     }
-  }, 5_000);
+  }, 10_000);
   return repeater;
 }
 

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { DATABASE_FILE } from '@quorum-operator/common/contracts/signer-database.ts';
+import { type BoundCa, TENANTS_FILE } from '@quorum-operator/common/contracts/tenants.ts';
 import { nodeUri, type TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import type { ChainNode, TokenChain } from '../gateway/chain.ts';
@@ -13,7 +14,7 @@ import { type GatewayOptions, type NodeGateway, startNodeGateway } from '../gate
 export interface Host {
   readonly node: ChainNode;
   readonly gateway: NodeGateway;
-  readonly tenants: { organization: string; ca: string }[];
+  readonly tenants: BoundCa[];
 }
 
 export async function startHost(testBed: TestBed, node: ChainNode): Promise<Host> {
@@ -56,7 +57,7 @@ export function tenantOf({ gateway: host, tenants }: Host): Partial<GatewayOptio
     async prepare(config, pki) {
       const organization = `tenant-${tenants.length}`;
       tenants.push({ organization, ca: pki.organization.certificatePem });
-      writeFileSync(host.pki.file('tenants.json'), JSON.stringify({ tenants }));
+      writeFileSync(host.pki.file(TENANTS_FILE), JSON.stringify({ tenants }));
       const { certificatePem, keyPem } = await pki.issue(pki.organization, nodeUri('node', organization));
       writeFileSync(pki.tls.certFile, certificatePem);
       writeFileSync(pki.tls.keyFile, keyPem);
