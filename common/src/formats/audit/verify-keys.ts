@@ -17,7 +17,11 @@ const HALF_ORDER = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681
 export type Recover = (digest: string, signature: { r: string; s: string; v: number }) => string;
 
 /** Recovers the signing key. Returns undefined if the signature is malformed or not low-s. */
-export function signerOf(digest: string, signature: string, recover: Recover = SigningKey.recoverPublicKey): string | undefined {
+export function signerOf(
+  digest: string,
+  signature: string,
+  recover: Recover = SigningKey.recoverPublicKey,
+): string | undefined {
   if (!/^0x[0-9a-f]{128}1[bc]$/.test(signature)) return undefined;
   const [r, s, v] = [signature.slice(0, 66), `0x${signature.slice(66, 130)}`, Number(`0x${signature.slice(130)}`)];
   if (BigInt(s) > HALF_ORDER) return undefined;

@@ -8,11 +8,11 @@ import type { Head, SignedCheckpoint } from '@quorum-operator/common/formats/aud
 import { AuditVerifier, type Fault, isSignedCheckpoint } from '@quorum-operator/common/formats/audit/verify.ts';
 import type { Logger } from 'pino';
 import type { Registry } from 'prom-client';
+import { recoverNatively } from '../../adapters/hsm/signature.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { scrapedGauge } from '../../base/scraped-gauge.ts';
 import { exportAudit } from './export.ts';
 import type { OwnEntries } from './own-entries.ts';
-import { recoverNatively } from '../../adapters/hsm/signature.ts';
 import { isIntact, modificationCounters, verifySignatures, verifyStored } from './verify-stored.ts';
 
 /** Checkpoints per step of the tail verification. Progress is recorded after each step. */

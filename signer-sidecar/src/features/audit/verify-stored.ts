@@ -5,7 +5,6 @@
  * transferred or held in memory.
  */
 
-import { recoverNatively } from '../../adapters/hsm/signature.ts';
 import {
   type Checkpoint,
   checkpointDigest,
@@ -14,6 +13,7 @@ import {
 } from '@quorum-operator/common/formats/audit/chain.ts';
 import type { Fault } from '@quorum-operator/common/formats/audit/verify.ts';
 import { signerOf } from '@quorum-operator/common/formats/audit/verify-keys.ts';
+import { recoverNatively } from '../../adapters/hsm/signature.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
 /** Result for the range of a chain that one statement checks. */

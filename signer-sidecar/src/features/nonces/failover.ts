@@ -23,7 +23,7 @@ import {
 } from './failover-rows.ts';
 import { type RecentBatch, RecentTransactions } from './recent.ts';
 
-const CHECK_MS = 1_000;
+const CHECK_MS = 2_000;
 const RESTORE_AT_ONCE = 50;
 /**
  * Time to wait for a gateway that has not checked the new server. It may need 20 seconds to notice an unresponsive

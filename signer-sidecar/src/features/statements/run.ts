@@ -67,7 +67,7 @@ export function startStatements({ context, isLeader, ledgerBytes, registry }: St
     }, pauseMs);
   }
 
-  every(3_000, () => true, { 'starting statements': () => followHoldings(context) });
+  every(6_000, () => true, { 'starting statements': () => followHoldings(context) });
   let complete: Scan[] | undefined;
   const scanning = {
     'reading allowances': async () => {
