@@ -34,6 +34,8 @@ export interface ChainClient {
   batch(calls: { method: string; params: unknown[] }[], options?: ReadOptions): Promise<UpstreamResponse[]>;
   /** See `oneNode`. Absent if there is only one node. */
   pinned?(): ChainClient;
+  /** Like `getHead`, but shares one request with the node's poll. The head can be a quarter of a second old. */
+  recentHead?(): Promise<RpcHeader>;
   /** Reads all receipts of the transaction's block. Never rejects: undefined means fetch them one by one. */
   blockReceipts?(transactionHash: string): Promise<RpcReceipt[] | undefined>;
   /** Reads the receipts of a block whose transactions the node no longer indexes. Never rejects. */

@@ -107,7 +107,7 @@ export class Scanner {
 
   #run(scans: Scan[], step: Step): Promise<boolean> {
     return atNode(this.#context, scans[0]!.tessera, async (node) => {
-      const header = await getHead(node);
+      const header = await (node.recentHead?.() ?? getHead(node));
       const head = blockIdOf(header);
       const { to } = scans[0]!.range;
       const isNext = header.parentHash === to.blockHash;

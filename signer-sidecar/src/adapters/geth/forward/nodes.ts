@@ -8,9 +8,11 @@ import type { BoundCa } from '@quorum-operator/common/contracts/tenants.ts';
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
+import { cached } from '../../../base/cached.ts';
 import { type RpcError, upstreamUnavailable } from '../../../base/errors.ts';
 import { InFlightMap } from '../../../base/in-flight-map.ts';
 import { type RpcCall, type RpcResponse, success } from '../../../base/jsonrpc.ts';
+import { Repeater } from '../../../base/repeater.ts';
 import { MAX_RESPONSE_BYTES } from '../../../base/response-budget.ts';
 import type { TlsFiles } from '../../../base/tls-files.ts';
 import {
@@ -22,6 +24,7 @@ import {
   type UpstreamResponse,
 } from '../chain.ts';
 import { isUnavailable } from '../node-errors.ts';
+import type { RpcHeader } from '../rpc-types.ts';
 import { Upstream, unsure } from '../upstream.ts';
 import { bestHead, type Head, inOrder, isBehind, type NodeView } from './order.ts';
 
@@ -62,6 +65,7 @@ export class KnownNode implements NodeView {
   head: Head | undefined;
   /** Error that last marked the node as down. */
   lastFailure: string | undefined;
+  readonly recentHead: () => Promise<RpcHeader> = cached(() => getHead(this.upstream), 250);
   #misses = 0;
   /**
    * One reject callback per pending request, called when the node goes down so that the request can fail over.
@@ -98,9 +102,9 @@ export class KnownNode implements NodeView {
     return this.admit === undefined ? request(this.upstream) : this.admit().then(() => request(this.upstream));
   }
 
-  async pollHead(): Promise<void> {
+  async pollHead(read: (upstream: Upstream) => Promise<RpcHeader> = getHead): Promise<void> {
     try {
-      const { number, timestamp } = await withTimeout(this.#admitted(getHead), POLL_TIMEOUT_MS);
+      const { number, timestamp } = await withTimeout(this.#admitted(read), POLL_TIMEOUT_MS);
       this.head = { number: Number(number), time: Number(timestamp) };
       this.#misses = 0;
       this.up = true;
@@ -126,9 +130,8 @@ export class Nodes implements ChainClient, CallForwarder {
   host: BoundCa | undefined;
   readonly #options: NodesOptions;
   #others: KnownNode[] = [];
-  #timer: NodeJS.Timeout | undefined;
+  readonly #repeater = new Repeater();
   #first: string | undefined;
-  #closed = false;
 
   constructor(options: NodesOptions) {
     this.#options = options;
@@ -139,12 +142,10 @@ export class Nodes implements ChainClient, CallForwarder {
   }
 
   start(): void {
-    const poll = async () => {
-      await Promise.all(this.all().map((node) => node.pollHead()));
+    this.#repeater.start(async () => {
+      await Promise.all(this.all().map((node) => node.pollHead(node.recentHead)));
       this.#logPreferredNode();
-      if (!this.#closed) this.#timer = setTimeout(() => void poll(), this.#options.pollMs ?? POLL_MS).unref();
-    };
-    void poll();
+    }, this.#options.pollMs ?? POLL_MS);
   }
 
   /** Replaces the list of other gateways, whose order decides among equal nodes. Unchanged entries keep their connections. */
@@ -246,6 +247,7 @@ export class Nodes implements ChainClient, CallForwarder {
     const first = this.#inOrder().slice(0, 1);
     return {
       call: (...call) => this.#requestInOrder((upstream) => upstream.call(...call), first),
+      recentHead: () => this.#requestInOrder(() => first[0]!.recentHead(), first),
       unindexedReceipts: (block) =>
         this.#requestInOrder((upstream) => upstream.unindexedReceipts(block), first).catch(() => undefined),
       batch: (...batch) => this.#requestInOrder((upstream) => upstream.batch(...batch), first),
@@ -292,8 +294,7 @@ export class Nodes implements ChainClient, CallForwarder {
   }
 
   async close(): Promise<void> {
-    this.#closed = true;
-    clearTimeout(this.#timer);
+    void this.#repeater.stop();
     await Promise.all(this.all().map(({ upstream }) => upstream.close()));
   }
 }
