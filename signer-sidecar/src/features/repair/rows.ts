@@ -74,5 +74,6 @@ export async function failedBelow(
        SELECT 1 FROM transactions AS t WHERE t.address = f.address AND t.nonce = f.nonce AND t.status IN ('signed', 'sent', 'mined'))
      ORDER BY nonce DESC, hash, ended_at DESC) AS failed ORDER BY followed DESC, nonce DESC LIMIT 64`,
     [address, latest],
+    'transactions-failed-below',
   );
 }

@@ -54,6 +54,7 @@ export function uncomparedBelow(
        SELECT 1 FROM transactions m WHERE m.address = t.address AND m.nonce = t.nonce AND m.${IS_LIVE})
      ORDER BY t.nonce DESC LIMIT $3`,
     [address, nonce, limit],
+    'transactions-uncompared',
   );
 }
 

@@ -55,11 +55,12 @@ export async function validGrants(
   ids: { sessions: string[]; users: string[] },
   now: number,
 ): Promise<{ sessions: Set<string>; users: Map<string, string> }> {
+  // The subqueries hide the arrays' lengths. Postgres would otherwise plan the statement again at every call.
   const rows = await queries.query<{ id: string; salt: string | null }>(
     `SELECT s.id, NULL::text AS salt FROM sessions s JOIN users u ON u.id = s.user_id
-       WHERE s.id = ANY($1::uuid[]) AND s.expires_ms > $3 AND u.state = 'active'
+       WHERE s.id = ANY((SELECT $1::uuid[])::uuid[]) AND s.expires_ms > $3 AND u.state = 'active'
      UNION ALL SELECT u.id, w.salt FROM users u JOIN wrapped_keys w ON w.user_id = u.id
-       WHERE u.id = ANY($2::uuid[]) AND u.state = 'active'`,
+       WHERE u.id = ANY((SELECT $2::uuid[])::uuid[]) AND u.state = 'active'`,
     [ids.sessions, ids.users, now],
     'grants-valid',
   );
