@@ -51,6 +51,8 @@ export const idleTenantsBench: Bench = {
         await measure(bed, true, 1, () => settled(bed.postgres));
         beds[at] = bed;
       });
+      // Each gateway drains for five seconds, and the test bed would stop them one by one.
+      testBed.defer(async () => void (await Promise.all(beds.map(({ gateway }) => gateway.stop()))));
       return beds;
     };
     const tenants = await start(MANY, tenantOf(large!));
