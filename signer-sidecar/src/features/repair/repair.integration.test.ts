@@ -1,7 +1,7 @@
 import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
+import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
 import { CHAIN_ID, TestChain } from '../../../test/gateway/gateway-fixture.ts';
 import { launchSigner } from '../../../test/signing/signer-fixture.ts';
 import type { ChainClient, UpstreamResponse } from '../../adapters/geth/chain.ts';
@@ -244,6 +244,10 @@ test.each(['sent', 'failed', 'replaced'])(
 );
 
 test('reports an error when another sender takes every nonce first', async () => {
+  // A checkpoint's signature would run the hook too, with the same nonce.
+  await signer.stop();
+  signer = start({ checkpoints: noCheckpoints });
+  await until(() => signer.status().databaseReady);
   await mined(await send());
   const other = new MemoryHsm(seed);
   const body = { type: 0 as const, chainId: CHAIN_ID, gas: 21_000n, to: receiver, value: 0n, data: '0x', gasPrice: 0n };
