@@ -160,6 +160,7 @@ logs.accounts | no result | nodes.0.metrics quorum_ledger_account_transactions_t
 logs.nodes | no result | nodes.1.metrics quorum_node_block | absent
 logs.rates | no result | nodes.0.metrics quorum_ledger_transactions_total{kind="public"} | absent
 logs.contracts | is behind | nodes.0.metrics quorum_ledger_lag_blocks | 1000
+logs.connections | index is off | signers.0.declared.spec.ledger | {"enabled":false}
 logs.connections | no result | nodes.0.metrics quorum_node_peers | absent
 logs.contracts | no block | nodes.0.metrics quorum_ledger_block | absent
 logs.consensus | no result | nodes.0.metrics quorum_ledger_blocks_total{validator="v"} | absent

@@ -1,3 +1,4 @@
+import { indexesLedger } from '@quorum-operator/common/api/ledger.ts';
 import { fail, failUnmetRequirement, listed, notApplicable, pass, pending, type Verdict } from '../control.ts';
 import type { GatewayObservation, MetricsObservation, Observations, OrganizationObservation } from '../observations.ts';
 import { unknownIfSilent } from '../silence.ts';
@@ -5,7 +6,7 @@ import { isRestarting } from '../transient.ts';
 import { nodesOfOrganization } from './lookups.ts';
 
 const REMEDY =
-  'Create an HsmSigner for the organization and name it in signerRef of its nodes. If it has one, check spec.ledger.enabled and the metrics quorum_ledger_*.';
+  'Create an HsmSigner for the organization and name it in signerRef of its nodes. If it has one, check the metrics quorum_ledger_*.';
 /** Maximum lag of the ledger observer, in blocks. */
 const MAX_LAG = 50;
 
@@ -26,6 +27,12 @@ export function verifyLedgerQuery(
     return notApplicable('the organization runs in another cluster, where it observes the ledger');
   const nodes = nodesOfOrganization(observed, organization.name);
   if (nodes.length === 0) return notApplicable('the organization has no node in this cluster');
+  const signers = observed.signers.filter((signer) => signer.organization === organization.name);
+  if (signers.length > 0 && !signers.some(({ declared }) => indexesLedger(declared.spec)))
+    return fail(
+      'the organization has a node, but its ledger index is off',
+      'Set spec.ledger.enabled: true in its HsmSigner.',
+    );
   const scraped = [...nodes, ...ownPods(observed, organization.name)].flatMap(scrapeOf);
   if (scraped.length === 0)
     return unknownIfSilent(nodes, fail('no gateway of the organization could be scraped', REMEDY));
@@ -34,7 +41,7 @@ export function verifyLedgerQuery(
   if (at === 'observer') {
     if (observers.length === 0) {
       const names = listed(nodes.map(({ name }) => name));
-      if (!observed.signers.some((signer) => signer.organization === organization.name))
+      if (signers.length === 0)
         return failUnmetRequirement(
           'signers',
           'the organization has no HsmSigner, so no gateway observes the ledger',
@@ -43,7 +50,7 @@ export function verifyLedgerQuery(
           oldest,
         );
       const toVerdict = isHandedOver(observed, organization.name) ? pending : fail;
-      const gateways = observed.signers.flatMap((one) => (one.organization === organization.name ? one.gateways : []));
+      const gateways = signers.flatMap((one) => one.gateways);
       return unknownIfSilent(
         gateways,
         toVerdict('no gateway of the organization observes the ledger', REMEDY, names, oldest),
