@@ -131,7 +131,7 @@ export async function startGateway(
   let nodeUp = false;
   const watchNode = new Repeater();
   watchNode.startInterval(async () => {
-    const polled = forwarding.nodes.own ?? forwarding.nodes.first();
+    const polled = nodes.own ?? nodes.first();
     nodeUp = (polled?.up && polled.head !== undefined) || (await responds());
   }, overrides.pollMs ?? 5_000);
   metrics.gauge('quorum_door_node_up', '1 if geth responded to a recent status check.', () => (nodeUp ? 1 : 0));

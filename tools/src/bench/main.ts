@@ -66,7 +66,13 @@ if (selected.length === 0) {
 // Operators, gateways and databases would otherwise outlive this process.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, () => {
-    for (const pid of descendants(process.pid)) process.kill(pid, 'SIGKILL');
+    for (const pid of descendants(process.pid)) {
+      try {
+        process.kill(pid, 'SIGKILL');
+      } catch {
+        // It has exited with its parent.
+      }
+    }
     process.exit(130);
   });
 }
