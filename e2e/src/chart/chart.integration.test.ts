@@ -40,7 +40,9 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
   });
 
   test("gives the operator's heap two thirds of a raised memory limit", async () => {
-    expect(await renderText({ args: ['--set', 'resources.limits.memory=1.5Gi'] })).toContain('--max-old-space-size=1024 ');
+    expect(await renderText({ args: ['--set', 'resources.limits.memory=1.5Gi'] })).toContain(
+      '--max-old-space-size=1024 ',
+    );
   });
 
   test('keeps the CRDs on uninstall by default', async () => {
