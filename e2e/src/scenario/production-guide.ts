@@ -66,8 +66,9 @@ export async function addTenant(cluster: Cluster): Promise<void> {
   await cp(join(repository, 'examples/production/organization.env'), file('echo/organization.env'));
   await fillInOrganization(file('echo/organization.env'), 'echo', facts);
 
-  // The cluster has little unreserved CPU left.
-  const resources = { requests: { cpu: '50m' } };
+  // Every Kubernetes node can have less than one CPU left.
+  const small = { cpu: '250m', memory: '1Gi' };
+  const resources = { requests: small, limits: small };
   const { apiVersion, kind, metadata, spec } = await getJson<QuorumNode>(cluster, [
     'quorumnode/bravo-validator',
     '-n',
@@ -77,14 +78,14 @@ export async function addTenant(cluster: Cluster): Promise<void> {
     ...spec,
     role: 'Member',
     tenants: { organizations: ['echo'] },
-    resources: { ...spec.resources, ...resources },
+    resources,
     gateway: { resources },
   };
   await applyManifests(cluster, [
     { apiVersion, kind, metadata: { name: 'bravo-member', namespace: metadata.namespace }, spec: member },
   ]);
   const [signer, , ...backup] = (await readFile(file('4-organization.yaml'), 'utf8')).split('---\n');
-  const host = `  host: { organization: bravo }\n  gateway: ${JSON.stringify({ resources })}\n`;
+  const host = '  host: { organization: bravo }\n';
   await writeFile(file('4-organization.yaml'), [signer + host, ...backup].join('---\n'));
   await appendFile(
     file('3-consortium.yaml'),
