@@ -14,7 +14,6 @@ import {
   STATEFULSETS,
 } from '@quorum-operator/common/kube/resources.ts';
 import type { Key, ResourceType } from '@quorum-operator/common/kube/types.ts';
-import { MIN_GAS_PRICE_FILE } from '@quorum-operator/common/policies/document.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { isSoftHsm, modulePlan } from '../../domain/gateway/module.ts';
 import { signingPods } from '../../domain/gateway/signer.ts';
@@ -27,9 +26,10 @@ import {
 } from '../../domain/pki/certificate.ts';
 import { patchMetadata } from '../../domain/retention/objects.ts';
 import { applyChild } from '../../domain/workload/children/apply.ts';
+import { shortHash } from '../../domain/workload/children/hash.ts';
 import { deleteJob } from '../../domain/workload/jobs/job.ts';
 import { serviceNames } from '../../domain/workload/networking/service-names.ts';
-import { annotatePod } from '../../domain/workload/pod-status/annotate-pod.ts';
+import { refreshConfigMap } from '../../domain/workload/pod-status/annotate-pod.ts';
 import { podName, podRevision } from '../../domain/workload/pod-status/pod.ts';
 import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
 import { withPodSettings, withRunningOptOuts } from '../../domain/workload/pod-template/pod-settings.ts';
@@ -53,7 +53,7 @@ import { expectedSerials, replacementConfig } from './replacement.ts';
 
 type ChildDeps = Pick<
   ControllerDeps,
-  'client' | 'applier' | 'informers' | 'events' | 'now' | 'config' | 'preconditions'
+  'client' | 'applier' | 'informers' | 'events' | 'now' | 'config' | 'preconditions' | 'log'
 >;
 
 export async function applyBaseObjects(deps: ChildDeps, observation: SignerObservation): Promise<void> {
@@ -68,15 +68,11 @@ export async function applyBaseObjects(deps: ChildDeps, observation: SignerObser
   if (!files) return;
   const { minGasPrice, gatewayPods } = observation;
   const nodes = observation.signer.spec.placement === 'Deployment' ? [] : observation.nodes;
-  await applyChild(
-    deps,
-    CONFIGMAPS,
-    policiesConfigMap(parent, files, { ...decideDatabase(observation).expected, nodes }, minGasPrice),
-  );
-  if (minGasPrice === undefined || minGasPrice === live?.data?.[MIN_GAS_PRICE_FILE]) return;
-  // Validators restart with a new minimum within seconds. The kubelet refreshes a mount at once only if its pod changes.
-  const annotations = { 'quorum-operator.io/min-gas-price': minGasPrice };
-  await Promise.allSettled((gatewayPods?.pods ?? []).map((pod) => annotatePod(deps.client, pod, annotations)));
+  const configMap = policiesConfigMap(parent, files, { ...decideDatabase(observation).expected, nodes }, minGasPrice);
+  await applyChild(deps, CONFIGMAPS, configMap);
+  if (isDeepStrictEqual(configMap.data, live?.data)) return;
+  const hash = shortHash(JSON.stringify(configMap.data));
+  await Promise.all((gatewayPods?.pods ?? []).map((pod) => refreshConfigMap(deps, pod, 'policies', hash)));
 }
 
 /** @throws KubeApiError with a conflict if the token Secret has changed since it was read */

@@ -100,6 +100,9 @@ const declare = (policies: object[]) =>
   client.patch(HSMSIGNERS, { namespace, name: 'alpha-signer' }, { spec: { policies } });
 const delivered = async () =>
   (await client.get(CONFIGMAPS, { namespace, name: 'alpha-signer-policies' }))?.data?.['policies.json'] as string;
+/** A change of this annotation makes the kubelet refresh the pod's mounts. */
+const refreshedFor = async (node: string) =>
+  (await client.get(PODS, { namespace, name: `${node}-0` }))!.metadata.annotations?.['quorum-operator.io/policies'];
 const eventually = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 30_000, interval: 100 });
 
 async function condition(): Promise<Condition | undefined> {
@@ -121,8 +124,10 @@ test('a policy change is delivered, and the status shows which gateways enforce 
   gateways.set('alpha-two', { hash: before });
   await eventually(async () => expect((await condition())?.status).toBe('True'));
 
+  const refreshed = await refreshedFor('alpha-one');
   await declare([{ name: 'payments', everyone: true, maxValuePerDay: '1000' }]);
   await eventually(async () => expect(parsePolicies(await delivered()).policies).toHaveLength(1));
+  for (const node of ['alpha-one', 'alpha-two']) await expect.poll(() => refreshedFor(node)).not.toBe(refreshed);
   const hash = policiesHash((await signer()).spec.policies);
   gateways.set('alpha-one', { hash });
   await eventually(async () => {
@@ -199,13 +204,13 @@ test("delivers the Consortium's minimum gas price beside the policies", async ()
   });
   await pod('priced');
   await eventually(async () => expect(JSON.stringify((await signer()).status?.policies)).toContain('priced'));
+  const before = await refreshedFor('priced');
   const minGasPrice = '2000000000';
   await client.patch(CONSORTIUMS, { name: consortium }, { spec: { geth: { minGasPrice } } });
   await eventually(async () => {
     expect((await client.get(CONFIGMAPS, { namespace, name: 'alpha-signer-policies' }))?.data?.['min-gas-price']).toBe(
       minGasPrice,
     );
-    const { metadata } = (await client.get(PODS, { namespace, name: 'priced-0' }))!;
-    expect(metadata.annotations).toEqual({ 'quorum-operator.io/min-gas-price': minGasPrice });
+    expect(await refreshedFor('priced')).not.toBe(before);
   });
 });

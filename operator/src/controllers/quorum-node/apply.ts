@@ -7,7 +7,7 @@ import { CaMissingError } from '../../domain/pki/certificate.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import { removeOldConfigurations } from '../../domain/workload/children/config-garbage.ts';
 import { nodeLabels } from '../../domain/workload/children/node-parent.ts';
-import { refreshPeerMount } from '../../domain/workload/pod-status/annotate-pod.ts';
+import { refreshConfigMap } from '../../domain/workload/pod-status/annotate-pod.ts';
 import { waiting } from '../../runtime/finding.ts';
 import type { Rejections } from '../../runtime/rejections.ts';
 import {
@@ -51,7 +51,7 @@ export async function applyChildren(deps: ApplyDeps, before: Assessment, rolledB
   const exposure = await applyExposure(deps, before.observation.node, nodeLabels(parentOf(before.observation)));
   const observation = withExposure(certified.observation, exposure);
   const peersHash = await rejections.attempt(() => applyPeers(deps, observation));
-  if (peersHash) await refreshPeerMount(deps, observation.pod!, peersHash);
+  if (peersHash) await refreshConfigMap(deps, observation.pod!, 'peers', peersHash);
   await rejections.attempt(() => recordAddress(deps, observation));
   await rejections.attempt(() => recordPrivateState(deps, observation));
   if (keepsTemplate(certified)) return { observation, findings };

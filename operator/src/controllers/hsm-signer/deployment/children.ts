@@ -14,7 +14,7 @@ import { type EnsuredCertificate, ensureCertificate } from '../../../domain/pki/
 import { applyChild } from '../../../domain/workload/children/apply.ts';
 import { shortHash } from '../../../domain/workload/children/hash.ts';
 import { serviceNames } from '../../../domain/workload/networking/service-names.ts';
-import { refreshPeerMount } from '../../../domain/workload/pod-status/annotate-pod.ts';
+import { refreshConfigMap } from '../../../domain/workload/pod-status/annotate-pod.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import { SIGNER_SCRAPE_NAME } from '../../../domain/workload/pod-template/scrape.ts';
 import { withRunningResources } from '../../../domain/workload/sizing/running-resources.ts';
@@ -92,7 +92,9 @@ export async function applyAccess(deps: ChildDeps, observation: SignerObservatio
   const configMap = gatewaysConfigMap(parent, gateways, directory, tesseraStates, host);
   const { changed } = await applyChild(deps, CONFIGMAPS, configMap);
   if (changed)
-    await Promise.all(pods.map((pod) => refreshPeerMount(deps, pod, shortHash(configMap.data![GATEWAYS_KEY]!))));
+    await Promise.all(
+      pods.map((pod) => refreshConfigMap(deps, pod, 'peers', shortHash(configMap.data![GATEWAYS_KEY]!))),
+    );
 }
 
 /**

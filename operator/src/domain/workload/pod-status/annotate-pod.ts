@@ -24,14 +24,15 @@ export async function annotatePod(
 }
 
 /** The kubelet refreshes mounted ConfigMaps once a minute, but immediately when the pod changes. */
-export async function refreshPeerMount(
+export async function refreshConfigMap(
   deps: Pick<ControllerDeps, 'client' | 'log'>,
   pod: Pod,
+  mount: 'peers' | 'policies',
   hash: string,
 ): Promise<void> {
   try {
-    await annotatePod(deps.client, pod, { 'quorum-operator.io/peers': hash });
+    await annotatePod(deps.client, pod, { [`quorum-operator.io/${mount}`]: hash });
   } catch (error) {
-    deps.log.debug({ err: error }, 'Failed to notify the pod of its new peers. The kubelet syncs them within a minute');
+    deps.log.debug({ err: error, mount }, 'Failed to annotate the pod. The kubelet syncs its mount within a minute');
   }
 }
