@@ -14,6 +14,9 @@ export interface ImageFile {
   file: string;
 }
 
+/** With a promise, the cluster starts while the images are being built. */
+export type PreloadedImages = readonly ImageFile[] | Promise<readonly ImageFile[]>;
+
 export interface Cluster {
   readonly name: string;
   readonly kind: 'given' | 'kind' | 'local';
@@ -54,7 +57,7 @@ export interface OpenOptions {
   /** Number of Kubernetes nodes in a new local cluster. Default 1. */
   nodes?: number;
   /** Images preloaded on all nodes of a new local cluster, which is much faster than `loadImages`. */
-  images?: readonly ImageFile[];
+  images?: PreloadedImages;
   /** DNS settings of a new local cluster. Defaults to those of kubeadm. */
   dns?: ClusterDns;
   log: Log;

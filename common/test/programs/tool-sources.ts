@@ -260,13 +260,56 @@ func main() {
 \t\tcore.New(shared, "", nil).Namespaces(),
 \t\tcore.New(shared, "", nil).Pods(),
 \t\tnil, nil, nil, nil,
-\t\tnetworkpolicy.Config{NodeName: os.Getenv("NODE"), QueueID: ${POLICY_QUEUE}, NFTableName: refusedName},
+\t\tnetworkpolicy.Config{NodeName: os.Getenv("NODE"), QueueID: ${POLICY_QUEUE}, NFTableName: refusedName, NRIdisabled: true},
 \t)
 \tfail(err)
 \tshared.Start(ctx.Done())
 \tfail(controller.Run(ctx))
 }
 `;
+
+/**
+ * Replacements for vendored files, which spare the build 280 of its 750 packages: the clients of unused API groups, and
+ * an NRI plugin that the local cluster does not need. The code that evaluates policies is unchanged.
+ */
+export const NETWORK_POLICIES_REPLACEMENTS: Readonly<Record<string, string>> = {
+  'k8s.io/client-go/kubernetes/clientset.go': `package kubernetes
+
+import (
+\tcore "k8s.io/client-go/kubernetes/typed/core/v1"
+\tnetworking "k8s.io/client-go/kubernetes/typed/networking/v1"
+\t"k8s.io/client-go/rest"
+)
+
+type Interface struct{ config *rest.Config }
+
+func NewForConfig(config *rest.Config) (Interface, error) { return Interface{config}, nil }
+func (c Interface) CoreV1() core.CoreV1Interface { return core.NewForConfigOrDie(c.config) }
+func (c Interface) NetworkingV1() networking.NetworkingV1Interface { return networking.NewForConfigOrDie(c.config) }
+`,
+  'k8s.io/client-go/kubernetes/scheme/register.go': `package scheme
+
+import (
+\tcore "k8s.io/api/core/v1"
+\tnetworking "k8s.io/api/networking/v1"
+\t"k8s.io/apimachinery/pkg/runtime"
+\t"k8s.io/apimachinery/pkg/runtime/serializer"
+)
+
+var Scheme = runtime.NewScheme()
+var Codecs, ParameterCodec = serializer.NewCodecFactory(Scheme), runtime.NewParameterCodec(Scheme)
+var _, _ = core.AddToScheme(Scheme), networking.AddToScheme(Scheme)
+`,
+  'sigs.k8s.io/kube-network-policies/pkg/networkpolicy/nri.go': `package networkpolicy
+
+import "context"
+
+type nriPlugin struct{ stub interface{ Run(context.Context) error } }
+
+func NewNriPlugin() (*nriPlugin, error) { return nil, nil }
+func (*nriPlugin) GetPodFromIP(string) string { return "" }
+`,
+};
 
 /**
  * The module of kube-network-policies has no record in Go's checksum database, so its sums are pinned here; the sum of

@@ -23,6 +23,7 @@ import {
   CERT_MANAGER_MAIN,
   COREDNS_MAIN,
   NETWORK_POLICIES_MAIN,
+  NETWORK_POLICIES_REPLACEMENTS,
   NETWORK_POLICIES_SUMS,
   VAULT_MAIN,
 } from './tool-sources.ts';
@@ -205,7 +206,7 @@ const RECIPES = {
   },
   'kube-network-policies': {
     directory: `network-policy-agent-${VERSIONS.networkPolicies}`,
-    duration: 'about 3 minutes',
+    duration: 'about 2 minutes',
     package: '.',
     ldflags: '',
     flags: UNOPTIMIZED_BUILD,
@@ -538,11 +539,18 @@ async function networkPoliciesModule(build: Build): Promise<void> {
     ...libraries.map((name) => `-require=k8s.io/${name}@${STAGING}`),
   ]);
   await writeFile(join(build.directory, 'go.sum'), NETWORK_POLICIES_SUMS);
-  await build.go(['get', '.']);
+  // Unlike `go get`, this does not ask the proxy for newer versions and retractions of each module.
+  await build.go(['list', '-mod=mod', '-deps', '.']);
+  await build.go(['mod', 'vendor']);
+  for (const [file, source] of Object.entries(NETWORK_POLICIES_REPLACEMENTS))
+    await writeFile(join(build.directory, 'vendor', file), source);
 }
 
 async function runGo(go: string, directory: string, args: string[]): Promise<string> {
   const env = {
+    // The compiler collects garbage less often, unless one process needs much memory.
+    GOGC: '400',
+    GOMEMLIMIT: '3GiB',
     ...process.env,
     PATH: searchPath(),
     CGO_ENABLED: '0', // The programs also run in images without a C library.

@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises';
-import type { ClusterDns, ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
+import type { ClusterDns, ImageFile, PreloadedImages } from '@quorum-operator/common/test/programs/cluster.ts';
 import { withLock } from '@quorum-operator/common/test/programs/lock.ts';
 import { isAlive, killProcess } from '@quorum-operator/common/test/programs/process.ts';
 import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
@@ -47,7 +47,7 @@ export interface LocalOptions {
   /** Default 1. */
   readonly nodes?: number | undefined;
   /** Images to preload. They are loaded once and shared by all nodes. */
-  readonly images?: readonly ImageFile[] | undefined;
+  readonly images?: PreloadedImages | undefined;
   readonly dns?: ClusterDns | undefined;
 }
 

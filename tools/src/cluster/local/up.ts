@@ -4,10 +4,11 @@ import { join } from 'node:path';
 import type { Deployment, KubeNode } from '@quorum-operator/common/kube/manifests.ts';
 import { kubeconfig } from '@quorum-operator/common/test/api-server/kubeconfig.ts';
 import { Rest } from '@quorum-operator/common/test/api-server/rest.ts';
-import type { ClusterDns, ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
+import type { ClusterDns, PreloadedImages } from '@quorum-operator/common/test/programs/cluster.ts';
 import type { ProcessIdentity } from '@quorum-operator/common/test/programs/process.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
 import { ensurePrograms, type Log } from '@quorum-operator/common/test/programs/tools.ts';
+import { inBackground } from '../in-background.ts';
 import {
   type DaemonSet,
   dnsManifests,
@@ -34,8 +35,8 @@ import { type ClusterCredentials, writeCredentials } from './pki.ts';
 import { Runner } from './runner.ts';
 import { type ClusterState, register, writeState } from './state.ts';
 
-/** Finds or builds every program that a local cluster needs. The first run takes minutes. */
-export async function clusterPrograms(log: Log) {
+/** Finds or builds the programs that a local cluster needs to start. */
+async function clusterPrograms(log: Log) {
   const system = ensureSystemPrograms(
     [
       'etcd',
@@ -64,7 +65,6 @@ export async function clusterPrograms(log: Log) {
       'kube-proxy',
       'kubectl',
       'coredns',
-      'kube-network-policies',
       'helm',
     ],
     log,
@@ -78,9 +78,11 @@ type Programs = Awaited<ReturnType<typeof clusterPrograms>>;
 /** If a component fails, the error includes the tail of its log. */
 export async function start(
   name: string,
-  { nodes, images, dns }: { nodes: number; images: readonly ImageFile[]; dns: ClusterDns },
+  { nodes, images, dns }: { nodes: number; images: PreloadedImages; dns: ClusterDns },
   log: Log,
 ): Promise<ClusterState> {
+  // The agent takes longest to build, and is needed last. Until it runs, the pods' traffic is dropped.
+  const agent = inBackground(ensurePrograms(['kube-network-policies'], log));
   const programs = await clusterPrograms(log);
   const started = Date.now();
   const paths = layout(name);
@@ -124,6 +126,7 @@ export async function start(
   await cluster.controlPlane(rest, images);
   log(`${name}: API server ready after ${seconds(started)}`);
   await cluster.nodes(rest, dns);
+  await cluster.addons(rest, dns, (await agent)['kube-network-policies']);
   log(
     `${name}: ${nodes === 1 ? 'node' : `${nodes} nodes`}, DNS, network policies and volumes ready after ${seconds(started)}`,
   );
@@ -213,7 +216,7 @@ class Starter {
     return port;
   }
 
-  async controlPlane(rest: Rest, images: readonly ImageFile[]): Promise<void> {
+  async controlPlane(rest: Rest, images: PreloadedImages): Promise<void> {
     await this.#divert();
     await this.#first.spawn('etcd');
     await this.#first.spawn('containerd');
@@ -222,7 +225,7 @@ class Starter {
     const { ctr } = this.#programs;
     const load = ['--namespace', 'k8s.io', 'images', 'import', pause];
     await this.#first.wait('containerd', 60_000, () => this.#first.ctr(ctr, ...load));
-    if (images.length > 0) await loadImages(imagesOf(this.#anchor), images);
+    await loadImages(imagesOf(this.#anchor), await images);
     if (this.#additional.length > 0) {
       await this.#first.stop('containerd');
       for (const node of this.#additionalPaths) await shareImages(this.#paths, node);
@@ -243,10 +246,11 @@ class Starter {
       await node.spawn('kube-proxy');
     }
     await this.#first.spawn('volume-provisioner');
-    const addons: Manifest[] = [
-      ...networkPolicyManifests(this.#programs['kube-network-policies']),
-      ...dnsManifests(this.#programs.coredns, dns),
-    ];
+  }
+
+  /** @param agentProgram path of the NetworkPolicy agent */
+  async addons(rest: Rest, dns: ClusterDns, agentProgram: string): Promise<void> {
+    const addons: Manifest[] = [...networkPolicyManifests(agentProgram), ...dnsManifests(this.#programs.coredns, dns)];
     for (const { path, object } of addons) await rest.apply(path, object);
     const names = [this.#paths, ...this.#additionalPaths].map(({ node }) => node);
     for (const [at, name] of names.entries()) {
