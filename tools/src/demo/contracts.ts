@@ -21,7 +21,7 @@ interface Receipt {
 }
 
 const waitFor = <T>(what: string, probe: () => Promise<T>): Promise<NonNullable<T>> =>
-  until(probe, what, TIMEOUT_MS, 500);
+  until(probe, what, TIMEOUT_MS, 250);
 
 async function post<T>(url: string, body: object, headers: Record<string, string> = {}): Promise<T> {
   const response = await fetch(url, {
@@ -72,9 +72,7 @@ async function balanceOf(url: string, token: string, holder: string): Promise<st
   return result === '0x' ? undefined : formatAmount(BigInt(result), UNIT);
 }
 
-/** Returns the token's address. */
-export async function showTransfers(url: string, from: string, log: Log): Promise<string> {
-  const { contractAddress: token } = await deployToken(url, from);
+export async function showTransfers(url: string, token: string, log: Log): Promise<void> {
   log(`deployed an ERC-20 token at ${token}; alpha holds ${formatAmount(SUPPLY, UNIT)}`);
   type Reply = { state?: string; hash?: string; receivedText?: string; reason?: string; detail?: string };
   const transfer = (amount: string) =>
@@ -91,25 +89,23 @@ export async function showTransfers(url: string, from: string, log: Log): Promis
     throw new Error(`expected the transfer of 5000 to be refused, got ${JSON.stringify(refused)}`);
   }
   log('transfer of 5,000.00 EURT: refused before signing, because it exceeds the balance');
-  return token;
 }
 
-/** @param recipient public key of bravo's Tessera */
-export async function showPrivate(
-  urls: Readonly<Record<'alpha' | 'bravo' | 'charlie', string>>,
+/** Reads a token that `from` deployed privately for bravo. Returns the lines to print. */
+export async function readPrivate(
+  urls: Readonly<Record<'bravo' | 'charlie', string>>,
   from: string,
-  recipient: string,
-  log: Log,
-): Promise<void> {
-  const { contractAddress: token, transactionHash, blockNumber } = await deployToken(urls.alpha, from, [recipient]);
-  log(`alpha deployed a second token, private for bravo: ${transactionHash}`);
+  { contractAddress: token, transactionHash, blockNumber }: Receipt,
+): Promise<string[]> {
   const balance = await waitFor('private token at bravo', () => balanceOf(urls.bravo, token, from));
-  log(`bravo reads alpha's balance: ${balance}`);
-
   await reachBlock(urls.charlie, blockNumber);
   const { input } = await call<{ input: string }>(urls.charlie, 'eth_getTransactionByHash', transactionHash);
   if (dataLength(input) !== 64 || (await balanceOf(urls.charlie, token, from)) !== undefined) {
     throw new Error(`charlie can read the private transaction ${transactionHash}`);
   }
-  log(`charlie sees no contract, only a digest of ${dataLength(input)} bytes`);
+  return [
+    `alpha deployed a second token, private for bravo: ${transactionHash}`,
+    `bravo reads alpha's balance: ${balance}`,
+    `charlie sees no contract, only a digest of ${dataLength(input)} bytes`,
+  ];
 }

@@ -5,23 +5,26 @@
  * and the URL of the payments page.
  */
 
-import { rm } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
-import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { PAGE_PATH } from '@quorum-operator/common/contracts/gateway-paths.ts';
+import type { Cluster, ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
 import { findCluster } from '../cluster/find.ts';
+import { inBackground } from '../cluster/in-background.ts';
 import { openCluster, requestedProvider } from '../cluster/provider.ts';
 import { requireKubernetesVersion, whyPoliciesAreNotEnforced } from './cluster-checks.ts';
-import { curlCommand, inspectionCommands, proxyCommand, type Workstation } from './commands.ts';
+import { curlCommand, inspectionCommands, proxyCommand, type Workstation, workstationFiles } from './commands.ts';
+import { deployToken, showTransfers } from './contracts.ts';
 import { buildNetworkImages, type Images, installedImages, installOperator, loadNetworkImages } from './install.ts';
 import { applyExample, waitReady } from './network.ts';
 import { consoleOutput, type Output } from './output.ts';
 import { startPage, stopPage } from './page.ts';
 import { findParts, keepInstalled, partsNotice, refuseStandIns } from './parts.ts';
-import { showPayments } from './payments.ts';
+import { addPolicy, rejectWaitingRequests, showPayments } from './payments.ts';
 import { tryUnauthorizedAccess } from './refusals.ts';
 import { waitForRollout } from './rollout.ts';
 import { payeeStatement, prepareInvoice } from './statement.ts';
-import { checklistSummary, showContracts, withProxies } from './tour.ts';
+import { checklistSummary, privateTransaction } from './tour.ts';
 import { sendTransactions } from './transact.ts';
 import type { Issuer } from './users.ts';
 import { demoDirectory, prepareWorkstation } from './workstation.ts';
@@ -114,12 +117,6 @@ async function down(): Promise<void> {
   output.line(`removed cluster ${options.name}`);
 }
 
-/** Lets a promise run before it is awaited. Its error is then thrown at the await, not as an unhandled rejection. */
-function inBackground<T>(work: Promise<T>): Promise<T> {
-  work.catch(() => undefined);
-  return work;
-}
-
 async function up(): Promise<void> {
   const output = consoleOutput();
   if (!(Number(options.timeout) > 0))
@@ -127,8 +124,16 @@ async function up(): Promise<void> {
   const directory = demoDirectory(options.name);
   const { name, context, kubeconfig, registry } = options;
   const log = output.line;
+  const preload = Promise.withResolvers<ImageFile[]>();
   const open = async (): Promise<Cluster> => {
-    const cluster = await openCluster({ name, context, kubeconfig, prefer: requestedProvider(), log });
+    const cluster = await openCluster({
+      name,
+      context,
+      kubeconfig,
+      prefer: requestedProvider(),
+      images: preload.promise,
+      log,
+    });
     await requireKubernetesVersion(cluster);
     return cluster;
   };
@@ -141,7 +146,11 @@ async function up(): Promise<void> {
   if (options['no-stand-ins']) refuseStandIns(parts);
 
   output.step('1. A cluster and the images');
-  const [cluster, built] = await Promise.all([opening ?? open(), buildNetworkImages(parts, log, { cluster: running })]);
+  const building = buildNetworkImages(parts, log, { cluster: running }).then((built) => {
+    preload.resolve(built.map(({ image, file }) => ({ name: image, file })));
+    return built;
+  });
+  const [cluster, built] = await Promise.all([opening ?? open(), building]);
 
   output.step('2. The operator');
   const images = await loadNetworkImages(cluster, built, parts, log, registry);
@@ -155,23 +164,41 @@ async function up(): Promise<void> {
   if (running) await waitForRollout(cluster, images, log, Number(options.timeout));
   await waitReady(cluster, output, Number(options.timeout));
 
-  // One attempt waits for a connection timeout, so run them all concurrently with the next steps.
-  const attempts = inBackground(tryUnauthorizedAccess(cluster, images, 'alpha', 'alpha-member'));
+  await tour(cluster, images, issuers, directory, output);
+}
 
+/** Steps that wait for blocks or pods run concurrently where they can, and are printed in order. */
+async function tour(
+  cluster: Cluster,
+  images: Images,
+  issuers: Map<string, Issuer>,
+  directory: string,
+  output: Output,
+): Promise<void> {
   output.step('5. Three users of alpha, one HSM account, two nodes');
   const alpha = issuers.get('alpha') as Issuer;
   const workstation = await prepareWorkstation(cluster, images, alpha, directory, ['anton', 'agnes']);
-  const { account, token } = await withProxies(workstation, issuers, async (urls) => {
-    const from = await transact(cluster, images, alpha, output);
+  const page = inBackground(startPage(workstation));
+  const account = await transact(cluster, images, alpha, output);
+  const proxy = (await page).slice(0, -PAGE_PATH.length);
 
-    output.step('6. A checked token transfer, through kubectl quorum proxy');
-    return { account: from, token: await showContracts(cluster, workstation, await urls(), from, output) };
-  });
+  output.step('6. A checked token transfer, through kubectl quorum proxy');
+  const deployed = inBackground(deployToken(proxy, account));
+  const privately = inBackground(privateTransaction(cluster, workstation, issuers, proxy, account));
+  const attempts = inBackground(tryUnauthorizedAccess(cluster, images, 'alpha', 'alpha-member'));
+  await rejectWaitingRequests(proxy);
+  const { contractAddress: token } = await deployed;
+  await writeFile(workstationFiles(workstation.directory).erc20, `${token}\n`, { mode: 0o600 });
+  const transferred = inBackground(showTransfers(proxy, token, output.line));
+  const invoice = await prepareInvoice(cluster, token);
+  await Promise.all([transferred, addPolicy(cluster, token, invoice.payee)]);
+
+  output.step('7. A private transaction');
+  for (const line of await privately) output.line(line);
 
   output.step('8. Payments under a limit and a second approval, with kubectl quorum pay');
-  const invoice = await prepareInvoice(cluster, token);
   const waiting = await showPayments(cluster, images, workstation, alpha, invoice, output.line);
-  const page = inBackground(startPage(workstation));
+  const checklist = inBackground(checklistSummary(workstation));
   output.line('bravo runs kubectl quorum statement:');
   const statement = await payeeStatement(workstation, issuers.get('bravo') as Issuer, invoice);
   for (const line of statement.split('\n').filter(Boolean)) output.line(`  ${line}`);
@@ -183,7 +210,7 @@ async function up(): Promise<void> {
   }
 
   output.step('10. The security checklist');
-  output.line(await checklistSummary(workstation));
+  output.line(await checklist);
 
   printNextSteps(workstation, account, `${await page}#/approvals/${waiting}`, output);
   if (refusals.every(({ refused }) => refused)) return;

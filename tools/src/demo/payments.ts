@@ -24,19 +24,17 @@ interface Outcome {
   readonly amountText?: string;
   readonly hash?: string;
   readonly rule?: string;
-  readonly approvals?: readonly { readonly id: string }[];
 }
 
-/** Returns the ID of the request that it leaves for alice to approve. */
+/** Needs `addPolicy`. Returns the ID of the request that it leaves for alice to approve. */
 export async function showPayments(
   cluster: Cluster,
   images: Images,
   workstation: Workstation,
   alpha: Issuer,
-  { token, payee, reference }: Invoice,
+  { token, reference }: Invoice,
   log: (line: string) => void,
 ): Promise<string> {
-  await addPolicy(cluster, token, payee);
   log(
     `policies: the role payer can pay the payee ${PAYEE} up to 100.00 EURT at a time, and needs an approver above 50.00 EURT a day`,
   );
@@ -73,21 +71,34 @@ export async function showPayments(
     '--send-reference',
   ];
   try {
-    // The request of an earlier run is for a token that the policy no longer lists.
-    for (const { id } of (await as(PAYER, ['approvals'], {})).approvals ?? [])
-      await as(PAYER, ['approvals', 'withdraw', id], { state: 'withdrawn' });
-    const refused = await as(PAYER, pay('150'), { state: 'refused', rule: 'maxPerTransaction' });
+    const [refused, { id, amountText }] = await Promise.all([
+      as(PAYER, pay('150', `${reference}-0`), { state: 'refused', rule: 'maxPerTransaction' }),
+      as(PAYER, pay('75'), { state: 'awaiting_approval' }),
+    ]);
     log(`${PAYER} pays 150.00 EURT: refused by the rule ${refused.rule}`);
-    const { id, amountText } = await as(PAYER, pay('75'), { state: 'awaiting_approval' });
     log(`${PAYER} pays ${amountText}: nothing is signed, and the payment waits for approval as ${id}`);
-    const { hash } = await as(APPROVER, ['approvals', 'approve', id, '--yes'], { state: 'mined' });
+    const [{ hash }, waiting] = await Promise.all([
+      as(APPROVER, ['approvals', 'approve', id, '--yes'], { state: 'mined' }),
+      as(PAYER, pay('82.50', `${reference}-2`), { state: 'awaiting_approval' }),
+    ]);
     log(`${APPROVER} approves: mined as ${hash}`);
-    const waiting = await as(PAYER, pay('82.50', `${reference}-2`), { state: 'awaiting_approval' });
     log(`${PAYER} pays ${waiting.amountText}: this request is left for you to approve`);
     return waiting.id;
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
+}
+
+/** Rejects the requests of an earlier run through the approver's proxy, because the next policy drops their token. */
+export async function rejectWaitingRequests(proxy: string): Promise<void> {
+  const rest = async (path: string, init?: RequestInit): Promise<unknown> => {
+    const response = await fetch(`${proxy}/v1/approvals${path}`, init);
+    if (!response.ok) throw new Error(`/v1/approvals${path}: ${await response.text()}`);
+    return response.json();
+  };
+  const { approvals } = (await rest('?state=pending')) as { approvals: Outcome[] };
+  const body = JSON.stringify({ reason: 'The demo ran again.' });
+  for (const { id } of approvals) await rest(`/${id}/reject`, { method: 'POST', body });
 }
 
 /** The example cannot contain this policy, because the token's address is known only after its deployment. */

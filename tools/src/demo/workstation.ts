@@ -75,7 +75,8 @@ async function replaceFile(file: string, text: string, mode: number): Promise<vo
 
 /** Returns a script that runs a source file with the pinned Node.js, regardless of PATH. */
 export function launcher(source: string, ...args: string[]): string {
-  return `#!/bin/sh\nexec ${[process.execPath, join(REPOSITORY, source), ...args].map(quote).join(' ')} "$@"`;
+  const cache = quote(join(REPOSITORY, 'node_modules', '.cache', 'compile'));
+  return `#!/bin/sh\nexport NODE_COMPILE_CACHE=${cache}\nexec ${[process.execPath, join(REPOSITORY, source), ...args].map(quote).join(' ')} "$@"`;
 }
 
 /** In this environment, `kubectl quorum` resolves to the workstation's plugin. */
