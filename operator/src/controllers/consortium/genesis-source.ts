@@ -77,7 +77,7 @@ function fixedGenesis(
       stalled(
         'genesis',
         reasons.GenesisConflict,
-        `ConfigMap ${foreign.namespace}/${observation.consortium.metadata.name}-genesis has SHA-256 ${foreign.sha256}, but ${where} is ${expected}. Save the incorrect ConfigMap, because a chain that ran on it cannot start without it. Then delete it, and the operator recreates it.`,
+        `ConfigMap ${foreign.namespace}/${observation.consortium.metadata.name}-genesis has SHA-256 ${foreign.sha256}, but ${where} is ${expected}. Save the incorrect ConfigMap, because a chain that ran on it cannot start without it. Then delete it with break-glass access, and the operator recreates it.`,
       ),
     );
   }

@@ -30,7 +30,7 @@ export const volumeAlerts: readonly Alert[] = [
 | \`data-<signer>-postgres-0\` | \`spec.database.provision.storage.size\` of the HsmSigner |
 | \`<node>-signer-database\`, or a claim adopted \`InPlace\` | \`spec.resources.requests.storage\` of the claim itself |
 
-If the claim does not grow, see [VolumeNotGrown](../VolumeNotGrown.md). Tell the other organizations, because their nodes grow at the same rate. [Sizing](../../sizing.md) lists the rates. Do not delete files from a volume.`,
+If the claim does not grow, see [VolumeNotGrown](../VolumeNotGrown.md). Tell the other organizations, because their nodes grow at the same rate. Do not delete files from a volume.`,
   },
   {
     name: 'QuorumVolumeAlmostFull',

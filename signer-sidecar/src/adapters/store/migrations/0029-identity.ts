@@ -4,7 +4,7 @@ const TABLES = `accounts approval_votes approvals audit audit_anchors audit_chec
   payment_outcomes payments payments_backfill pin_logins policies policy_spending sessions signed_transfers
   token_replacements transaction_amounts transactions users websocket_tickets wrapped_keys`.split(/\s+/);
 
-/** The database's identity, and what a restored database lacks. See domain/database. */
+/** The database's identity, and what a restored database lacks. See features/database. */
 export const sql: string = `
 -- Waits for running signatures first. They write the audit log on a second connection, which the locks below would block.
 LOCK TABLE nonces IN EXCLUSIVE MODE;
