@@ -32,14 +32,21 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { Attempt } from '../fixtures/client/stream.ts';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
-import { closingCheck, EXAMPLE_NETWORK, testClosingCheck } from '../src/scenario/closing-check.ts';
+import { balanceOf, closingCheck, EXAMPLE_NETWORK, testClosingCheck } from '../src/scenario/closing-check.ts';
 import { callGeth, callGethBatch } from '../src/scenario/geth-rpc.ts';
 import { PROGRAM, quorum } from '../src/scenario/kubectl-quorum.ts';
 import { identityOf } from '../src/scenario/lost-organization.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { buildRelease, type Release } from '../src/scenario/release.ts';
 import { hasCluster, hasGoQuorum, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
-import { PAID, type StoredPayments, storePayments, WAITING } from '../src/scenario/stored-payments.ts';
+import {
+  FILE_PAYEE,
+  FILE_ROWS,
+  PAID,
+  type StoredPayments,
+  storePayments,
+  WAITING,
+} from '../src/scenario/stored-payments.ts';
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;
@@ -58,6 +65,7 @@ interface Transaction {
 // Uses a separate cluster, because installing the old release would downgrade the shared cluster's CRDs.
 describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM_NIGHTLY=1, GOQUORUM_BIN)', (from) => {
   const hasPayments = from !== '0.1.0';
+  const hasFilesAndEvents = from === '0.5.0';
   const output = consoleOutput();
   let cluster: Cluster;
   let images: Images;
@@ -65,6 +73,8 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
   let release: Release;
   let issuers: Map<string, Issuer>;
   let payments: StoredPayments | undefined;
+  let fileRequest: string;
+  let followed: () => Record<string, unknown>[];
   let volume: BackupVolume | undefined;
   let before: Awaited<ReturnType<typeof identities>>;
   let mined: Transaction[];
@@ -103,7 +113,9 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
     const fields =
       '{range .items[*]}{.metadata.name} {.spec.initContainers[*].image} {.spec.containers[*].image}{"\\n"}{end}';
     const unfinished = '--field-selector=status.phase!=Succeeded,status.phase!=Failed';
-    const pods = (await kubectl('get', 'pods', '-A', unfinished, '-o', `jsonpath=${fields}`)).split('\n');
+    // The feed's relay keeps its image for as long as the command runs.
+    const managed = '--selector=app.kubernetes.io/name!=quorum-relay';
+    const pods = (await kubectl('get', 'pods', '-A', unfinished, managed, '-o', `jsonpath=${fields}`)).split('\n');
     // Tags are content hashes, so the Postgres image can be the same in both versions.
     const replaced = release.images.filter(({ name, image }) => images.get(name)?.image !== image);
     return pods.filter((pod) => replaced.some(({ image }) => pod.includes(image)));
@@ -157,6 +169,13 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
     if (hasPayments) {
       payments = await storePayments(cluster, images, issuers, release.plugin);
       await startLoad('bravo');
+    }
+    if (hasFilesAndEvents) {
+      followed = payments!.readEvents(release.plugin, '--follow');
+      const file = await payments!.payFile(release.plugin);
+      expect(file).toMatchObject({ state: 'awaiting_approval' });
+      fileRequest = file.approval!.id!;
+      await expect.poll(() => JSON.stringify(followed())).toContain(fileRequest);
     }
     await startLoad('alpha');
     await tenMoreAreAcknowledged();
@@ -232,6 +251,30 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
       expect(await payments!.as('freezer', PROGRAM, 'unfreeze', 'default')).not.toHaveProperty('frozen');
       const sends = [{ user: USER, node: 'bravo-member', count: 1 }];
       expect(await sendTransactions(cluster, images, issuers.get('bravo')!, sends)).toHaveLength(1);
+    });
+  }
+
+  if (hasFilesAndEvents) {
+    test('the pending file is paid once when it is approved, and by neither plugin again', async () => {
+      const { as, payFile, token } = payments!;
+      const received = () => balanceOf(cluster, EXAMPLE_NETWORK, MEMBER, { token, payee: FILE_PAYEE });
+      expect(await received()).toBe(0);
+      const paid = { state: 'paid', count: FILE_ROWS.length };
+      expect(await as('approver', PROGRAM, 'approvals', 'approve', fileRequest, '--yes')).toMatchObject(paid);
+      for (const plugin of [release.plugin, PROGRAM]) expect(await payFile(plugin)).toMatchObject(paid);
+      await expect.poll(received).toBe(110_000_000);
+    });
+
+    test('the old plugin has followed the feed throughout, and printed each event once and in order', async () => {
+      const references = [PAID, WAITING, ...FILE_ROWS.map(({ reference }) => reference)];
+      const paid = () =>
+        followed().flatMap(({ type, data }) =>
+          type === 'payment.paid' ? (data as { reference: string }).reference : [],
+        );
+      await expect.poll(() => paid().sort(), POLL_OPTIONS).toEqual(references);
+      const stored = payments!.readEvents(PROGRAM, '--follow');
+      const ids = (events: Record<string, unknown>[]) => events.map(({ id }) => id);
+      await vi.waitFor(() => expect(ids(followed())).toEqual(ids(stored())), POLL_OPTIONS);
     });
   }
 

@@ -1,13 +1,17 @@
 /** The payments and the freeze that a released signer stores before an upgrade. */
+
+import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { RECEIVER } from '@quorum-operator/tools/demo/commands.ts';
 import { call, deployToken } from '@quorum-operator/tools/demo/contracts.ts';
 import { ADMINISTRATOR, enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
 import type { Images } from '@quorum-operator/tools/demo/install.ts';
+import { jsonLines } from '@quorum-operator/tools/demo/jobs.ts';
 import { organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { startProxy } from '@quorum-operator/tools/demo/proxy.ts';
 import { ADMIN_SCOPE, type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
@@ -20,15 +24,25 @@ const USERS = {
   developer: ['alpha', 'alice'],
   payer: ['alpha', 'paula'],
   approver: ['alpha', 'anton'],
+  accountant: ['alpha', 'alice'],
   freezer: ['bravo', ADMINISTRATOR],
 } as const;
 type Role = keyof typeof USERS;
+const SCOPES: Record<string, string> = { accountant: 'signer:payments:read', freezer: `${USER_SCOPE} ${ADMIN_SCOPE}` };
+
+/** A payment file of 110 tokens, which needs approval. */
+export const FILE_ROWS = ['60', '30', '20'].map((amount, row) => ({ amount, reference: `Salary-${'ABC'[row]}` }));
+export const FILE_PAYEE = `0x${'12'.repeat(20)}`;
 
 export interface StoredPayments {
+  readonly token: string;
   readonly waitingId: string;
   /** Runs a command of the plugin with the given main file, and returns its JSON output. */
   as(role: Role, plugin: string, ...args: string[]): Promise<object>;
   pay(plugin: string, amount: string, reference: string): Promise<object>;
+  payFile(plugin: string): Promise<PaymentFile>;
+  /** Starts `kubectl quorum events`. Returns a function that lists the events printed so far. */
+  readEvents(plugin: string, ...args: string[]): () => Record<string, unknown>[];
   close(): Promise<void>;
 }
 
@@ -44,7 +58,7 @@ export async function storePayments(
     const issuer = issuers.get(organization)!;
     const others = user === ADMINISTRATOR ? [] : ['alice', 'paula', 'anton'];
     const passwords = await enrolUsers(cluster, images, issuer, `${organization}-member`, others);
-    const scope = user === ADMINISTRATOR ? `${USER_SCOPE} ${ADMIN_SCOPE}` : USER_SCOPE;
+    const scope = SCOPES[role] ?? USER_SCOPE;
     await writeFile(join(folder, `${role}.jwt`), await issuer.token(user, scope, 7_200, [role]), { mode: 0o600 });
     await writeFile(join(folder, role), passwords.get(user)!, { mode: 0o600 });
   }
@@ -52,7 +66,7 @@ export async function storePayments(
     ...args,
     ...['-n', organizationNamespace(USERS[role][0]), '--kubeconfig', cluster.kubeconfig],
     ...['--token-file', join(folder, `${role}.jwt`)],
-    ...(['freeze', 'payments'].includes(args[0]!) ? [] : ['--password-file', join(folder, role)]),
+    ...(['freeze', 'payments', 'events'].includes(args[0]!) ? [] : ['--password-file', join(folder, role)]),
   ];
   const as: StoredPayments['as'] = async (role, plugin, ...args) => {
     const command = [plugin, ...flags(role, args), '-o', 'json'];
@@ -74,7 +88,30 @@ export async function storePayments(
   const waiting = (await pay(releasedPlugin, '75', WAITING)) as { id: string };
   expect(waiting).toMatchObject({ state: 'awaiting_approval' });
   expect(await as('freezer', releasedPlugin, 'freeze', 'default')).toHaveProperty('frozen');
-  return { waitingId: waiting.id, as, pay, close: () => rm(folder, { recursive: true }) };
+
+  const file = join(folder, 'salaries.csv');
+  const rows = FILE_ROWS.map(({ amount, reference }) => `${FILE_PAYEE},${amount},${reference}`);
+  await writeFile(file, ['recipient,amount,reference', ...rows].join('\n'));
+  const readers: ChildProcess[] = [];
+  return {
+    token,
+    waitingId: waiting.id,
+    as,
+    pay,
+    payFile: (plugin) => as('payer', plugin, 'pay', '--file', file, '--token', token, '--yes') as Promise<PaymentFile>,
+    readEvents(plugin, ...args) {
+      const command = [plugin, ...flags('accountant', ['events', ...args]), '-o', 'json'];
+      const reader = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'inherit'] });
+      const chunks: string[] = [];
+      reader.stdout.setEncoding('utf8').on('data', (chunk: string) => chunks.push(chunk));
+      readers.push(reader);
+      return () => jsonLines(chunks.join(''));
+    },
+    async close() {
+      for (const reader of readers) reader.kill();
+      await rm(folder, { recursive: true });
+    },
+  };
 }
 
 async function requireApproval(cluster: Cluster, address: string): Promise<void> {
