@@ -22,3 +22,14 @@ export function commandsUnder(page: string, heading: string): string {
   if (script === '') throw new Error(`docs/${page} has no commands under "${heading}"`);
   return script;
 }
+
+/** The first `sh` block of a page that contains `text`, with its `<placeholders>` filled in. Throws if one is left. */
+export function commandsWith(page: string, text: string, values: Readonly<Record<string, string>> = {}): string {
+  const blocks = readFileSync(join(repository, 'docs', page), 'utf8').matchAll(/^ *```sh\n([\s\S]*?)^ *```/gm);
+  const script = [...blocks].find(([, block]) => block!.includes(text))?.[1];
+  if (script === undefined) throw new Error(`docs/${page} has no commands with "${text}"`);
+  return script.replaceAll(/<([a-z.-]+)>/g, (placeholder, name: string) => {
+    if (values[name] === undefined) throw new Error(`docs/${page}: no value for ${placeholder}`);
+    return values[name];
+  });
+}

@@ -1,10 +1,10 @@
-import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
 import { getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
-import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
+import { applyManifests, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { shell, userEnvironment } from '../docs/quick-start.ts';
@@ -54,6 +54,7 @@ export class BackupVolume {
     const key = await generateX25519Identity();
     const backupVolume = new BackupVolume(cluster, organization, folder, await identityToRecipient(key));
     await writeFile(backupVolume.identity, `${key}\n`, { mode: 0o600 });
+    await symlink(join(REPOSITORY, 'examples'), join(folder, 'examples'));
     await applyManifests(cluster, [claim(organizationNamespace(organization))]);
     return backupVolume;
   }
@@ -121,8 +122,11 @@ export class BackupVolume {
   }
 
   /** Runs commands of the manual in `folder`, with this organization's name in place of alpha. */
-  async follow(cluster: Cluster, script: string): Promise<void> {
-    await shell(`cd ~\n${script.replaceAll('alpha', this.#organization)}`, await userEnvironment(cluster, this.folder));
+  async follow(cluster: Cluster, script: string): Promise<string> {
+    return shell(
+      `cd ~\n${script.replaceAll('alpha', this.#organization)}`,
+      await userEnvironment(cluster, this.folder),
+    );
   }
 
   /** Throws with the command's output if it fails. */
