@@ -2,7 +2,7 @@
 # For an import, rename the claim to <node>-chain and pass --data-path data to `import plan`.
 # Once the namespace has an organization's labels, creating the pod and `kubectl cp` require break-glass access.
 #
-#   kubectl wait --for=create serviceaccount/default -n demo-alpha
+#   kubectl wait --for=create serviceaccount/default -n demo-alpha                   # only in a new namespace
 #   sed "s|QUORUM_IMAGE|<image>|" examples/old-chain.yaml | kubectl apply -f -      # your nodes' image
 #   kubectl wait --for=condition=Ready pod/old-chain -n demo-alpha
 #   kubectl cp ./copied/chain demo-alpha/old-chain:/chain/data

@@ -25,6 +25,8 @@ export interface Payment {
   /** In the token's base units. */
   readonly amount: number;
   readonly reference: string;
+  /** Required if the signer has several accounts. */
+  readonly account?: string;
 }
 
 /** Enrols a user at a signer of the example, through the gateway of `node`. */
@@ -61,8 +63,9 @@ export function deployTokenAs(cluster: Cluster, payer: Payer): Promise<string> {
 
 /** Returns the JSON output of `kubectl quorum pay`, also for a refusal. Throws if no gateway was reached. */
 export function pay(cluster: Cluster, payer: Payer, payment: Payment, ...flags: string[]): Promise<{ hash?: string }> {
-  const { amount, payee, token, reference } = payment;
+  const { amount, payee, token, reference, account } = payment;
   const command = ['pay', String(amount), payee, '--token', token, '--reference', reference, '--wait', '60', ...flags];
+  if (account !== undefined) command.push('--account', account);
   return withLogin(payer, async (login) => {
     const { stdout, stderr } = await quorum(cluster, ...command, ...login, '-o', 'json');
     if (stdout === '') throw new Error(`kubectl quorum ${command.join(' ')}: ${stderr}`);
@@ -70,7 +73,8 @@ export function pay(cluster: Cluster, payer: Payer, payment: Payment, ...flags: 
   });
 }
 
-async function withLogin<T>(payer: Payer, use: (flags: string[]) => Promise<T>): Promise<T> {
+/** Passes the plugin's flags for the user's signer, JWT and password to `use`. */
+export async function withLogin<T>(payer: Payer, use: (flags: string[]) => Promise<T>): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), 'quorum-payer-'));
   const [jwt, password] = [join(folder, 'jwt'), join(folder, 'password')];
   try {
