@@ -1,10 +1,11 @@
 // Checks the demo's prerequisites. It runs before `npm ci`, so it is plain JavaScript for Node 20 without dependencies.
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { findPathTool, PATH_TOOLS } from './path-tools.mjs';
+import { GO_ENVIRONMENT, UNOPTIMIZED_BUILD } from './go-build.mjs';
 
 const { env, platform } = process;
 const isMac = platform === 'darwin';
@@ -101,15 +102,27 @@ function missingWithoutDocker(given) {
 const LOCAL_CLUSTER = ['kube-apiserver', 'kubelet', 'coredns', 'kube-network-policies'];
 const IN_CONDA_FORGE = ['kubectl', 'helm', 'kube-apiserver', 'kubelet', 'coredns'];
 
-/** Checks the sources of `ensurePrograms` (common/test/programs/tools.ts): the cache, conda-forge, Go and PATH. */
-function missingTools(programs) {
+function isCached(program) {
   const cache = env.QUORUM_OPERATOR_CACHE || join(env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'quorum-operator');
   const folders = existsSync(join(cache, 'bin')) ? readdirSync(join(cache, 'bin')) : [];
+  return folders.some((folder) => existsSync(join(cache, 'bin', folder, program)));
+}
+
+/**
+ * Fills Go's build cache with the standard packages of a local cluster's NetworkPolicy agent, on the processor time that
+ * `npm ci` leaves idle. If this fails, the agent's build compiles them.
+ */
+export function precompileForDemo() {
+  if (platform !== 'linux' || !isRoot || !find('go') || isCached('kube-network-policies') || dockerEngine()) return;
+  const packages = ['net/http', 'encoding/json', 'encoding/xml', 'go/doc', 'go/parser', 'log/slog', 'testing', 'text/template'];
+  const command = ['-n', '19', find('go'), 'build', '-trimpath', ...UNOPTIMIZED_BUILD, ...packages];
+  spawn('nice', command, { env: { ...env, ...GO_ENVIRONMENT }, stdio: 'ignore' }).on('error', () => {}).unref();
+}
+
+/** Checks the sources of `ensurePrograms` (common/test/programs/tools.ts): the cache, conda-forge, Go and PATH. */
+function missingTools(programs) {
   const missing = programs.filter(
-    (program) =>
-      !folders.some((folder) => existsSync(join(cache, 'bin', folder, program))) &&
-      !(IN_CONDA_FORGE.includes(program) && find('micromamba')) &&
-      !findPathTool(program),
+    (program) => !isCached(program) && !(IN_CONDA_FORGE.includes(program) && find('micromamba')) && !findPathTool(program),
   );
   if (missing.length === 0 || Number(/go1\.(\d+)/.exec(output('go', 'env', 'GOVERSION') ?? '')?.[1]) >= 24) return [];
   const go = 'Go 1.24 or newer from https://go.dev/dl';

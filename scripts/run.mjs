@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { missingCompilers, missingForDemo, missingForInstall } from './prerequisites.mjs';
+import { missingCompilers, missingForDemo, missingForInstall, precompileForDemo } from './prerequisites.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const modules = join(root, 'node_modules');
@@ -141,7 +141,8 @@ const isDemo = program === 'tools/src/demo/main.ts';
 const missing = [...(isInstalled() ? [] : missingForInstall()), ...(isDemo ? missingForDemo(args) : [])];
 if (missing.length > 0) fail(['missing:', ...missing].join('\n  - '));
 if (isDemo && !args.includes('--down') && !args.includes('--help')) {
-  say('On 2 cores, the demo takes about 8 minutes the first time, and about 2 minutes after that.');
+  say('On 2 cores, the demo takes about 5 minutes the first time, and about 2 minutes after that.');
+  if (!isInstalled()) precompileForDemo();
 }
 if (!isInstalled()) await withLock(install);
 execute(join(root, program), args);

@@ -14,6 +14,7 @@ import {
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { GO_ENVIRONMENT, UNOPTIMIZED_BUILD } from '../../../scripts/go-build.mjs';
 import { findPathTool } from '../../../scripts/path-tools.mjs';
 import { cacheDirectory } from './cache.ts';
 import { withLock } from './lock.ts';
@@ -134,9 +135,6 @@ const KUBERNETES_MINUTES: Partial<Record<Program, string>> = { 'kube-apiserver':
 
 /** For large programs whose speed does not matter: no inlining and no debug information. */
 const QUICK_BUILD = ['-gcflags=all=-l -dwarf=false'];
-
-/** For the local cluster's add-ons, which the demo waits for and which do little work: no optimization at all. */
-const UNOPTIMIZED_BUILD = ['-gcflags=all=-N -l -dwarf=false'];
 
 const RECIPES = {
   ...(Object.fromEntries(KUBERNETES_PROGRAMS.map((program) => [program, kubernetes(program)])) as Record<
@@ -541,21 +539,18 @@ async function networkPoliciesModule(build: Build): Promise<void> {
   await writeFile(join(build.directory, 'go.sum'), NETWORK_POLICIES_SUMS);
   // Unlike `go get`, this does not ask the proxy for newer versions and retractions of each module.
   await build.go(['list', '-mod=mod', '-deps', '.']);
-  await build.go(['mod', 'vendor']);
+  // -e skips the imports of other platforms and build tags, which were not downloaded.
+  await build.go(['mod', 'vendor', '-e']);
   for (const [file, source] of Object.entries(NETWORK_POLICIES_REPLACEMENTS))
     await writeFile(join(build.directory, 'vendor', file), source);
 }
 
 async function runGo(go: string, directory: string, args: string[]): Promise<string> {
   const env = {
-    // The compiler collects garbage less often, unless one process needs much memory.
-    GOGC: '400',
-    GOMEMLIMIT: '3GiB',
     ...process.env,
+    ...GO_ENVIRONMENT,
     PATH: searchPath(),
-    CGO_ENABLED: '0', // The programs also run in images without a C library.
     GOFLAGS: [process.env.GOFLAGS, '-buildvcs=false'].filter(Boolean).join(' '),
-    GOWORK: 'off',
   };
   return (await run(go, args, { cwd: directory, env })).stdout;
 }
