@@ -132,20 +132,20 @@ FROM softhsm AS fixture-softhsm
 
 # Stand-in for the official postgres image (Debian, up to version 17), with the properties that can break a pod: the only database
 # user is postgres (999), so the uid of our pods has no passwd entry; PGDATA is a VOLUME; the default user is root. As there,
-# nss_wrapper is installed. The JIT compiler and Perl are removed to halve the size.
+# nss_wrapper is installed. The server's packages are only unpacked, because they depend on LLVM and Perl, which double the size.
 FROM ${DEBIAN_IMAGE} AS fixture-postgres
 LABEL org.opencontainers.image.title="The distribution's PostgreSQL server (tests and development only)"
 ENV PG_MAJOR=15 PGDATA=/var/lib/postgresql/data LANG=en_US.utf8 \
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/usr/lib/postgresql/15/bin
 RUN echo 'postgres:x:999:999::/var/lib/postgresql:/bin/bash' >> /etc/passwd && echo 'postgres:x:999:' >> /etc/group \
-    && mkdir -p /etc/postgresql-common && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
-    && apt-get update && LANG=C.UTF-8 apt-get install -y --no-install-recommends postgresql-15 libnss-wrapper \
+    && apt-get update && LANG=C.UTF-8 apt-get install -y --no-install-recommends libnss-wrapper libpq5 libreadline8 libxslt1.1 openssl tzdata \
+    && cd /tmp && apt-get download postgresql-15 postgresql-client-15 \
+    && for package in *.deb; do dpkg-deb --extract "$package" / || exit; done \
     && cp -r /usr/lib/locale/C.utf8 /usr/lib/locale/en_US.utf8 \
-    && apt-get clean && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin /usr/lib/*/libLLVM-* /usr/lib/*/libz3.so* \
-         /usr/lib/postgresql/15/lib/bitcode /usr/lib/postgresql/15/lib/llvmjit* /usr/share/postgresql/15/man \
-         /usr/share/perl /usr/share/perl5 /usr/lib/*/perl \
-    && find /usr/bin -lname '*/pg_wrapper' -delete \
-    && mkdir -p "$PGDATA" && chown 999:999 /var/lib/postgresql "$PGDATA" && chmod 1777 /var/lib/postgresql "$PGDATA"
+    && apt-get clean && rm -rf /tmp/*.deb /var/lib/apt/lists/* /var/cache/apt/*.bin \
+         /usr/lib/postgresql/15/lib/bitcode /usr/lib/postgresql/15/lib/llvmjit* /usr/share/postgresql/15/man /usr/share/locale/* \
+    && install -d -o 999 -g 999 -m 1777 /var/lib/postgresql "$PGDATA" && install -d -o 999 -g 999 -m 2775 /run/postgresql \
+    && postgres --version && psql --version
 VOLUME /var/lib/postgresql/data
 STOPSIGNAL SIGINT
 ENTRYPOINT ["postgres"]
@@ -178,8 +178,7 @@ ENTRYPOINT ["/usr/local/bin/node", "/app/main.mjs"]
 # passwd entry.
 FROM ${DEBIAN_IMAGE} AS fixture-goquorum
 LABEL org.opencontainers.image.title="GoQuorum, from a binary at hand (tests only)"
-COPY goquorum/geth /usr/local/bin/geth
-RUN chmod 0755 /usr/local/bin/geth
+COPY --chmod=0755 goquorum/geth /usr/local/bin/geth
 USER 10001:10001
 ENTRYPOINT ["/usr/local/bin/geth"]
 
