@@ -36,8 +36,7 @@ export class Runner<Component extends string> {
     ];
     const child = spawn(program!, rest, {
       stdio: ['ignore', log, log, ...(listener === undefined ? [] : [listener])],
-      // The components share the processor with all pods, so they collect garbage less often.
-      env: { ...ENVIRONMENT, GOGC: '300', GOMEMLIMIT: '1536MiB' },
+      env: ENVIRONMENT,
     });
     const code = await new Promise((resolve, reject) => {
       child.on('error', reject);
