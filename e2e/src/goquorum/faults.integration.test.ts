@@ -107,14 +107,18 @@ describe.skipIf(binary === undefined)('real GoQuorum (GOQUORUM_BIN): faults of o
         network.call<unknown>(dialler, method, params),
     };
     const connector = new PeerConnector(gateways, () => new Date());
+    const reconcile = (listed: object, peerIds: string[]) => {
+      const directory = { organizations: [{ nodes: [listed] }] };
+      const observation = { gateway: { at: new Date(), status: { reachable: true, peerIds } }, directory };
+      return connector.connectMissing('asked', observation as never, {} as never, pino({ level: 'silent' }));
+    };
+    await reconcile({ ...entry, enode: enode.replace(`:${moved.peerPort}`, `:${member.peerPort}`) }, [key.publicKey]);
     try {
       await network.run(moved);
       await network.until('the moved peer to respond', 60, async () => (await peers(moved)).length === 0);
       await network.until('the moved peer to connect', 60, async () => {
         const peerIds = await peers(dialler);
-        const directory = { organizations: [{ nodes: [entry] }] };
-        const observation = { gateway: { status: { reachable: true, peerIds } }, directory };
-        await connector.connectMissing('asked', observation as never, {} as never, pino({ level: 'silent' }));
+        await reconcile(entry, peerIds);
         return peerIds.includes(key.publicKey);
       });
     } finally {
