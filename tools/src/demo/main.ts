@@ -16,7 +16,7 @@ import { requireKubernetesVersion, whyPoliciesAreNotEnforced } from './cluster-c
 import { curlCommand, inspectionCommands, proxyCommand, type Workstation, workstationFiles } from './commands.ts';
 import { deployToken, showTransfers } from './contracts.ts';
 import { buildNetworkImages, type Images, installedImages, installOperator, loadNetworkImages } from './install.ts';
-import { applyExample, waitReady } from './network.ts';
+import { applyExample, waitForGateway, waitReady } from './network.ts';
 import { consoleOutput, type Output } from './output.ts';
 import { startPage, stopPage } from './page.ts';
 import { findParts, keepInstalled, partsNotice, refuseStandIns } from './parts.ts';
@@ -161,10 +161,18 @@ async function up(): Promise<void> {
   const issuers = await applyExample(cluster);
 
   output.step('4. Waiting for all resources to be Ready');
-  if (running) await waitForRollout(cluster, images, log, Number(options.timeout));
-  await waitReady(cluster, output, Number(options.timeout));
+  const timeout = Number(options.timeout);
+  if (running) await waitForRollout(cluster, images, log, timeout);
+  // Enrolment needs only a gateway, so it runs while the validators agree on their first block.
+  const workstation = inBackground(
+    waitForGateway(cluster, 'alpha', 'alpha-member', timeout).then(() =>
+      prepareWorkstation(cluster, images, issuers.get('alpha') as Issuer, directory, ['anton', 'agnes']),
+    ),
+  );
+  await waitReady(cluster, output, timeout);
 
-  await tour(cluster, images, issuers, directory, output);
+  output.step('5. Three users of alpha, one HSM account, two nodes');
+  await tour(cluster, images, issuers, await workstation, output);
 }
 
 /** Steps that wait for blocks or pods run concurrently where they can, and are printed in order. */
@@ -172,12 +180,10 @@ async function tour(
   cluster: Cluster,
   images: Images,
   issuers: Map<string, Issuer>,
-  directory: string,
+  workstation: Workstation,
   output: Output,
 ): Promise<void> {
-  output.step('5. Three users of alpha, one HSM account, two nodes');
   const alpha = issuers.get('alpha') as Issuer;
-  const workstation = await prepareWorkstation(cluster, images, alpha, directory, ['anton', 'agnes']);
   const page = inBackground(startPage(workstation));
   const account = await transact(cluster, images, alpha, output);
   const proxy = (await page).slice(0, -PAGE_PATH.length);

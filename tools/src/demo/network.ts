@@ -3,7 +3,7 @@ import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.t
 import type { ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import type { JWK } from 'jose';
-import { getField, getItems } from '../cluster/kubectl.ts';
+import { getField, getItems, kubectlWithin } from '../cluster/kubectl.ts';
 import { applyManifests, EXAMPLE, namespace } from './install.ts';
 import type { Output, Progress } from './output.ts';
 import { createIssuer, createLoginKey, type Issuer } from './users.ts';
@@ -128,6 +128,18 @@ async function showProgress(cluster: Cluster, output: Output, signal: AbortSigna
     if (resources.length > 0) output.progress(progressOf(resources));
     await sleep(2_000, undefined, { signal }).catch(() => undefined);
   }
+}
+
+/** Waits until a node's gateway container runs. Its clients must retry until it is ready. */
+export async function waitForGateway(
+  cluster: Cluster,
+  organization: string,
+  node: string,
+  timeoutSeconds: number,
+): Promise<void> {
+  const pod = ['wait', `pod/${node}-0`, '-n', organizationNamespace(organization)];
+  for (const condition of ['create', 'condition=Initialized'])
+    await kubectlWithin(cluster, timeoutSeconds, [...pod, `--for=${condition}`]);
 }
 
 export function gatewayUrl(organization: string, node: string): string {
