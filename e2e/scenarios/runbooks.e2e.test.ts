@@ -1,7 +1,7 @@
 /** Runs the runbooks' commands that restore, delete or move data, as the pages have them. Later tests destroy more. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
+import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { getField, getItems, getJson, kubectlWithin, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { ADMINISTRATOR, enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
@@ -14,7 +14,7 @@ import { computeAddress } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { commandsUnder, commandsWith } from '../src/docs/page.ts';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
-import { BREAK_GLASS, declareEmergency, RESPONDER } from '../src/scenario/break-glass.ts';
+import { declareEmergency, RESPONDER } from '../src/scenario/break-glass.ts';
 import {
   balanceOf,
   closingCheck,
@@ -47,6 +47,12 @@ const runbook = (name: string, text: string, values: Record<string, string> = {}
     ...values,
   });
 
+/** KeyLost's matching commands, for files that are named after their keys. */
+const fromRawValues = (commands: RegExp): string[] =>
+  runbook('KeyLost', 'nodekey=', { secret: 'alpha-tessera-key', file: 'FILE', 'tls.crt': '', 'tls.key': '' })
+    .replaceAll(/([\w.-]+)=FILE/g, '$1=$1')
+    .match(commands)!;
+
 describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_BIN)', { timeout: 600_000 }, () => {
   let cluster: Cluster;
   let images: Images;
@@ -66,6 +72,15 @@ describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_B
   async function remove(...objects: string[]): Promise<void> {
     for (const object of objects) await confirmDeletion(cluster, object, NAMESPACE);
     await cluster.kubectl(['delete', ...objects, '-n', NAMESPACE, '--wait=false']);
+  }
+
+  async function withoutOperator(act: () => Promise<void>): Promise<void> {
+    try {
+      await follow(runbook('VolumeTerminating', '--replicas=0'));
+      await act();
+    } finally {
+      await follow('kubectl scale deployment quorum-operator -n quorum-system --replicas=2');
+    }
   }
 
   async function loseDatabase(): Promise<void> {
@@ -99,13 +114,12 @@ describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_B
     const before = await field(claim, '.spec.volumeName');
     await remove(claim);
     await reports(`hsmsigner/${SIGNER}`, 'VolumeTerminating', 'VolumesRetained');
-    const steps = ['Retain', '--replicas=0', 'claim.json'];
-    try {
-      await follow(...steps.map((text) => runbook('VolumeTerminating', text, { claim: DATABASE_CLAIM })));
+    await withoutOperator(async () => {
+      await follow(
+        ...['Retain', 'claim.json'].map((text) => runbook('VolumeTerminating', text, { claim: DATABASE_CLAIM })),
+      );
       await expect.poll(() => field(claim, '.status.phase'), POLL).toBe('Bound');
-    } finally {
-      await follow('kubectl scale deployment quorum-operator -n quorum-system --replicas=2');
-    }
+    });
     await cluster.kubectl(['delete', 'pod', POSTGRES, '-n', NAMESPACE]);
     await refusesFirstPayment();
     expect(await field(claim, '.spec.volumeName')).toBe(before);
@@ -133,13 +147,7 @@ describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_B
       for (const [key, value] of Object.entries(data!)) await writeFile(join(volume.folder, key), value, 'base64');
     await remove(...secrets);
     for (const object of [`hsmsigner/${SIGNER}`, 'tesseranode/alpha-tessera']) await reports(object, 'KeyLost');
-    const script = runbook('KeyLost', 'nodekey=', {
-      secret: 'alpha-tessera-key',
-      file: 'FILE',
-      'tls.crt': '',
-      'tls.key': '',
-    });
-    await follow(...script.replaceAll(/([\w.-]+)=FILE/g, '$1=$1').match(/^kubectl create secret generic.*/gm)!);
+    await follow(...fromRawValues(/^kubectl create secret generic.*/gm));
     await ready();
     expect(await identity()).toEqual(before);
   });
@@ -203,12 +211,22 @@ describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_B
     await follow(deleteNode, `kubectl delete secret/extra-nodekey pvc/${claim} -n ${NAMESPACE}`);
   });
 
-  test('GenesisConflict: a changed copy of the genesis is replaced', async () => {
+  test('KeyLost and GenesisConflict: the genesis returns from files, and replaces a changed copy', async () => {
     const namespace = 'demo-delta';
     const genesis = () => field('configmap/demo-genesis', '.data.genesis\\.json', namespace);
     const before = await genesis();
-    await mergePatch(cluster, ['configmap/demo-genesis', '-n', namespace, ...BREAK_GLASS], {
-      data: { 'genesis.json': `${before} ` },
+    const { metadata, ...copy } = await getJson<ConfigMap>(cluster, ['configmap/demo-genesis', '-n', namespace]);
+    for (const [key, text] of Object.entries(copy.data!)) await writeFile(join(volume.folder, key), text);
+    await withoutOperator(async () => {
+      for (const name of ORGANIZATIONS)
+        await cluster.kubectl(['delete', 'configmap/demo-genesis', '-n', `demo-${name}`, ...RESPONDER]);
+      await follow(...fromRawValues(/^kubectl create configmap.*\n.*/gm));
+      const data = { ...copy.data, 'genesis.json': `${before} ` };
+      await applyManifests(
+        cluster,
+        [{ ...copy, metadata: { name: metadata.name, namespace, labels: metadata.labels }, data }],
+        RESPONDER,
+      );
     });
     await reports('consortium/demo', 'GenesisConflict');
     await follow(AS_RESPONDER + runbook('GenesisConflict', 'delete configmap', { namespace }));
