@@ -36,7 +36,8 @@ export class Runner<Component extends string> {
     ];
     const child = spawn(program!, rest, {
       stdio: ['ignore', log, log, ...(listener === undefined ? [] : [listener])],
-      env: ENVIRONMENT,
+      // The components share the processor with all pods, so they collect garbage less often.
+      env: { ...ENVIRONMENT, GOGC: '300', GOMEMLIMIT: '1536MiB' },
     });
     const code = await new Promise((resolve, reject) => {
       child.on('error', reject);
