@@ -315,7 +315,7 @@ spec:
               type: RuntimeDefault
           resources:
             requests:
-              cpu: 20m
+              cpu: 100m
               memory: 64Mi
             limits:
               memory: 256Mi

@@ -159,7 +159,7 @@ function container(parent: SignerParent, plan: TokenPlan): Container {
         ? Object.entries(environment).map(([name, value]): EnvVar => ({ name, value }))
         : undefined,
     securityContext: containerSecurityContext(uids.sidecar),
-    resources: containerResources('init', parent.environment),
+    resources: containerResources(plan.keys.some(({ address }) => address) ? 'init' : 'firstToken', parent.environment),
     volumeMounts: [
       { name: 'config', mountPath: paths.config, readOnly: true },
       ...moduleMounts(plan.module),

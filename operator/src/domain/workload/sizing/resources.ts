@@ -14,7 +14,7 @@ export interface Requirements {
   readonly limits?: Amounts | undefined;
 }
 
-type Workload = 'geth' | 'tessera' | 'sidecar' | 'embeddedSigner' | 'init' | 'largeGenesis' | 'backup';
+type Workload = 'geth' | 'tessera' | 'sidecar' | 'embeddedSigner' | 'init' | 'firstToken' | 'largeGenesis' | 'backup';
 
 /**
  * Production is Guaranteed (requests = limits), because an OOM-killed container loses unflushed data. Development
@@ -27,6 +27,7 @@ const defaults: Readonly<Record<Environment, Readonly<Record<Workload, ResourceR
     sidecar: guaranteed('500m', '512Mi'),
     embeddedSigner: guaranteed('500m', '1Gi'),
     init: guaranteed('500m', '512Mi'),
+    firstToken: guaranteed('500m', '512Mi'),
     // geth init peaks at about 700 MB with a genesis of 8 MiB.
     largeGenesis: guaranteed('500m', '1536Mi'),
     backup: guaranteed('500m', '2Gi'),
@@ -37,6 +38,8 @@ const defaults: Readonly<Record<Environment, Readonly<Record<Workload, ResourceR
     sidecar: { requests: { cpu: '50m', memory: '160Mi' }, limits: { memory: '384Mi' } },
     embeddedSigner: { requests: { cpu: '50m', memory: '320Mi' }, limits: { memory: '1Gi' } },
     init: { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory: '256Mi' } },
+    // The signer's nodes wait for this Job, so it takes the CPU share that one of them will need.
+    firstToken: { requests: { cpu: '100m', memory: '64Mi' }, limits: { memory: '256Mi' } },
     largeGenesis: { requests: { cpu: '20m', memory: '256Mi' }, limits: { memory: '1536Mi' } },
     backup: { requests: { cpu: '20m', memory: '128Mi' }, limits: { memory: '1536Mi' } },
   },
