@@ -10,6 +10,7 @@ import {
   rename,
   rm,
   stat,
+  symlink,
   writeFile,
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -331,21 +332,13 @@ async function install({ name, version, programs }: Packaged, folder: string, lo
     const source = ['--override-channels', '--channel', 'conda-forge'];
     // Keep micromamba's own files in the temporary prefix. --no-rc makes it ignore user settings.
     const env = { ...process.env, MAMBA_ROOT_PREFIX: join(prefix, 'root') };
-    await run(
-      micromamba,
-      [
-        'create',
-        '--yes',
-        '--quiet',
-        '--no-rc',
-        '--no-deps',
-        ...source,
-        '--prefix',
-        join(prefix, 'env'),
-        `${name}=${version}`,
-      ],
-      { env, timeoutMs: 300_000 },
-    );
+    // Installations take turns, and share the channel's index, which takes longer to read than a package.
+    const index = join(cacheDirectory(), 'build', 'conda-index');
+    for (const path of [index, join(prefix, 'root', 'pkgs')]) await mkdir(path, { recursive: true });
+    await symlink(index, join(prefix, 'root', 'pkgs', 'cache'));
+    const flags = ['--yes', '--quiet', '--no-rc', '--no-deps', ...source, '--prefix', join(prefix, 'env')];
+    const create = () => run(micromamba, ['create', ...flags, `${name}=${version}`], { env, timeoutMs: 300_000 });
+    await withLock(`${index}.lock`, () => {}, create);
     await mkdir(folder, { recursive: true });
     for (const program of programs) await rename(join(prefix, 'env', 'bin', program), join(folder, program));
     return true;
