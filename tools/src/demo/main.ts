@@ -169,10 +169,11 @@ async function up(): Promise<void> {
       prepareWorkstation(cluster, images, issuers.get('alpha') as Issuer, directory, ['anton', 'agnes']),
     ),
   );
+  const page = inBackground(workstation.then(startPage));
   await waitReady(cluster, output, timeout);
 
   output.step('5. Three users of alpha, one HSM account, two nodes');
-  await tour(cluster, images, issuers, await workstation, output);
+  await tour(cluster, images, issuers, await workstation, page, output);
 }
 
 /** Steps that wait for blocks or pods run concurrently where they can, and are printed in order. */
@@ -181,10 +182,10 @@ async function tour(
   images: Images,
   issuers: Map<string, Issuer>,
   workstation: Workstation,
+  page: Promise<string>,
   output: Output,
 ): Promise<void> {
   const alpha = issuers.get('alpha') as Issuer;
-  const page = inBackground(startPage(workstation));
   const account = await transact(cluster, images, alpha, output);
   const proxy = (await page).slice(0, -PAGE_PATH.length);
 

@@ -130,7 +130,7 @@ async function showProgress(cluster: Cluster, output: Output, signal: AbortSigna
   }
 }
 
-/** Waits until a node's gateway container runs. Its clients must retry until it is ready. */
+/** Waits until a node's pod is Ready, which does not depend on blocks. */
 export async function waitForGateway(
   cluster: Cluster,
   organization: string,
@@ -138,7 +138,7 @@ export async function waitForGateway(
   timeoutSeconds: number,
 ): Promise<void> {
   const pod = ['wait', `pod/${node}-0`, '-n', organizationNamespace(organization)];
-  for (const condition of ['create', 'condition=Initialized'])
+  for (const condition of ['create', 'condition=Ready'])
     await kubectlWithin(cluster, timeoutSeconds, [...pod, `--for=${condition}`]);
 }
 
