@@ -175,7 +175,7 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
       const file = await payments!.payFile(release.plugin);
       expect(file).toMatchObject({ state: 'awaiting_approval' });
       fileRequest = file.approval!.id!;
-      await expect.poll(() => JSON.stringify(followed())).toContain(fileRequest);
+      await vi.waitFor(() => expect(JSON.stringify(followed())).toContain(fileRequest), POLL_OPTIONS);
     }
     await startLoad('alpha');
     await tenMoreAreAcknowledged();
