@@ -69,8 +69,8 @@ export async function applyBaseObjects(deps: ChildDeps, observation: SignerObser
   const { minGasPrice, gatewayPods } = observation;
   const nodes = observation.signer.spec.placement === 'Deployment' ? [] : observation.nodes;
   const configMap = policiesConfigMap(parent, files, { ...decideDatabase(observation).expected, nodes }, minGasPrice);
-  await applyChild(deps, CONFIGMAPS, configMap);
-  if (isDeepStrictEqual(configMap.data, live?.data)) return;
+  const { changed } = await applyChild(deps, CONFIGMAPS, configMap);
+  if (!changed) return;
   const hash = shortHash(JSON.stringify(configMap.data));
   await Promise.all((gatewayPods?.pods ?? []).map((pod) => refreshConfigMap(deps, pod, 'policies', hash)));
 }
