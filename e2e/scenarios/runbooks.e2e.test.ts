@@ -311,6 +311,19 @@ describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_B
     ).toMatchObject([{ from }]);
   });
 
+  test('BackupHeld: the first backup without a restored TesseraNode waits for the confirmation', async () => {
+    await follow(
+      ...['tesseranode/alpha-tessera', 'secret/alpha-tessera-key'].map(
+        (object) => `kubectl delete ${object} -n ${NAMESPACE}`,
+      ),
+    );
+    await volume.restore(await volume.copyOut('alpha-nightly'), '--apply', 'Secret/alpha-tessera-key');
+    await volume.declare('second');
+    await reports('quorumbackup/second', 'BackupHeld');
+    await follow(runbook('BackupHeld', 'annotate', { backup: 'second' }));
+    await reports('quorumbackup/second', 'BackupCurrent');
+  });
+
   test('docs/deletion.md: the keys outlive the network until its namespaces are deleted', async () => {
     await follow(commandsWith('deletion.md', 'delete consortium'));
     expect(await field(`secret/${SIGNER}-token`, '.metadata.name')).toBe(`${SIGNER}-token`);
