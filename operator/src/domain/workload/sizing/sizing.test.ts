@@ -20,6 +20,7 @@ const ROWS: Record<Parameters<typeof containerResources>[0], string> = {
   sidecar: 'Gateway, Tessera sidecar',
   embeddedSigner: 'Gateway with an embedded signer database',
   init: 'Init containers, token Job',
+  firstToken: "A signer's first token Job",
   largeGenesis: '`geth init` of a compressed genesis',
   backup: 'Backup Job',
 };
