@@ -4,8 +4,8 @@ import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs'
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { findPathTool, PATH_TOOLS } from './path-tools.mjs';
 import { GO_ENVIRONMENT, UNOPTIMIZED_BUILD } from './go-build.mjs';
+import { findPathTool, PATH_TOOLS } from './path-tools.mjs';
 
 const { env, platform } = process;
 const isMac = platform === 'darwin';
@@ -114,15 +114,27 @@ function isCached(program) {
  */
 export function precompileForDemo() {
   if (platform !== 'linux' || !isRoot || !find('go') || isCached('kube-network-policies') || dockerEngine()) return;
-  const packages = ['net/http', 'encoding/json', 'encoding/xml', 'go/doc', 'go/parser', 'log/slog', 'testing', 'text/template'];
+  const packages = [
+    'net/http',
+    'encoding/json',
+    'encoding/xml',
+    'go/doc',
+    'go/parser',
+    'log/slog',
+    'testing',
+    'text/template',
+  ];
   const command = ['-n', '19', find('go'), 'build', '-trimpath', ...UNOPTIMIZED_BUILD, ...packages];
-  spawn('nice', command, { env: { ...env, ...GO_ENVIRONMENT }, stdio: 'ignore' }).on('error', () => {}).unref();
+  spawn('nice', command, { env: { ...env, ...GO_ENVIRONMENT }, stdio: 'ignore' })
+    .on('error', () => {})
+    .unref();
 }
 
 /** Checks the sources of `ensurePrograms` (common/test/programs/tools.ts): the cache, conda-forge, Go and PATH. */
 function missingTools(programs) {
   const missing = programs.filter(
-    (program) => !isCached(program) && !(IN_CONDA_FORGE.includes(program) && find('micromamba')) && !findPathTool(program),
+    (program) =>
+      !isCached(program) && !(IN_CONDA_FORGE.includes(program) && find('micromamba')) && !findPathTool(program),
   );
   if (missing.length === 0 || Number(/go1\.(\d+)/.exec(output('go', 'env', 'GOVERSION') ?? '')?.[1]) >= 24) return [];
   const go = 'Go 1.24 or newer from https://go.dev/dl';
