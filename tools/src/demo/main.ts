@@ -125,21 +125,14 @@ async function up(): Promise<void> {
   const { name, context, kubeconfig, registry } = options;
   const log = output.line;
   const preload = Promise.withResolvers<ImageFile[]>();
-  const open = async (): Promise<Cluster> => {
-    const cluster = await openCluster({
-      name,
-      context,
-      kubeconfig,
-      prefer: requestedProvider(),
-      images: preload.promise,
-      log,
-    });
+  const open = async (images?: Promise<ImageFile[]>): Promise<Cluster> => {
+    const cluster = await openCluster({ name, context, kubeconfig, prefer: requestedProvider(), images, log });
     await requireKubernetesVersion(cluster);
     return cluster;
   };
   const running = usesExistingCluster || (await findCluster(name)) ? await open() : undefined;
   // Creating a cluster takes longest, so start now, unless --no-stand-ins may still abort the demo.
-  const opening = running ?? (options['no-stand-ins'] ? undefined : inBackground(open()));
+  const opening = running ?? (options['no-stand-ins'] ? undefined : inBackground(open(preload.promise)));
   const found = await findParts(log);
   const parts = running ? keepInstalled(found, await installedImages(running)) : found;
   for (const notice of partsNotice(parts, found)) log(notice);

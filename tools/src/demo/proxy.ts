@@ -15,6 +15,10 @@ export async function startProxy(
   env: NodeJS.ProcessEnv,
 ): Promise<RunningProxy> {
   const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
+  // A demo that fails in a concurrent step exits without calling `stop`.
+  const interrupt = (): void => void child.kill('SIGINT');
+  process.once('exit', interrupt);
+  child.once('close', () => process.off('exit', interrupt));
   let stderr = '';
   child.stderr.on('data', (chunk: Buffer) => {
     stderr += chunk;
@@ -28,7 +32,7 @@ export async function startProxy(
   return {
     url,
     stop() {
-      child.kill('SIGINT');
+      interrupt();
       return closed;
     },
   };
