@@ -284,6 +284,13 @@ describe('a Consortium', () => {
     await expect.poll(live, { timeout: 30_000 }).toMatchObject(versions('latest', 'v1.30'));
   });
 
+  it('labels a copy of the genesis that has no labels, so that nodes find it', async () => {
+    const key = { namespace: `${name}-charlie`, name: `${name}-genesis` };
+    const { uid, labels: before } = (await client.get(CONFIGMAPS, key))!.metadata;
+    await client.patch(CONFIGMAPS, key, { metadata: { labels: null } });
+    await expect.poll(() => client.get(CONFIGMAPS, key)).toMatchObject({ metadata: { uid, labels: before } });
+  });
+
   it('restores a genesis ConfigMap that was deleted, byte for byte', async () => {
     const key = { namespace: `${name}-charlie`, name: `${name}-genesis` };
     const { data } = (await client.get(CONFIGMAPS, key))!;

@@ -268,7 +268,7 @@ function genesisSteps(organizations: Observation['organizations'], genesis: Know
   const outdated = organizations.filter((one) => genesis.provisional && (one.genesis ?? genesis.text) !== genesis.text);
   if (outdated.length > 0) return outdated.map(({ namespace }) => ({ kind: 'discardGenesis', namespace }));
   return organizations
-    .filter((organization) => organization.genesis === undefined)
+    .filter((one) => one.genesis === undefined || (one.isGenesisUnlabeled && one.genesis === genesis.text))
     .map(({ name, namespace }) => ({ kind: 'genesis', organization: name, namespace }));
 }
 

@@ -3,7 +3,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
-import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { labels, MANAGED_BY, objectNames } from '@quorum-operator/common/base/names.ts';
 import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import { configMapFile, decodeGenesisFile, storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { type NodeIdentity, nodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
@@ -110,6 +110,7 @@ async function gatherOrganization(
     ...ca,
     // A ConfigMap without the key counts as a damaged genesis, not as a missing one.
     genesis: genesis && (storedGenesis(genesis) ?? ''),
+    isGenesisUnlabeled: genesis && genesis.metadata.labels?.[labels.managedBy] !== MANAGED_BY,
     storedForks: storedForks(deps, namespace, consortium.metadata.name),
     genesisValidators: parseGenesisValidators(genesis?.data?.[GENESIS_VALIDATORS_KEY]),
     keyAddresses: keyAddresses(deps, namespace),

@@ -51,6 +51,8 @@ export interface ObservedOrganization {
   readonly managed?: CertManagerCa | undefined;
   /** `genesis.json` of ConfigMap `<consortium>-genesis`. */
   readonly genesis?: string | undefined;
+  /** Whether that ConfigMap was restored by hand, without the label by which the other controllers watch it. */
+  readonly isGenesisUnlabeled?: boolean | undefined;
   /** Transitions of all chain configurations stored in the namespace, as `forkKey` values. */
   readonly storedForks?: readonly string[] | undefined;
   /** `validators.json` of the genesis ConfigMap. */

@@ -1,9 +1,11 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
+import { storedGenesis } from '@quorum-operator/common/ethereum/genesis-file.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { CONFIGMAPS, SECRETS, SERVICES } from '@quorum-operator/common/kube/resources.ts';
+import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { peerService } from '../../domain/consensus/peer-service.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { nodeKeySecret } from '../../domain/directory/node-key-secret.ts';
@@ -73,7 +75,11 @@ async function performStep(deps: PerformDeps, consortium: Consortium, decision: 
       const { organization, namespace } = step;
       if (decision.genesis.kind !== 'known') return;
       const configMap = genesisConfigMap({ consortium: name, organization, namespace }, genesisData(decision.genesis));
-      const { created } = await deps.applier.createOnly(CONFIGMAPS, configMap, null);
+      const { created, object } = await deps.applier.createOnly(CONFIGMAPS, configMap, null);
+      if (!created && storedGenesis(object) === decision.genesis.text) {
+        const metadata = { resourceVersion: object.metadata.resourceVersion, labels: configMap.metadata.labels };
+        await deps.client.patch(CONFIGMAPS, keyOf(object), { metadata, immutable: true });
+      }
       const restored = consortium.status?.genesis?.sha256 === decision.genesis.sha256;
       const reason = restored ? reasons.GenesisRestored : reasons.GenesisCreated;
       if (created)
