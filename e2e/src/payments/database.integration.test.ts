@@ -269,5 +269,21 @@ describe.skipIf(postgresBinaries() === undefined || process.env.QUORUM_NIGHTLY !
       expect((await treasury.call('adele', `/v1/events?after=${next}`)).body.reason).toBe('cursor_lost');
       expect(await paid()).toEqual(before);
     });
+
+    test("starts afresh with the Secret's PIN on gateways that were logged in with a rotated PIN", async () => {
+      const password = 'correct horse battery staple';
+      const logIn = async (gateway: number) =>
+        (await treasury.call('adele', '/v1/sessions', { password }, { session: false, gateway })).status;
+      expect((await treasury.call('adele', '/v1/pin', {})).status).toBe(200);
+      expect([await logIn(0), await logIn(1)]).toEqual([201, 201]);
+
+      await treasury.postgres.sql('DROP SCHEMA public CASCADE; CREATE SCHEMA public', 'rewound');
+      await expect.poll(identity).toEqual({ state: 'empty' });
+      treasury.expectDatabase({ create: true });
+      await ready();
+      const init = { pin: readFileSync(treasury.hsm.pinFile, 'utf8').trim(), password };
+      expect((await treasury.call('adele', '/v1/bootstrap', init, { session: false })).status).toBe(201);
+      expect([await logIn(0), await logIn(1)]).toEqual([201, 201]);
+    });
   },
 );

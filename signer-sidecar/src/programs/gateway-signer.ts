@@ -5,6 +5,7 @@ import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
 import type { Logger } from 'pino';
 import type { Forwarding } from '../adapters/geth/forward/open.ts';
+import type { AccountHsm } from '../adapters/hsm/types.ts';
 import type { Store } from '../adapters/store/store.ts';
 import type { Metrics } from '../base/metrics.ts';
 import type { RestRoute } from '../base/rest-route.ts';
@@ -86,12 +87,18 @@ export async function startSigner(
   const { organization } = config.node;
   const database = overrides.store === undefined ? new SignerDatabase(signerConfig, log) : undefined;
   const configuration = new GatewayConfiguration(config, metrics, log);
-  if (database) database.beforeUse = (queries) => configuration.enforcement.read(queries);
+  let account: AccountHsm | undefined;
+  if (database)
+    database.beforeUse = (queries) => {
+      account?.forget();
+      return configuration.enforcement.read(queries);
+    };
   const store = overrides.store ?? database!.store;
   const { beforeComparison = store, forBackup = store } = database ?? {};
   // `signer` and `credentials` are created below, before the first call of the callbacks that use them.
   const audit = (): AuditLog => signer.context.audit;
   const { hsm, service } = await startTokens(signerConfig, { store: beforeComparison, audit, metrics, log }, overrides);
+  account = accountOf(hsm);
   const parts: SignerParts = {
     config,
     signerConfig,

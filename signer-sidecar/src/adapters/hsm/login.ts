@@ -45,7 +45,7 @@ export class TokenLogin {
   #lastMac: Buffer | undefined;
   #version = 0;
   /** Credential version of the unpacked SoftHSM archive, or 0 for the mounted archive. */
-  #unpacked = 0;
+  #unpacked: number | undefined = 0;
   /** SoftHSM only: the PIN was changed in the unpacked token, and the new archive is not yet known to be stored. */
   #unstored = false;
   #lockedUntil = 0;
@@ -246,6 +246,15 @@ export class TokenLogin {
   /** Releases a hold. Releasing the last one logs out. */
   release(id: string): void {
     if (this.#holds.delete(id)) this.#checkHolds();
+  }
+
+  forget(): void {
+    this.#exclusive(async () => {
+      this.#holds.clear();
+      // Another database can have another archive of the same version.
+      if (this.#unpacked !== 0) this.#unpacked = undefined;
+      await this.#logout('the database was replaced');
+    }).catch(() => undefined); // `broken` has reported the error, and the process exits
   }
 
   #checkHolds(): void {

@@ -218,6 +218,10 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     this.#child?.channel.write(encodeControl({ type: 'release', hold }));
   }
 
+  forget(): void {
+    if (this.#options.pinFile === undefined) this.#child?.channel.write(encodeControl({ type: 'forget' }));
+  }
+
   async stop(): Promise<void> {
     if (this.#stopping) return;
     this.#stopping = true;

@@ -87,4 +87,6 @@ export interface AccountHsm extends HsmClient {
   hold(hold: Hold): void;
   /** Releases a closed session's hold. The process logs out after the last one. */
   release(hold: string): void;
+  /** Logs out, and forgets the credential versions, which have a meaning only within one database. */
+  forget(): void;
 }

@@ -33,6 +33,7 @@ export type ControlToWorker =
   /** A user session was closed. */
   | { readonly type: 'hold'; readonly id: string; readonly until: number }
   | { readonly type: 'release'; readonly hold: string }
+  | { readonly type: 'forget' }
   | { readonly type: 'ping' }
   /** Rereads the token's keys. The response is `keys`. */
   | { readonly type: 'look-at-keys' }

@@ -118,6 +118,9 @@ class Worker {
       case 'release':
         this.#login?.release(message.hold);
         break;
+      case 'forget':
+        this.#login?.forget();
+        break;
       case 'start':
         this.#start(message).catch((error) => this.fail(fromPkcs11(error, 'starting')));
     }

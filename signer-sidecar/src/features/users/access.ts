@@ -40,10 +40,21 @@ export interface Grant {
   readonly identity: string;
   /** Unix time in milliseconds. */
   readonly expiresAt: number;
-  /** Epoch of the HSM process in which the credential was unlocked. */
-  readonly epoch: number;
+  /** Epoch of the HSM process in which the credential was unlocked. Absent until a session's first use. */
+  readonly epoch?: number;
   /** Salt of the password-sealed key. Unique per password, so it reveals a password change. */
   readonly salt?: string;
+}
+
+function grantOf({ id, user, expiresAt }: SessionRow): Grant {
+  return {
+    user: user.id,
+    role: user.role,
+    session: id,
+    rules: [`session ${id}`],
+    identity: identityKey(user),
+    expiresAt,
+  };
 }
 
 export class Access implements Authorizer {
@@ -171,16 +182,12 @@ export class Access implements Authorizer {
       if (error instanceof CredentialError && error.code === 'PIN_MISMATCH') return attempt();
       throw error;
     });
-    const { id, user, expiresAt } = session;
-    return {
-      user: user.id,
-      role: user.role,
-      session: id,
-      rules: [`session ${id}`],
-      identity: identityKey(caller.identity),
-      expiresAt,
-      epoch: organization.hsm.epoch(),
-    };
+    return { ...grantOf(session), epoch: organization.hsm.epoch() };
+  }
+
+  /** Includes a new session in `check`, so that it releases its login even if only other gateways see it again. */
+  watch(secret: string, session: SessionRow): void {
+    this.#remember(secretHash('session', secret), grantOf(session));
   }
 
   async #byPassword(caller: Caller, password: string): Promise<Grant> {

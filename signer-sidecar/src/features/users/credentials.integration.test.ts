@@ -288,6 +288,15 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     expect([other.derivations(), other.logins()]).toEqual([2, 1]);
   });
 
+  it('logs out when another gateway closes a session that was only opened here', async () => {
+    const other = await startGateway('alpha-opener');
+    const secret = await openSession('admin', other);
+    await sign(other);
+    await sidecar.sessions.close(requester('admin'), secret);
+    await other.access.check();
+    await idle(other);
+  });
+
   it('refuses a different PIN while logged in, without an HSM login attempt', async () => {
     await openSession('admin');
     const logins = sidecar.logins();

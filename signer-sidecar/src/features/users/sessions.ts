@@ -59,6 +59,7 @@ export class Sessions {
           organization.hsm.release(session.id);
           throw error;
         }
+        this.#access.watch(secret, session);
         return { ...requested, secret };
       }),
     );

@@ -635,6 +635,7 @@ class ClosedHsm extends MemoryHsm implements AccountHsm {
 
   hold(): void {}
   release(): void {}
+  forget(): void {}
 }
 
 const credentialPaths = ['sessions', 'bootstrap', 'enrolments', 'password', 'users', 'pin'].map(
