@@ -100,10 +100,13 @@ test.skipIf(!runsClosingCheck())(
           .gasPrice,
       );
     };
+    const policies = () => get('pod/member-0', '{.metadata.annotations.quorum-operator\\.io/policies}');
+    const [before, pod] = [await policies(), await get('pod/member-0', '{.metadata.uid}')];
     await edit(`consortium/${CONSORTIUM}`, { geth: { minGasPrice: String(2 * GWEI) }, rollout: { paused: true } });
-    await expect.poll(() => get('pod/member-0', '{.metadata.annotations}'), POLL).toContain(String(2 * GWEI));
+    await expect.poll(policies, POLL).not.toBe(before);
     await expect.poll(priceOfNextPayment, POLL).toBe(2 * GWEI);
     expect(await balanceOf(cluster, NETWORK, 'member', first)).toBe(paid * first.amount);
+    expect(await get('pod/member-0', '{.metadata.uid}')).toBe(pod);
 
     // 3. A policy that does not limit gas.
     await edit('hsmsigner/signer', { policies: [{ name: 'pay', everyone: true, tokens: [{ address: first.token }] }] });
