@@ -306,8 +306,6 @@ describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_B
     await follow(runbook('DatabaseMissing', 'abandon-database', { id }));
     await expect.poll(() => field(signer, '.status.database.state'), POLL).toBe('Serving');
     expect(await field(signer, '.status.database.id')).not.toBe(id);
-    // The runbook asks for a restart, because an earlier test has rotated the PIN.
-    await cluster.kubectl(['delete', 'pod', `${MEMBER}-0`, '-n', NAMESPACE]);
     expect(
       await sendTransactions(cluster, images, issuer, [{ user: 'newcomer', node: MEMBER, count: 1 }]),
     ).toMatchObject([{ from }]);
@@ -315,11 +313,11 @@ describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_B
 
   test('BackupHeld: the first backup without a restored TesseraNode waits for the confirmation', async () => {
     await follow(
-      ...['tesseranode/alpha-tessera', 'secret/alpha-tessera-database'].map(
+      ...['tesseranode/alpha-tessera', 'secret/alpha-tessera-key'].map(
         (object) => `kubectl delete ${object} -n ${NAMESPACE}`,
       ),
     );
-    await volume.restore(await volume.copyOut('alpha-nightly'), '--apply', 'Secret/alpha-tessera-database');
+    await volume.restore(await volume.copyOut('alpha-nightly'), '--apply', 'Secret/alpha-tessera-key');
     await volume.declare('second');
     await reports('quorumbackup/second', 'BackupHeld');
     await follow(runbook('BackupHeld', 'annotate', { backup: 'second' }));

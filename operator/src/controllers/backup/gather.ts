@@ -5,7 +5,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { parseJson } from '@quorum-operator/common/base/json.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
+import { labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import type { Outcome } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { ConfigMap, Job, PersistentVolumeClaim, Pod, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PERSISTENTVOLUMECLAIMS, PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
@@ -88,7 +88,7 @@ export async function gather(deps: GatherDeps, backup: QuorumBackup, prepared: b
     jobs: jobs.filter(({ attempt }) => !attempt),
     loads: jobs.flatMap(({ attempt, ...job }) => (attempt ? [{ ...job, attempt }] : [])),
     identities,
-    restored: prepared ? restoredOwners(deps, backup) : [],
+    restored: prepared && !backup.status?.lastBackup ? await restoredOwners(deps, backup) : [],
     destination: prepared ? lastDestinationObservation(deps.informers, backup) : undefined,
   };
 }
@@ -100,13 +100,14 @@ const KEY_OWNERS: Readonly<Record<string, string>> = {
   'signer-token': 'HsmSigner',
 };
 
-function restoredOwners({ informers }: GatherDeps, backup: QuorumBackup): string[] {
-  return informers
-    .of(SECRETS)
-    .list(backup.metadata.namespace)
-    .flatMap(({ metadata }) => {
+/** Asks the API server, because the cache lacks the Secrets that users created. */
+async function restoredOwners({ client }: GatherDeps, backup: QuorumBackup): Promise<string[]> {
+  const { items } = await client.listAll(SECRETS, { namespace: backup.metadata.namespace });
+  return items
+    .filter(({ metadata }) => metadata.annotations?.[RESTORED_FROM] && metadata.name !== objectNames.organizationCa)
+    .map(({ metadata }) => {
       const kind = KEY_OWNERS[metadata.labels?.[labels.component] ?? ''];
-      return kind && metadata.annotations?.[RESTORED_FROM] ? `${kind} ${metadata.labels?.[labels.instance]}` : [];
+      return kind ? `${kind} ${metadata.labels?.[labels.instance]}` : `Secret ${metadata.name}`;
     })
     .sort();
 }

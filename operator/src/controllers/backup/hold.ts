@@ -7,7 +7,7 @@ import { isBeingRestored } from '../../domain/tessera/restore.ts';
 import { waiting } from '../../runtime/finding.ts';
 import type { Finding, Step } from './decide.ts';
 import type { BackupObservation } from './observation.ts';
-import { hasGateway, includesContent } from './sources.ts';
+import { hasGateway, includesContent, secretsOf } from './sources.ts';
 
 type Inputs = Pick<BackupObservation, 'backup' | 'nodes' | 'tesseras' | 'signers' | 'restored'>;
 
@@ -39,22 +39,31 @@ function unfinishedRestore(inputs: Inputs): string | undefined {
   const { backup, nodes, tesseras, signers, restored = [] } = inputs;
   const { name, namespace, annotations } = backup.metadata;
   if (backup.status?.lastBackup || annotations?.[CONFIRM_FIRST_BACKUP] === name) return undefined;
-  const existing = [...nodes, ...tesseras, ...signers].map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+  const existing = [...nodes, ...tesseras, ...signers].flatMap(withSecrets);
   const [problem] = [
     ...restored
       .filter((owner) => !existing.includes(owner))
-      .map((owner) => `${owner} has restored keys, but does not exist`),
+      .map((owner) =>
+        owner.startsWith('Secret ')
+          ? `${owner} was restored, but no resource uses it`
+          : `${owner} has restored keys, but does not exist`,
+      ),
     ...signers.flatMap((signer) => awaitedDatabase(signer, inputs) ?? []),
   ];
   if (problem === undefined) return undefined;
   return `The first backup waits: ${problem}. An incomplete backup would hide earlier backups at the destination, and retention would delete them. If none of them is needed, run: kubectl annotate quorumbackup ${name} -n ${namespace} ${CONFIRM_FIRST_BACKUP}=${name}`;
 }
 
+function withSecrets(resource: Parameters<typeof secretsOf>[0]): string[] {
+  return [`${resource.kind} ${resource.metadata.name}`, ...secretsOf(resource).map(({ name }) => `Secret ${name}`)];
+}
+
 function awaitedDatabase(signer: HsmSigner, inputs: Inputs): string | undefined {
   if (!includesContent(inputs.backup, 'SignerDatabase')) return undefined;
   const owner = `HsmSigner ${signer.metadata.name}`;
   const { id, state } = signer.status?.database ?? {};
-  const hasHistory = id !== undefined || signer.spec.database.restore !== undefined || inputs.restored?.includes(owner);
+  const isRestored = withSecrets(signer).some((one) => inputs.restored?.includes(one));
+  const hasHistory = id !== undefined || signer.spec.database.restore !== undefined || isRestored;
   if (!hasHistory) return undefined;
   if (!hasGateway(signer, inputs)) return `${owner} has no gateway, because no QuorumNode references it`;
   return state === undefined ? `no gateway of ${owner} has reported its database` : undefined;

@@ -191,6 +191,14 @@ describe('a backup', () => {
     ['a database that no gateway has reported', true, signers({ id: 'a' }), {}],
     ['restored keys without their resource', true, { restored: ['TesseraNode member'] }, {}],
     ['restored keys with their resource', false, { restored: ['QuorumNode member'] }, {}],
+    ["a user's restored key without its resource", true, { restored: ['Secret other-nodekey'] }, {}],
+    ["a user's restored key with its resource", false, { restored: ['Secret member-nodekey'] }, {}],
+    [
+      "a user's restored token without a gateway",
+      true,
+      { ...signers({}), nodes: [], restored: ['Secret signer-token'] },
+      {},
+    ],
     ['restored keys, after confirmation', false, { restored: ['HsmSigner signer'] }, confirmed],
     ['restored keys, after an earlier backup', false, { restored: ['HsmSigner signer'] }, LAST_BACKUP],
   ])('with %s is held: %s', (_, isHeld, more, backup) => {

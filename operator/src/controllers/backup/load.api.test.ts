@@ -21,7 +21,6 @@ import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-se
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { finishJob } from '../../../test/backup/finish-job.ts';
-import { untilCached } from '../../../test/kube/cached.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { applyDefaultAccount, claimNamespace, createBackupsClaim } from '../../../test/workload/namespace-setup.ts';
@@ -99,7 +98,7 @@ describe('a new QuorumBackup in a restored namespace', () => {
       labels: signerLabels(parent as never, 'signer-token'),
       annotations: { [RESTORED_FROM]: 'nightly-1' },
     });
-    await untilCached(operator, SECRETS, key('signer-token'));
+    await secret('own-key', { annotations: { [RESTORED_FROM]: 'nightly-1' } });
     const backup = testMember(consortium, 'QuorumBackup', 'nightly', {
       recipients: ['age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p'],
       destination: { volume: { claimName: 'backups' } },
@@ -110,6 +109,8 @@ describe('a new QuorumBackup in a restored namespace', () => {
     await reports('Ready', 'BackupHeld', 'HsmSigner signer has restored keys');
     const restore = { backupRef: { name: 'nightly' }, identitySecretRef: { name: 'backup-keys' } };
     await client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', 'signer', { database: { restore } }));
+    await reports('Ready', 'BackupHeld', 'Secret own-key');
+    await client.delete(SECRETS, key('own-key'));
     await reports('Ready', 'BackupHeld', 'no QuorumNode references it');
     await client.create(
       QUORUMNODES,

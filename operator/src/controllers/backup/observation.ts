@@ -33,7 +33,10 @@ export interface BackupObservation {
   readonly identities?: ReadonlyMap<HsmSigner | TesseraNode, Secret | undefined>;
   /** Jobs that load a database, newest first. */
   readonly loads?: readonly LoadJobObservation[] | undefined;
-  /** Resources whose Secrets were restored from a backup, as `<kind> <name>`. They may not exist yet. */
+  /**
+   * Resources whose Secrets were restored from a backup, as `<kind> <name>`. They may not exist yet.
+   * A Secret whose labels name no resource is listed itself.
+   */
   readonly restored?: readonly string[] | undefined;
   readonly destination?: DestinationObservation | undefined;
   readonly snapshot?: VolumeSnapshot | undefined;

@@ -71,7 +71,7 @@ function expectedAbsent({ backup, consortium }: Members): { genesis: boolean; ca
   return { genesis, ca: genesis || consortium?.spec.issuerRef !== undefined };
 }
 
-function secretsOf(resource: QuorumNode | TesseraNode | HsmSigner): BackupSource[] {
+export function secretsOf(resource: QuorumNode | TesseraNode | HsmSigner): BackupSource[] {
   if (resource.kind === 'QuorumNode') return [nodeKey(resource)];
   return resource.kind === 'TesseraNode' ? tesseraSecrets(resource) : signerSecrets(resource);
 }
