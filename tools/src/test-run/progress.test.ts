@@ -19,3 +19,11 @@ test('counts finished files, and names the test of a file that has run for a who
   vi.advanceTimersByTime(60_000);
   expect(log.mock.calls).toEqual([[' 1 of 3 files finished\n   hung.ts has run for 30 s, last started: waits']]);
 });
+
+test('prints a failed test before its file ends', () => {
+  const log = vi.spyOn(console, 'log').mockReturnValue();
+  onTestFinished(() => log.mockRestore());
+  for (const result of [{ state: 'passed' }, { state: 'failed', errors: [{ message: 'not Ready\nits pods' }] }])
+    new ProgressReporter().onTestCaseResult({ name: 'starts', result: () => result } as unknown as TestCase);
+  expect(log.mock.calls).toEqual([['   failed: starts: not Ready']]);
+});

@@ -24,6 +24,12 @@ export default class ProgressReporter implements Reporter {
     if (file !== undefined) file.test = name;
   }
 
+  /** vitest reports a failure when the file ends, by which time a scenario has removed its network. */
+  onTestCaseResult(test: TestCase): void {
+    const { state, errors } = test.result();
+    if (state === 'failed') console.log(`   failed: ${test.name}: ${errors[0]?.message.split('\n')[0]}`);
+  }
+
   onTestModuleEnd({ relativeModuleId }: TestModule): void {
     this.#running.delete(relativeModuleId);
     this.#finished += 1;
