@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
@@ -52,7 +52,7 @@ const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORU
 const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;
 const loadJob = (organization: string) => ({ name: `load-${organization}`, namespace: CLIENT_NAMESPACE });
 const VERSIONS = (['0.5.0', '0.4.0', '0.3.0', '0.1.0'] as const).filter(
-  (one) => one === (process.env.QUORUM_UPGRADE_FROM ?? one),
+  (one) => process.env.QUORUM_UPGRADE_FROM?.split(',').includes(one) ?? true,
 );
 const POLL_OPTIONS = { timeout: 180_000, interval: 2_000 };
 
@@ -156,6 +156,8 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
     const stage = await openSharedCluster();
     ({ images, parts } = stage);
     await removeNetworks(stage.cluster);
+    // A build deletes all but the most recently used archives, and every upgrade needs today's.
+    for (const { file } of images.values()) await utimes(file, new Date(), new Date());
     release = await buildRelease(REPOSITORY, from);
     const name = `${stage.cluster.name}-from-${from.replaceAll('.', '')}`;
     await (await findCluster(name))?.down();
