@@ -23,7 +23,7 @@ test('counts finished files, and names the test of a file that has run for a who
 test('prints a failed test before its file ends', () => {
   const log = vi.spyOn(console, 'log').mockReturnValue();
   onTestFinished(() => log.mockRestore());
-  for (const result of [{ state: 'passed' }, { state: 'failed', errors: [{ message: 'not Ready\nits pods' }] }])
+  for (const result of [{ state: 'passed' }, { state: 'failed', errors: [{ message: 'not Ready' }] }])
     new ProgressReporter().onTestCaseResult({ name: 'starts', result: () => result } as unknown as TestCase);
   expect(log.mock.calls).toEqual([['   failed: starts: not Ready']]);
 });

@@ -27,7 +27,7 @@ export default class ProgressReporter implements Reporter {
   /** vitest reports a failure when the file ends, by which time a scenario has removed its network. */
   onTestCaseResult(test: TestCase): void {
     const { state, errors } = test.result();
-    if (state === 'failed') console.log(`   failed: ${test.name}: ${errors[0]?.message.split('\n')[0]}`);
+    if (state === 'failed') console.log(`   failed: ${test.name}: ${errors[0]?.message}`);
   }
 
   onTestModuleEnd({ relativeModuleId }: TestModule): void {
