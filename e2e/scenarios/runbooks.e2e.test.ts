@@ -157,7 +157,7 @@ describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_B
     const pins = ['secret', `${SIGNER}-pin`, '-n', NAMESPACE];
     const soPin = atob((await getJson<Secret>(cluster, pins)).data!['so-pin']!);
     // The flags replace the tools' prompts.
-    const reset = runbook('PinRefused', '--init-pin', { label: SIGNER }).replace(
+    const reset = runbook('PinRefused', '--init-pin').replace(
       '--init-pin',
       `$& --so-pin='${soPin}' --new-pin=another-pin`,
     );
