@@ -12,7 +12,9 @@ function organizationWithSession() {
     now: () => state.now,
     store: { query: () => state.query() },
     hsm: { epoch: () => 1, release: () => undefined },
-    sessionProof: async () => ({ session: { id: 's1', user: { id: 'u1' }, expiresAt: 1e9 } }),
+    sessionProof: async () => ({
+      session: { id: 's1', user: { id: 'u1', issuer: 'i', subject: 'alice' }, expiresAt: 1e9 },
+    }),
     credentials: async () => [],
     requestHsm: async () => ({}),
   } as never);
