@@ -192,6 +192,7 @@ const RECIPES = {
     duration: 'about 2 minutes',
     package: 'github.com/versity/versitygw/cmd/versitygw',
     ldflags: '',
+    flags: QUICK_BUILD,
     module: (build) => toolModule(build, `github.com/versity/versitygw/cmd/versitygw@${VERSIONS.versitygw}`),
   },
   coredns: {
@@ -216,6 +217,7 @@ const RECIPES = {
     duration: 'about 4 minutes',
     package: '.',
     ldflags: '',
+    flags: QUICK_BUILD,
     path: `${CERT_MANAGER}/quorum-operator-tools`,
     module: certManagerModule,
   },
@@ -224,6 +226,7 @@ const RECIPES = {
     duration: 'about 8 minutes',
     package: '.',
     ldflags: '',
+    flags: QUICK_BUILD,
     module: vaultModule,
   },
   'cloudnative-pg': {
@@ -231,6 +234,7 @@ const RECIPES = {
     duration: 'about 4 minutes',
     package: `${CLOUDNATIVE_PG}/cmd/manager`,
     ldflags: '',
+    flags: QUICK_BUILD,
     module: (build) => toolModule(build, `${CLOUDNATIVE_PG}/cmd/manager@${VERSIONS.cloudNativePg}`),
   },
   argocd: {
