@@ -334,8 +334,15 @@ describe.skipIf(!possible)("a network's first year (QUORUM_NIGHTLY=1, GOQUORUM_B
     const { hash } = await block('member', reached);
     // Without its peer, only the guard keeps the validator from sealing block 1. The member's claim is retained.
     const member = await user.manifest(MEMBER);
-    await user.run(`kubectl delete ${MEMBER} -n ${NAMESPACE} --cascade=foreground --timeout=3m
-      kubectl delete pvc/data-validator-0 pod/validator-0 -n ${NAMESPACE} --wait=false`);
+    // The validator stops first, so that the member has every block. The taint holds its next pod back.
+    await user.run('kubectl taint nodes --all e2e=closed:NoSchedule');
+    try {
+      await user.run(`kubectl delete pvc/data-validator-0 -n ${NAMESPACE} --wait=false
+        kubectl delete pod/validator-0 -n ${NAMESPACE} --ignore-not-found --timeout=3m
+        kubectl delete ${MEMBER} -n ${NAMESPACE} --cascade=foreground --timeout=3m`);
+    } finally {
+      await user.run('kubectl taint nodes --all e2e-');
+    }
     await user.reports(VALIDATOR, 'Ready', { status: 'False', reason: 'SealingHeld' });
     expect(await head()).toBe(0);
 
