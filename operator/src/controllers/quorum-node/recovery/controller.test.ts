@@ -319,6 +319,22 @@ describe('restarts that do not help', () => {
   });
   const restartsOfAll = () => events.filter(({ message }) => message.includes('together')).length;
 
+  it('are left out while the validators wait for a lost block, and resume once the loss is confirmed', async () => {
+    for (const name of organizations) {
+      statuses[name] = status(name, { blockNumber: 340 });
+      startedAt[name] = NOW.toISOString();
+    }
+    consortiumStatus = { highestBlock: { number: 341 } };
+    const recovery = new Recovery(deps);
+    await watch(recovery, 1200);
+    expect(deleted).toEqual([]);
+    expect(progress()).toMatchObject({ reason: 'ChainHalted', message: expect.stringContaining('SealingHeld') });
+
+    consortiumStatus = { highestBlock: { number: 340 } };
+    await watch(recovery, 0);
+    expect(restartsOfAll()).toBe(1);
+  });
+
   it('stop with HaltPersists after two restarts of all validators, until a new block arrives', async () => {
     await watch(new Recovery(deps), 1200);
     expect(deleted).toHaveLength(4 + 2 * 4);

@@ -8,6 +8,7 @@ import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/res
 import { type Key, keyOf, keyString, parseKey } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import { freshBlockLimit } from '../../../domain/consensus/block-age.ts';
+import { requiredHeight } from '../../../domain/consensus/highest-block.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { allNodes, MEMBERS_KEY, type MemberDirectory, parseDirectory } from '../../../domain/directory/directory.ts';
@@ -138,6 +139,7 @@ export class Recovery {
       freshSeconds: freshBlockLimit(consortium, watched.head),
       quorumSince: halt.quorumSince,
       restartsOfAll: halt.restartsOfAll,
+      lacksBlocks: (watched.head ?? 0) < requiredHeight(consortium),
       blockPeriodSeconds: consensus.emptyBlockPeriodSeconds ?? consensus.blockPeriodSeconds,
       requestTimeoutSeconds: consensus.requestTimeoutSeconds,
       maxRequestTimeoutSeconds: consensus.maxRequestTimeoutSeconds,

@@ -39,6 +39,8 @@ export interface HaltInput {
   readonly restartsOfAll?: number | undefined;
   /** Whether operators in other clusters also restart validators, so that each may restart only in its turn. */
   readonly takesTurns?: boolean | undefined;
+  /** Whether every responding node is below the Consortium's highest block. */
+  readonly lacksBlocks?: boolean | undefined;
 }
 
 export type Diagnosis =
@@ -64,6 +66,8 @@ export type Diagnosis =
           }
         /** Restarts would help, but these nodes must not be restarted. */
         | { readonly kind: 'held'; readonly nodes: readonly { readonly name: string; readonly why: string }[] }
+        /** The validators started below the highest block, so they do not seal, and would not after a restart. */
+        | { readonly kind: 'sealing-held' }
         /** Repeated restarts of all validators produced no block, so the cause is not diverging rounds. */
         | { readonly kind: 'exhausted' };
     };
@@ -141,6 +145,7 @@ function nextStep(input: HaltInput, responding: readonly WatchedValidator[], new
   const since = (time: number) => (now.getTime() - time) / 1000;
   const inSet = responding.filter(({ address }) => validators.includes(address));
   const survivors = inSet.filter(({ startedAt }) => (startedAt?.getTime() ?? 0) < newest + CLOCK_SKEW_SECONDS * 1000);
+  if (input.lacksBlocks && survivors.length === 0) return { kind: 'sealing-held' };
   const started = inSet
     .filter((validator) => !survivors.includes(validator))
     .map(({ startedAt }) => startedAt!.getTime());

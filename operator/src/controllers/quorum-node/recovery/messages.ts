@@ -14,6 +14,13 @@ const persists: HaltCondition = {
     "The chain has halted although a quorum of validators is running and connected. Restarting all of them did not help, so manual action is required. The operator restarts nothing more until a new block arrives. Check condition TransitionReady of this Consortium: a validator that lacks a transition rejects the others' proposals. Check condition ConfigurationMatches and the image of each QuorumNode, and the geth logs for rejected proposals. Also check validators in other clusters, which only their own organizations can restart.",
 };
 
+const sealingHeld: HaltCondition = {
+  status: 'False',
+  reason: haltReasons.ChainHalted,
+  message:
+    'The chain has halted, and no responding node in this cluster has the block in status.highestBlock. Validators do not seal without it, so the operator does not restart them. See docs/runbooks/SealingHeld.md.',
+};
+
 /** @param names node and organization by lowercase address */
 export function haltCondition(diagnosis: Diagnosis, names: ReadonlyMap<string, string>): HaltCondition | undefined {
   const named = (addresses: readonly string[]) =>
@@ -40,6 +47,7 @@ export function haltCondition(diagnosis: Diagnosis, names: ReadonlyMap<string, s
       };
     case 'no-agreement':
       if (diagnosis.step.kind === 'exhausted') return persists;
+      if (diagnosis.step.kind === 'sealing-held') return sealingHeld;
       return {
         status: 'False',
         reason: haltReasons.ChainHalted,
