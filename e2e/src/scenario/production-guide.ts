@@ -81,9 +81,6 @@ export async function addTenant(cluster: Cluster): Promise<void> {
     resources,
     gateway: { resources },
   };
-  await applyManifests(cluster, [
-    { apiVersion, kind, metadata: { name: 'bravo-member', namespace: metadata.namespace }, spec: member },
-  ]);
   const [signer, , ...backup] = (await readFile(file('4-organization.yaml'), 'utf8')).split('---\n');
   const host = '  host: { organization: bravo }\n';
   await writeFile(file('4-organization.yaml'), [signer + host, ...backup].join('---\n'));
@@ -101,6 +98,9 @@ export async function addTenant(cluster: Cluster): Promise<void> {
   await step('4. Create the Consortium');
   await trustClients(cluster, await readFile(file('echo/organization-ca.crt'), 'utf8'));
   await addDatabase(cluster, 'echo_signer');
+  await applyManifests(cluster, [
+    { apiVersion, kind, metadata: { name: 'bravo-member', namespace: metadata.namespace }, spec: member },
+  ]);
   await step('6. Start the organizations');
   await step('7. Take the first backups', 'bravo echo');
 }
