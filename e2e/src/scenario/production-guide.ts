@@ -102,6 +102,9 @@ export async function addTenant(cluster: Cluster): Promise<void> {
     { apiVersion, kind, metadata: { name: 'bravo-member', namespace: metadata.namespace }, spec: member },
   ]);
   await step('6. Start the organizations');
+  // Volumes are local here, and the new member can take most of the Kubernetes node that has bravo's backups.
+  const patch = JSON.stringify({ spec: { resources: { requests: { cpu: small.cpu } } } });
+  await cluster.kubectl(['patch', 'quorumbackup/nightly', '-n', metadata.namespace, '--type=merge', '-p', patch]);
   await step('7. Take the first backups', 'bravo echo');
 }
 
