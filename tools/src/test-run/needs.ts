@@ -22,7 +22,13 @@ export interface Selection {
 }
 
 const { env } = process;
-const isNightly = (): boolean => env.QUORUM_NIGHTLY === '1';
+export const isNightly = (): boolean => env.QUORUM_NIGHTLY === '1';
+
+/** These files compile large Go programs, which would take minutes of each CI run. */
+const LONG_BUILDS = [
+  'e2e/src/cert-manager/cert-manager.api.test.ts',
+  'tools/src/monitoring/otelcol.integration.test.ts',
+];
 
 function inPath(...programs: string[]): () => Promise<boolean> {
   return async () => (await Promise.all(programs.map(findProgram))).every(Boolean);
@@ -40,6 +46,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
       name: 'the release tier (npm run test:release, or QUORUM_NIGHTLY=1)',
       present: isNightly,
       titles: /QUORUM_NIGHTLY|\(nightly\b/,
+      blocks: named ? [] : LONG_BUILDS,
     },
     {
       name: 'real GoQuorum (GOQUORUM_BIN, its geth in PATH, or the official image)',

@@ -8,7 +8,7 @@ import { ensureKstatus } from '../chart/kstatus.ts';
 import { provideGoQuorum } from '../goquorum/binary.ts';
 import { findEngine } from '../images/engine.ts';
 import { commandsOf, extract, OFFICIAL, obtainImage } from '../images/official.ts';
-import { needsOf, type Selection } from './needs.ts';
+import { isNightly, needsOf, type Selection } from './needs.ts';
 import type { Need } from './skips.ts';
 import type { Tier } from './tiers.ts';
 
@@ -68,7 +68,7 @@ export async function buildPrograms({ projects, named }: Selection, tier: Tier, 
   if (named) return;
   if (projects.includes('integration')) await programForTests('weed');
   if (tier === 'quick' || !(await hasGo())) return;
-  if (projects.includes('api')) await findCertManager(log);
+  if (projects.includes('api') && isNightly()) await findCertManager(log);
   if (projects.includes('integration')) {
     await ensurePrograms(['age'], log);
     await ensureKstatus();
