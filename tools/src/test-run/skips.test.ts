@@ -49,7 +49,7 @@ test('the declared prerequisites name projects and paths that exist', () => {
   expect(paths.filter((path) => !(path in PROJECTS) && !existsSync(join(REPOSITORY, path)))).toEqual([]);
 });
 
-test.each([false, true])('outside the release tier, cert-manager is built only if its test is named: %s', (named) => {
+test.each([false, true])('outside the release tier, the cert-manager file runs only if it is named: %s', (named) => {
   const absent = needsOf({ projects: ['api'], named }).filter(({ name }) => name.includes('test:release'));
   expect(absent).toHaveLength(1);
   expect(blockerOf('api', 'e2e/src/cert-manager/cert-manager.api.test.ts', absent)).toBe(named ? undefined : absent[0]);
