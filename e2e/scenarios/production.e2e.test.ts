@@ -240,13 +240,17 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       const kubeNode = await kubeNodeOf(...podOf('alpha-member', 'alpha'));
       const kubeNodes = await kubeNodeNames();
       const move = () => kubectl('delete', 'pod', ...tessera, '--timeout=120s');
-      await taint(kubeNodes);
+      const others = kubeNodes.filter((name) => name !== kubeNode);
+      await taint([kubeNode]);
       try {
         // The Kubernetes node has capacity for only the member and Tessera.
+        await kubectl('delete', 'pods', '-n', OPERATOR_NAMESPACE, '--field-selector', `spec.nodeName=${kubeNode}`);
+        await kubectl('rollout', 'status', 'deployment/quorum-operator', '-n', OPERATOR_NAMESPACE, '--timeout=120s');
+        await taint(others);
         await clear(kubeNode, 'alpha-member-0');
         await move();
         await bind(kubeNode, tessera[0]!, organizationNamespace('alpha'));
-        await untaint(kubeNodes.filter((name) => name !== kubeNode));
+        await untaint(others);
         await waitForChecklist(
           [
             {

@@ -4,6 +4,11 @@ images:
   sidecar: ${SIDECAR_IMAGE}
 replicas: ${OPERATOR_REPLICAS}
 
+# With the default request, busy ledger pods on the same Kubernetes node can keep the operator from renewing its lease.
+resources:
+  requests:
+    cpu: 250m
+
 # Creates the alert rules and monitors, and lets Prometheus scrape the pods.
 monitoring:
   namespace: ${MONITORING_NAMESPACE}
