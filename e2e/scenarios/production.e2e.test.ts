@@ -393,13 +393,15 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
         const annotations = { [REQUEST_ANNOTATION]: new Date().toISOString() };
         await applyManifests(cluster, [{ apiVersion, kind, metadata: { name, namespace, annotations }, spec }]);
       }
+      // Beside nine kubelets, the backup Job alone can take as long as the checklist is given.
+      await kubectl('wait', 'quorumbackup/nightly', ...inNamespace, '--for=condition=Ready', '--timeout=300s');
       await waitForChecklist([
         // The HSM's backup and the offline copy of the claim cannot be observed, so they are attested.
         { id: 'user.key-backup', name: 'alpha', verdict: 'Attested' },
         { id: 'tessera.key-backup', name: TESSERA, verdict: 'Attested' },
         { id: 'logs.backup', name: 'alpha-signer', verdict: 'Pass' },
       ]);
-    }, 400_000);
+    }, 600_000);
   });
 
   test("the guide's first administrator sends a transaction that is mined", async () => {

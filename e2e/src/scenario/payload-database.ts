@@ -133,6 +133,14 @@ export function serverPod(image: string, withPassword: string | undefined): PodS
   };
 }
 
+/** Changes the server's CPU request in place, because a new pod would have no data. */
+export async function resizeDatabase(cluster: Cluster, cpu: string): Promise<void> {
+  const inNamespace = ['-n', DATABASE_NAMESPACE];
+  const { stdout: pod } = await cluster.kubectl(['get', 'pods', ...inNamespace, '-l', `app=${NAME}`, '-o', 'name']);
+  const patch = { spec: { containers: [{ name: 'postgres', resources: { requests: { cpu } } }] } };
+  await cluster.kubectl(['patch', pod.trim(), ...inNamespace, '--subresource=resize', '-p', JSON.stringify(patch)]);
+}
+
 /** Makes the running server accept client certificates of one more CA, given as PEM. */
 export async function trustClients(cluster: Cluster, ca: string): Promise<void> {
   const script = `cat >> ${CLIENT_CAS} && psql -h /data -U ${USER} -c 'SELECT pg_reload_conf()' postgres`;

@@ -16,7 +16,7 @@ import { createIssuer } from '@quorum-operator/tools/demo/users.ts';
 import { blocksUnder, commandsUnder, sectionOf } from '../docs/page.ts';
 import { shell, withProxy } from '../docs/quick-start.ts';
 import { PROGRAM } from './kubectl-quorum.ts';
-import { addDatabase, trustClients } from './payload-database.ts';
+import { addDatabase, resizeDatabase, trustClients } from './payload-database.ts';
 import { fillInNetwork, fillInOrganization } from './production.ts';
 import { handOver, type Platform } from './production-platform.ts';
 
@@ -95,6 +95,8 @@ export async function addTenant(cluster: Cluster): Promise<void> {
       commandsUnder(PAGE, FILL_IN) +
         commandsUnder(PAGE, heading).replaceAll('alpha bravo charlie delta', organizations),
     );
+  // The new member can start beside the shared database, and leave it too little CPU to accept connections.
+  await resizeDatabase(cluster, small.cpu);
   await step('4. Create the Consortium');
   await trustClients(cluster, await readFile(file('echo/organization-ca.crt'), 'utf8'));
   await addDatabase(cluster, 'echo_signer');
