@@ -3,6 +3,9 @@ import { bootstrapAndOpenSession, ISSUER, post, type Reply, type TestPki, type T
 
 const PASSWORD = 'correct horse battery staple';
 
+/** Makes a stored token last as long as its session. The default ten minutes are too short for the long tests. */
+const sessionExpiry = () => ({ exp: Math.floor(Date.now() / 1000) + 3_600 });
+
 export interface TestUser {
   subject: string;
   token: string;
@@ -26,7 +29,7 @@ export class TestUsers {
   /** @param pin the account token's PIN */
   static async bootstrap(port: number, pki: TestPki, token: TokenMaker, pin: string): Promise<TestUsers> {
     const subject = 'adele';
-    const bearer = await token(subject, 'signer:admin rpc://eth_*');
+    const bearer = await token(subject, 'signer:admin rpc://eth_*', sessionExpiry());
     const session = await bootstrapAndOpenSession(port, pki, bearer, pin);
     return new TestUsers(port, pki, token, { subject, token: bearer, session });
   }
@@ -39,7 +42,7 @@ export class TestUsers {
   async enrol(subject: string, scope = 'rpc://eth_* rpc://net_*', at = this.#port): Promise<TestUser> {
     const { token: admin, session: opened } = this.#administrator;
     const { code } = await this.#post(at, '/v1/users', { issuer: ISSUER, subject }, admin, opened);
-    const token = await this.#token(subject, scope, { exp: Math.floor(Date.now() / 1000) + 3_600 });
+    const token = await this.#token(subject, scope, sessionExpiry());
     await this.#post(at, '/v1/enrolments', { code, password: PASSWORD }, token);
     const { secret } = await this.#post(at, '/v1/sessions', { password: PASSWORD, seconds: 3_600 }, token);
     return { subject, token, session: secret };
