@@ -140,11 +140,14 @@ export class Charge {
     return this.#bytes;
   }
 
-  /** @returns false, with nothing taken, if there is no room */
-  take(bytes: number): boolean {
+  /**
+   * @param shared the part of `bytes` that another charge already holds, which leaves no further garbage
+   * @returns false, with nothing taken, if there is no room
+   */
+  take(bytes: number, shared: number = 0): boolean {
     if (!this.#pool.makeRoom(this, bytes)) return false;
     this.force(bytes);
-    if (this.#bytes > SMALL_BYTES) noteLargeMessage(bytes);
+    if (this.#bytes > SMALL_BYTES) noteLargeMessage(bytes - shared);
     return true;
   }
 

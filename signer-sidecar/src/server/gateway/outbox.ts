@@ -67,8 +67,8 @@ export class Outbox {
     if (this.#client.readyState !== this.#client.OPEN) return 'queued';
     const parts = partsOf(rest === undefined ? [bytes] : [bytes, rest.bytes]);
     if (this.#events.bytes + lengthOf(parts) > MAX_RESPONSE_BYTES) return 'backlog';
-    rest?.hold();
-    if (!this.#events.take(lengthOf(parts) + MESSAGE_BYTES)) {
+    const shared = rest?.hold();
+    if (!this.#events.take(lengthOf(parts) + MESSAGE_BYTES, shared)) {
       rest?.release();
       return 'memory';
     }

@@ -12,10 +12,12 @@ export class SharedBytes {
     this.#credit = pool.open(undefined);
   }
 
-  /** Must be called before the holder charges the bytes. */
-  hold(): void {
+  /** Must be called before the holder charges the bytes. Returns how many of them others already hold. */
+  hold(): number {
+    const shared = this.#holders > 0 ? this.bytes.length : 0;
     this.#holders += 1;
-    if (this.#holders > 1) this.#credit.force(-this.bytes.length);
+    this.#credit.force(-shared);
+    return shared;
   }
 
   release(): void {
