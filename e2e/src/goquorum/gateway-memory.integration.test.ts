@@ -207,7 +207,11 @@ describe.skipIf(!isPossible).each(GATEWAYS)(
 
     function next(socket: WebSocket): Promise<string[]> {
       return new Promise((resolve) => {
-        socket.once('message', (message) => resolve(outcomes(JSON.parse(String(message)))));
+        socket.once('message', (message: Buffer) => {
+          // All subscribers receive an event at once. Parsing each copy would stall the replay too.
+          const isEvent = message.subarray(0, 64).includes('eth_subscription');
+          resolve(isEvent ? ['ok'] : outcomes(JSON.parse(String(message))));
+        });
         socket.once('close', (code) => resolve([String(code)]));
       });
     }

@@ -113,7 +113,9 @@ export class Outbox {
     this.#idle.refresh();
     completed?.charge.give(completed.cost);
     completed?.onSent?.();
-    this.#pump();
+    // Writes finish within one turn of the event loop while the kernel has room, which is megabytes per subscriber.
+    if (completed === undefined) setImmediate(() => this.#pump());
+    else this.#pump();
   }
 
   #cutOff(): void {
