@@ -39,7 +39,13 @@ const log = pino({ level: 'silent' });
 
 async function plainNode(): Promise<PlainNode> {
   const node = await PlainNode.create(process.env.GOQUORUM_BIN!, generateNodeKey().nodekey);
-  onTestFinished(() => node.remove());
+  onTestFinished(async ({ task }) => {
+    try {
+      if (task.result?.state === 'fail') console.log(`${node.enode()}\n${node.log.slice(-4_000)}`);
+    } finally {
+      await node.remove();
+    }
+  });
   return node;
 }
 

@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
@@ -60,7 +60,9 @@ export async function runPod(
     encoding: 'utf8',
   });
   expect(init.status, init.stderr).toBe(0);
-  const geth = spawn('/bin/sh', argumentsOf(gethContainer(plan)), { env, stdio: 'ignore' });
+  const log = openSync(at('geth.log'), 'a');
+  const geth = spawn('/bin/sh', argumentsOf(gethContainer(plan)), { env, stdio: ['ignore', log, log] });
+  closeSync(log);
   const ended = once(geth, 'exit');
   const stop = async (signal?: NodeJS.Signals) => {
     geth.kill(signal);
