@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { upstreamUnavailable } from '../../../base/errors.ts';
 import { Upstream } from '../upstream.ts';
 import { KnownNode } from './nodes.ts';
@@ -30,5 +30,19 @@ test('rejects all pending requests when the node goes down, but not later reques
   for (const request of [...waiting, down]) await expect(request).rejects.toThrow('node');
   expect(known.up).toBe(false);
   expect(await known.request(async () => 1)).toBe(1);
+  await known.upstream.close();
+});
+
+test('stays down until the node responds again, although an earlier head is cached', async () => {
+  const known = node();
+  const call = vi.spyOn(known.upstream, 'call').mockResolvedValue({ number: '0x1', timestamp: '0x1' });
+  await known.pollHead(known.recentHead);
+  call.mockRejectedValue(upstreamUnavailable(new Error('gone')));
+  await known.request((upstream) => upstream.call('eth_chainId', [])).catch(() => undefined);
+  await known.pollHead(known.recentHead);
+  expect(known.up).toBe(false);
+  call.mockResolvedValue({ number: '0x2', timestamp: '0x2' });
+  await known.pollHead(known.recentHead);
+  expect([known.up, known.head]).toEqual([true, { number: 2, time: 2 }]);
   await known.upstream.close();
 });

@@ -104,7 +104,8 @@ export class KnownNode implements NodeView {
 
   async pollHead(read: (upstream: Upstream) => Promise<RpcHeader> = getHead): Promise<void> {
     try {
-      const { number, timestamp } = await withTimeout(this.#admitted(read), POLL_TIMEOUT_MS);
+      // `read` may return a head that was cached before the node went down.
+      const { number, timestamp } = await withTimeout(this.#admitted(this.up ? read : getHead), POLL_TIMEOUT_MS);
       this.head = { number: Number(number), time: Number(timestamp) };
       this.#misses = 0;
       this.up = true;
