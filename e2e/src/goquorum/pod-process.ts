@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, openSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,6 +12,12 @@ import {
 import { gethPaths } from '@quorum-operator/operator/controllers/quorum-node/build/geth-flags.ts';
 import { expect, onTestFinished } from 'vitest';
 import type { PlainNode } from './plain-node.ts';
+
+/**
+ * geth reads the permission contracts from its pending block, which can lag behind a first import. It then exits with
+ * this message, and the kubelet restarts it. `runPod` restarts it once, and only after this exit.
+ */
+const CONTRACTS_NOT_FOUND = 'populateInitPermissions failed: no contract code';
 
 /** Runs the pod's commands in the folder and on the ports of `node`. Returns a function that stops geth. */
 export async function runPod(
@@ -60,10 +66,18 @@ export async function runPod(
     encoding: 'utf8',
   });
   expect(init.status, init.stderr).toBe(0);
-  const log = openSync(at('geth.log'), 'a');
-  const geth = spawn('/bin/sh', argumentsOf(gethContainer(plan)), { env, stdio: ['ignore', log, log] });
-  closeSync(log);
-  const ended = once(geth, 'exit');
+  const start = (): ChildProcess => {
+    const log = openSync(at('geth.log'), 'a');
+    const child = spawn('/bin/sh', argumentsOf(gethContainer(plan)), { env, stdio: ['ignore', log, log] });
+    closeSync(log);
+    return child;
+  };
+  let geth = start();
+  const ended = once(geth, 'exit').then(async () => {
+    if (geth.killed || !node.log.slice(-1_000).includes(CONTRACTS_NOT_FOUND)) return;
+    geth = start();
+    await once(geth, 'exit');
+  });
   const stop = async (signal?: NodeJS.Signals) => {
     geth.kill(signal);
     await ended;
