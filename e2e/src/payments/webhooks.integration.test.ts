@@ -97,7 +97,9 @@ describe.skipIf(!process.env.GOQUORUM_BIN)("alpha pays bravo's invoice (GOQUORUM
       const plugin = startPlugin(await podArguments(lines.shift()!));
       await expect.poll(() => plugin.output.stderr, { timeout: 90_000 }).toContain('HTTP 401');
       file('secret', secret);
-      await until(() => lines.length > 0);
+      // The feed begins with the enrolment of bravo's users.
+      const received = () => lines.map((line) => JSON.parse(line)).filter(({ type }) => type === 'funds.received');
+      await until(() => received().length > 0);
       plugin.child.kill();
       expect(await plugin.code).toBe(0);
       const data = {
@@ -107,13 +109,15 @@ describe.skipIf(!process.env.GOQUORUM_BIN)("alpha pays bravo's invoice (GOQUORUM
         amount: '75000000',
         reference: REFERENCE,
       };
-      expect(lines.map((line) => JSON.parse(line))).toMatchObject([{ type: 'funds.received', data }]);
+      expect(JSON.parse(lines[0]!).cursor).toMatch(/^\w+-1-/);
+      expect(received()).toMatchObject([{ data }]);
     },
   );
 
   test("bravo's statement shows the reference, and is reconciled", async () => {
     const args = ['statement', '--token', token, ...(await access())];
-    const stdout = expect.stringMatching(new RegExp(`credit +\\+75.00 tokens +${alpha.account} +${REFERENCE}\n`));
+    const row = new RegExp(`credit +\\+75.00 tokens +75.00 tokens +${alpha.account} +${REFERENCE}\n`);
+    const stdout = expect.stringMatching(row);
     await expect.poll(() => runPlugin(args), { timeout: 90_000 }).toMatchObject({ code: 0, stdout });
   });
 
