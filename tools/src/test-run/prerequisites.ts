@@ -8,6 +8,7 @@ import { ensureKstatus } from '../chart/kstatus.ts';
 import { provideGoQuorum } from '../goquorum/binary.ts';
 import { findEngine } from '../images/engine.ts';
 import { commandsOf, extract, OFFICIAL, obtainImage } from '../images/official.ts';
+import { ensureCollector } from '../monitoring/collector/otelcol.ts';
 import { isNightly, needsOf, type Selection } from './needs.ts';
 import type { Need } from './skips.ts';
 import type { Tier } from './tiers.ts';
@@ -70,7 +71,8 @@ export async function buildPrograms({ projects, named }: Selection, tier: Tier, 
   if (tier === 'quick' || !(await hasGo())) return;
   if (projects.includes('api') && isNightly()) await findCertManager(log);
   if (projects.includes('integration')) {
-    await ensurePrograms(['age'], log);
+    await ensurePrograms(isNightly() ? ['age', 'vault'] : ['age'], log);
+    if (isNightly()) await ensureCollector(log);
     await ensureKstatus();
   }
 }
