@@ -216,7 +216,10 @@ describe.skipIf(!isPossible)('logs of GoQuorum (QUORUM_NIGHTLY, GOQUORUM_BIN)', 
     await network.until('empty blocks', 120, async () => (await network.blockNumber(node)) > 40);
     await emit(100_000, 70, 30);
     const call = rpc('eth_getLogs', [{ fromBlock: '0x0' }]);
-    const direct = await peakOf('one query, direct', async () => (await atNode(call)).body!.cancel());
+    // After 30 s, geth closes the connection instead of writing the response that it has built. Its peak is the same.
+    const direct = await peakOf('one query, direct', async () =>
+      (await atNode(call).catch(() => null))?.body?.cancel(),
+    );
     const single = await peakOf('one query, gateway', async () => {
       const { data } = (await atGateway(call, tokens[0], '/')).body.error;
       expect(data.reason).toBe('answer_too_large');
