@@ -2,12 +2,10 @@
 
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { request } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/embedded.ts';
@@ -25,7 +23,6 @@ const binary = process.env.GOQUORUM_BIN;
 const isPossible = binary !== undefined && process.env.QUORUM_NIGHTLY === '1' && canLimitMemory();
 
 const MIB = 1024 * 1024;
-const JSON_TYPE = { 'content-type': 'application/json' };
 const CALLERS = 50;
 /** The gateway's limits in Development. Those of Production are no lower. */
 const GATEWAYS = [
@@ -54,29 +51,6 @@ const REFUSALS = [
 type Emitted = { transactionHash: string; fromBlock: string; toBlock: string };
 /** One caller's request. Resolves to `ok` or the refusal reason for each response. */
 type Load = (token: string) => Promise<string[]>;
-
-/** Caches GoQuorum's large responses, which take seconds each and would lower the load on the gateway. */
-class Replay {
-  enabled = true;
-  readonly #responses = new Map<string, Promise<Buffer>>();
-
-  async listen(stage: TestBed, port: number): Promise<string> {
-    const server = createServer(async (incoming, response) => {
-      const body = await text(incoming).catch(() => '');
-      const call = () =>
-        fetch(`http://127.0.0.1:${port}${incoming.url}`, { method: 'POST', headers: JSON_TYPE, body })
-          .then((response) => response.arrayBuffer())
-          .then((bytes) => Buffer.from(bytes));
-      const isReplayed = this.enabled && /eth_getLogs|debug_|"id":"€"/.test(body);
-      if (isReplayed && !this.#responses.has(body)) this.#responses.set(body, call());
-      response.end(await (isReplayed ? this.#responses.get(body)! : call()).catch(() => ''));
-    });
-    server.keepAliveTimeout = 0;
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    stage.defer(() => server.close().closeAllConnections());
-    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  }
-}
 
 /** Creates a database with 400 MB of random hex: rows as large as the largest transactions, and many small ones. */
 async function filledDatabase(directory: string): Promise<DatabaseConfig> {
@@ -111,8 +85,8 @@ describe.skipIf(!isPossible).each(GATEWAYS)(
     const stage = new TestBed();
     const wallet = new Wallet(`0x${'52'.repeat(32)}`);
     const emitter = getCreateAddress({ from: wallet.address, nonce: 0 });
-    const replay = new Replay();
     let nonce = 0;
+    let replay: Worker;
     let network: LocalNetwork;
     let cgroup: MemoryCgroup;
     let nodeCgroup: MemoryCgroup;
@@ -159,10 +133,14 @@ describe.skipIf(!isPossible).each(GATEWAYS)(
       huge = await emit(3.5 * MIB, 1, 1, 1, 1);
       quarter = await emit(1024, 3_500);
       cgroup = stage.adopt(new MemoryCgroup(limitMib), () => cgroup.remove());
+      const workerData = { nodeUrl: `http://127.0.0.1:${httpPort}` };
+      replay = new Worker(new URL('./replay-thread.ts', import.meta.url), { workerData, execArgv: [] });
+      stage.defer(async () => void (await replay.terminate()));
+      const [replayPort] = await once(replay, 'message');
       gateway = await startGateway({
         token,
         database,
-        upstream: { http: await replay.listen(stage, httpPort), ws: `ws://127.0.0.1:${wsPort}` },
+        upstream: { http: `http://127.0.0.1:${replayPort}`, ws: `ws://127.0.0.1:${wsPort}` },
         receiver: RECEIVER,
         logLevel: 'info',
         tracing: { timeoutSeconds: 20, concurrency: 4 },
@@ -198,7 +176,7 @@ describe.skipIf(!isPossible).each(GATEWAYS)(
       const socket = new WebSocket(`wss://localhost:${gateway.port}`, {
         ca,
         headers: { authorization: `Bearer ${token}` },
-        // Masking 250 MiB would stall this process, and with it the replay.
+        // Masking 250 MiB would stall this process.
         generateMask: (mask) => void mask.fill(0),
       });
       await once(socket, 'open');
@@ -208,7 +186,7 @@ describe.skipIf(!isPossible).each(GATEWAYS)(
     function next(socket: WebSocket): Promise<string[]> {
       return new Promise((resolve) => {
         socket.once('message', (message: Buffer) => {
-          // All subscribers receive an event at once. Parsing each copy would stall the replay too.
+          // All subscribers receive an event at once. Parsing each copy would stall this process.
           const isEvent = message.subarray(0, 64).includes('eth_subscription');
           resolve(isEvent ? ['ok'] : outcomes(JSON.parse(String(message))));
         });
@@ -317,7 +295,7 @@ describe.skipIf(!isPossible).each(GATEWAYS)(
     }
 
     test('payments continue while 50 users request the largest response from GoQuorum uncached', async () => {
-      replay.enabled = false;
+      replay.postMessage('stop caching');
       await endure('without replay', loads['the largest response']!);
     });
 
