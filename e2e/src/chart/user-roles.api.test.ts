@@ -169,10 +169,12 @@ const BOTH = [
   [`settle 0x${'0'.repeat(64)} --as paid --reason test @adele --session-file USERS/adele.session`, /\(404\)/],
   [`replace 0x${'0'.repeat(64)} @adele --session-file USERS/adele.session`, /\(404\)/],
   [`statement --token ${PAYEE} @adele`, /\(404\)/],
+  [`acknowledge 1 --token ${PAYEE} --reason test @adele --session-file USERS/adele.session`, /\(404\)/],
+  ['payees @paula -o json', /\[\]/],
   ['events @adele', /payment\.signed/],
   ['approvals @anna -o json', /\[\]/],
   ['freeze default @adele', /was frozen by adele/],
-  ['unfreeze default @adele --session-file USERS/adele.session', /is not frozen/],
+  ['unfreeze default @adele --session-file USERS/adele.session', /is unfrozen/],
   ['audit export FOLDER/ROLE.jsonl @adele', /Exported|Wrote/],
   ['audit verify FOLDER/ROLE.jsonl --signer demo-alpha/signer', /entries from/],
   ['export FOLDER/ROLE-export @adele', /Exported to/],
@@ -266,7 +268,9 @@ describe.skipIf(!canRun)('the roles for people, with helm (QUORUM_NIGHTLY=1)', (
   });
 
   test.each(EDITOR_ONLY)('only the editor runs %s', async (command, expected) => {
-    const [editor, auditor] = await Promise.all(ROLES.map((role) => plugin(role, `${command} -n ${namespace}`)));
+    // The auditor is first, because the editor's change can leave nothing to write.
+    const auditor = await plugin('auditor', `${command} -n ${namespace}`);
+    const editor = await plugin('editor', `${command} -n ${namespace}`);
     expect(editor).toMatch(expected);
     expect(editor).not.toMatch(DENIED);
     expect(auditor).toMatch(DENIED);
