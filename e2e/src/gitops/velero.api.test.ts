@@ -110,7 +110,8 @@ async function expectSameNetwork(): Promise<void> {
 }
 
 async function expectNothingStarted(): Promise<Backup> {
-  const all = await until((now) => expect(stalled(now)).toEqual(['treasury', 'alpha-validator', 'member', 'box']));
+  const everyResource = ['embedded', 'treasury', 'alpha-validator', 'member', 'box'];
+  const all = await until((now) => expect(stalled(now)).toEqual(everyResource));
   expect(names([...all.pods!, ...all.statefulsets!, ...all.deployments!])).toEqual([]);
   expect(keys(all)).toEqual(keys(backup));
   return all;
