@@ -23,7 +23,9 @@ function sequences(...seeds: number[]): void {
     { timeout: 900_000 },
     async (seed) => {
       const sequence = new Sequence(plane, seed);
-      expect(await sequence.run(), `\n${sequence.trace.join('\n')}\n`).toEqual([]);
+      const violations = await sequence.run();
+      // The release tier's journal keeps only the message.
+      expect(violations, `\n${sequence.trace.join('\n')}\n${JSON.stringify(violations)}\n`).toEqual([]);
     },
   );
 
