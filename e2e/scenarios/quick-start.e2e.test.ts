@@ -59,7 +59,7 @@ function quickStart(provider: 'local' | 'kind'): void {
     expect((await findCluster(NAME))?.kind).toBe(provider);
     expect(printed).toContain('transfer of 12.50 EURT: mined');
     expect(printed).toMatch(/refused .*maxPerTransaction.*\n.*waits for approval.*\n.*alice approves: mined/);
-    expect(printed).toMatch(/credit +\+75.00 EURT +0x\w+ +invoice-/);
+    expect(printed).toMatch(/credit +\+75.00 EURT +75.00 EURT +0x\w+ +invoice-/);
     expect(printed).toContain("bravo reads alpha's balance: 1,000.00 EURT");
     expect(printed).toMatch(/\d+ controls pass, 0 fail/);
     expect(printed.match(/Ready: .*/g)).toEqual([expect.stringMatching(/ 11\/11$/)]);
