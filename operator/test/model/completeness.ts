@@ -39,6 +39,11 @@ function isTrueCause(resource: Manifest, snapshot: Snapshot, hasLosses: boolean)
       return signer === undefined;
     case 'SignerNotReady':
       return readyOf(signer)?.status !== 'True';
+    // An embedded database serves one node.
+    case 'SignerMismatch': {
+      const holder = snapshot.get(`QuorumNode/${signer?.status?.database?.node}`);
+      return holder !== resource && holder?.spec.signerRef?.name === spec.signerRef.name;
+    }
     case 'KeyLost':
     case 'KeyMismatch':
     case 'PinSecretNotFound':
