@@ -157,6 +157,22 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   const call = (method: string, params: unknown[], session = facts.session, at = gateway): Promise<Reply> =>
     requestWithRetry(rpc(method, params), { headers: { 'quorum-session': session } }, at);
 
+  test('the migrations lock no table until a running signature has ended', async () => {
+    await execute('CREATE DATABASE signing TEMPLATE untouched', 'template1');
+    const config = { ...postgres.config, database: 'signing' };
+    const signature = postgresClient(config);
+    await signature.connect();
+    onTestFinished(() => signature.end());
+    await signature.query('BEGIN; SELECT next FROM nonces FOR UPDATE');
+    const store = new PostgresStore(config, log);
+    onTestFinished(() => store.close());
+    const locks = `SELECT relname, granted FROM pg_locks JOIN pg_stat_user_tables ON relid = relation
+      WHERE pid IN (SELECT pid FROM pg_locks WHERE NOT granted) AND relname <> 'schema_migrations'`;
+    await expect.poll(() => execute(locks, 'signing')).toEqual([{ relname: 'nonces', granted: false }]);
+    await signature.query('COMMIT');
+    await store.whenReady();
+  });
+
   test('the migrations keep every released row and value', async () => {
     const rowsOf = async (tables: string[]) => {
       const selects = tables.map((name) => `SELECT '${name}' AS "table", to_jsonb(t) AS "row" FROM ${name} t`);

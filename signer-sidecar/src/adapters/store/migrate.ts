@@ -122,20 +122,21 @@ export async function migrate(queries: Queries, exec: Exec, concurrently = false
     version integer PRIMARY KEY, name text NOT NULL, applied_at timestamptz NOT NULL DEFAULT now())`);
   const rows = await queries.query<{ version: number }>('SELECT version FROM schema_migrations');
   const done = new Set(rows.map((row) => row.version));
-  const applied: string[] = [];
-  for (const migration of migrations.filter(({ version }) => !done.has(version))) {
+  const pending = migrations.filter(({ version }) => !done.has(version));
+  // A signature locks its nonce first. Locking another table before `nonces` would deadlock with an older gateway.
+  if (done.size > 0 && pending.length > 0) await exec('LOCK TABLE nonces IN EXCLUSIVE MODE');
+  for (const migration of pending) {
     await exec(migration.sql);
     await queries.query('INSERT INTO schema_migrations (version, name) VALUES ($1, $2)', [
       migration.version,
       migration.name,
     ]);
-    applied.push(migration.name);
   }
   // Postgres 12 has no function for a random UUID.
   if (!done.has(29)) await queries.query('INSERT INTO database_identity (id) VALUES ($1)', [randomUUID()]);
   const [row] = await queries.query<{ some: boolean }>('SELECT EXISTS (SELECT 1 FROM transactions) AS some');
   if (!concurrently || !row!.some) await buildIndexes(queries, exec);
-  return applied;
+  return pending.map(({ name }) => name);
 }
 
 /** Lists the indexes to build. `partly` marks an invalid index left by an interrupted build. */
