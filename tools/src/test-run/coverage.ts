@@ -3,7 +3,6 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { execute } from './check.ts';
-import type { Project } from './projects.ts';
 
 const PARTS = join(repository, 'node_modules/.cache/coverage-parts');
 
@@ -11,8 +10,8 @@ export function clearCoverage(): void {
   rmSync(PARTS, { recursive: true, force: true });
 }
 
-export function coverageArguments(project: Project): string[] {
-  return ['--coverage', '--coverage.reporter=none', '--reporter=blob', `--outputFile.blob=${PARTS}/${project}.json`];
+export function coverageArguments(run: string): string[] {
+  return ['--coverage', '--coverage.reporter=none', '--reporter=blob', `--outputFile.blob=${PARTS}/${run}.json`];
 }
 
 /** Writes the report to `coverage/`, and prints its totals. A built-in reporter would repeat the failures. */

@@ -7,8 +7,9 @@ import { consoleOutput } from '../demo/output.ts';
 import { runChecks } from './check.ts';
 import { clearCoverage, coverageArguments, reportCoverage } from './coverage.ts';
 import { type FileResult, journalOfCommit, readResults } from './journal.ts';
+import { isNightly } from './needs.ts';
 import { type Options, parseOptions, USAGE } from './options.ts';
-import { type Plan, planOf } from './plan.ts';
+import { batchesOf, type Plan, planOf } from './plan.ts';
 import { absenceNotice, buildPrograms, findAbsentNeeds } from './prerequisites.ts';
 import type { Project } from './projects.ts';
 import type { Need } from './skips.ts';
@@ -84,8 +85,11 @@ async function main(options: Options): Promise<boolean> {
   const results: FileResult[] = [];
   async function tests(project: Project): Promise<Tally> {
     const { left, kept, skipped } = plans.get(project) as Plan;
-    const extra = options.coverage ? coverageArguments(project) : [];
-    const all = [...kept, ...(await runFiles(project, left, journal, named, extra))];
+    const all = [...kept];
+    for (const [index, batch] of batchesOf(left, isNightly()).entries()) {
+      const extra = options.coverage ? coverageArguments(`${project}-${index}`) : [];
+      all.push(...(await runFiles(project, batch, journal, named, extra)));
+    }
     results.push(...all);
     return sum([{ skipped }, ...all.map((result) => tallyOf(result, absent))]);
   }

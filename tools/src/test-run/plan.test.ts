@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { FileResult } from './journal.ts';
-import { AUDIT, isAuditIncomplete, planOf } from './plan.ts';
+import { AUDIT, batchesOf, isAuditIncomplete, planOf } from './plan.ts';
 import type { Need } from './skips.ts';
 import { skipLines, slowestLines } from './summary.ts';
 import { filesOf } from './tiers.ts';
@@ -53,4 +53,12 @@ test('the ten slowest files are listed, the slowest first', () => {
 test('the audit of permissions is incomplete unless the run includes every scenario that it needs', () => {
   expect(isAuditIncomplete([...AUDIT.after, AUDIT.file])).toBe(false);
   expect(isAuditIncomplete([...AUDIT.after.slice(1), 'e2e/scenarios/gitops.e2e.test.ts', AUDIT.file])).toBe(true);
+});
+
+test('many-tenants runs alone only with its long test', () => {
+  const files = filesOf('api', 'release');
+  const alone = 'operator/src/many-tenants.api.test.ts';
+  expect(batchesOf(files, true)).toEqual([files.filter((file) => file !== alone), [alone]]);
+  expect(batchesOf(files, false)).toEqual([files]);
+  expect(batchesOf([], true)).toEqual([]);
 });

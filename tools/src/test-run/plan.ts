@@ -16,6 +16,14 @@ export function isAuditIncomplete(files: readonly string[]): boolean {
   return AUDIT.after.some((file) => !files.includes(file));
 }
 
+/** Its long test needs both cores. Beside other files, the API server times out on a Consortium with 500 tenants. */
+const RUNS_ALONE = 'operator/src/many-tenants.api.test.ts';
+
+/** Splits files into the batches that run one after another. */
+export function batchesOf(files: readonly string[], hasLongTests: boolean): string[][] {
+  return [...Map.groupBy(files, (file) => hasLongTests && file === RUNS_ALONE).values()];
+}
+
 export interface Plan {
   /** The files to run. */
   readonly left: readonly string[];

@@ -22,7 +22,6 @@ export async function runFiles(
   named: boolean,
   extraArguments: readonly string[] = [],
 ): Promise<FileResult[]> {
-  if (files.length === 0) return [];
   const fail = (file: string, error: string): void => appendResult(journal, { file, seconds: 0, error, tests: [] });
   const recorded = (): FileResult[] => [...readResults(journal).values()].filter(({ file }) => files.includes(file));
   // These lines remain for files that vitest never finishes.
