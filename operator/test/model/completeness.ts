@@ -44,6 +44,10 @@ function isTrueCause(resource: Manifest, snapshot: Snapshot, hasLosses: boolean)
       const holder = snapshot.get(`QuorumNode/${signer?.status?.database?.node}`);
       return holder !== resource && holder?.spec.signerRef?.name === spec.signerRef.name;
     }
+    case 'SourceNotFound': {
+      const [, kind, name] = /^(Secret|ConfigMap) (\S+)/.exec(message) ?? [];
+      return kind !== undefined && !snapshot.has(`${kind}/${name}`);
+    }
     case 'KeyLost':
     case 'KeyMismatch':
     case 'PinSecretNotFound':
