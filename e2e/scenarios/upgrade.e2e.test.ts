@@ -54,6 +54,7 @@ const loadJob = (organization: string) => ({ name: `load-${organization}`, names
 const VERSIONS = (['0.5.0', '0.4.0', '0.3.0', '0.1.0'] as const).filter(
   (one) => process.env.QUORUM_UPGRADE_FROM?.split(',').includes(one) ?? true,
 );
+const CONNECTION_FAILURES = ['ECONNREFUSED', 'ECONNRESET', 'UND_ERR_SOCKET'];
 const POLL_OPTIONS = { timeout: 180_000, interval: 2_000 };
 
 interface Transaction {
@@ -209,11 +210,13 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
   test('a session opened before the upgrade still signs', () => tenMoreAreAcknowledged());
 
   // The signer has two gateways, and a provisioned database with one pod.
-  test('requests fail only with the retryable reason database_unavailable', async () => {
+  test('requests fail only as docs/compatibility.md says', async () => {
     const all = await attempts();
     const failures = all.flatMap(({ failure }) => failure ?? []);
     output.line(`${failures.length} of ${all.length} requests failed`);
-    expect(failures.filter((failure) => failure !== 'database_unavailable')).toEqual([]);
+    // A pod of 0.1.0 has no preStop hook, so its gateway can close while the Service still routes to it.
+    const allowed = ['database_unavailable', ...(from === '0.1.0' ? CONNECTION_FAILURES : [])];
+    expect(failures.filter((failure) => !allowed.includes(failure))).toEqual([]);
   });
 
   test('a password enrolled before the upgrade opens a new session', async () => {
