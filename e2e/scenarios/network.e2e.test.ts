@@ -26,7 +26,7 @@ import { PROGRAM, quorum } from '../src/scenario/kubectl-quorum.ts';
 import { applyInReverse, deleteConsortium, deleteNamespaces, survivors } from '../src/scenario/lifecycle.ts';
 import { onlyExample, removeNetworks } from '../src/scenario/only-example.ts';
 import { type SentPayload, sendPayloads } from '../src/scenario/private-payloads.ts';
-import { hasCluster, isLocal, openSharedCluster } from '../src/scenario/shared-cluster.ts';
+import { hasCluster, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
 import { ExportClient } from '../src/scenario/workstation.ts';
 import { writesSince } from '../src/scenario/writes.ts';
 
@@ -50,6 +50,8 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
   let cluster: Cluster;
   let images: Images;
   let issuers: Map<string, Issuer>;
+  /** The Consortium's name, which a long test changes. */
+  let consortium = 'demo';
 
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
   const fieldOf = (object: string, namespace: string, path: string) =>
@@ -262,45 +264,53 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
       .toEqual({ policy: 'charlie-validator', organization: 'charlie' });
   });
 
-  test('deletion keeps keys, CAs, namespaces and volumes, and manifests applied in reverse order give the same network', async () => {
-    const children = await childrenOf(cluster, 'demo');
-    const kept = await survivors(cluster);
-    await deleteConsortium(cluster);
-    expect(await survivors(cluster)).toEqual(kept);
-    await deleteNamespaces(cluster, 'demo');
+  test.skipIf(!runsSlowScenarios())(
+    'deletion keeps keys, CAs, namespaces and volumes, and manifests applied in reverse order give the same network (QUORUM_NIGHTLY=1)',
+    async () => {
+      const children = await childrenOf(cluster, 'demo');
+      const kept = await survivors(cluster);
+      await deleteConsortium(cluster);
+      expect(await survivors(cluster)).toEqual(kept);
+      await deleteNamespaces(cluster, 'demo');
 
-    const issuer = issuers.get('alpha') as Issuer;
-    const messages = await applyInReverse(cluster, 'demo', 'reversed', issuer);
-    expect(messages).toMatch(/Consortium.*(not|missing|reversed)/i);
-    await waitReady(cluster, consoleOutput(), 420);
-    // Compare only the differences, because a failure message has room for few names.
-    const differences = async () => {
-      const now = await childrenOf(cluster, 'reversed');
-      return {
-        missing: children.filter((child) => !now.includes(child)),
-        more: now.filter((child) => !children.includes(child)),
+      const issuer = issuers.get('alpha') as Issuer;
+      consortium = 'reversed';
+      const messages = await applyInReverse(cluster, 'demo', consortium, issuer);
+      expect(messages).toMatch(/Consortium.*(not|missing|reversed)/i);
+      await waitReady(cluster, consoleOutput(), 420);
+      // Compare only the differences, because a failure message has room for few names.
+      const differences = async () => {
+        const now = await childrenOf(cluster, 'reversed');
+        return {
+          missing: children.filter((child) => !now.includes(child)),
+          more: now.filter((child) => !children.includes(child)),
+        };
       };
-    };
-    await expect.poll(differences, { timeout: 120_000, interval: 1_000 }).toEqual({ missing: [], more: [] });
-  }, 900_000);
+      await expect.poll(differences, { timeout: 120_000, interval: 1_000 }).toEqual({ missing: [], more: [] });
+    },
+    900_000,
+  );
 
-  test('logs no error in any container while that network starts', async () => {
-    const logs = await containerLogs(cluster, 'reversed');
-    const containers = logs.map(({ container }) => container);
-    expect(containers).toEqual(
-      expect.arrayContaining(['operator', 'door', 'geth', 'tessera', 'companion', 'postgres']),
-    );
-    expect(logs.flatMap(errorsIn)).toEqual([]);
-  });
+  test.skipIf(!runsSlowScenarios())(
+    'logs no error in any container while that network starts (QUORUM_NIGHTLY=1)',
+    async () => {
+      const logs = await containerLogs(cluster, 'reversed');
+      const containers = logs.map(({ container }) => container);
+      expect(containers).toEqual(
+        expect.arrayContaining(['operator', 'door', 'geth', 'tessera', 'companion', 'postgres']),
+      );
+      expect(logs.flatMap(errorsIn)).toEqual([]);
+    },
+  );
 
   test('protects keys in use from deletion and pruning, and deletes their namespaces after confirmation', async () => {
-    const inNamespace = ['-n', 'reversed-alpha'];
+    const inNamespace = ['-n', `${consortium}-alpha`];
     const kept = [
       'secret/alpha-validator-nodekey',
       'secret/alpha-signer-token',
       'pvc/data-alpha-signer-postgres-0',
       'pvc/data-alpha-tessera-0',
-      'namespace/reversed-alpha',
+      `namespace/${consortium}-alpha`,
     ];
     for (const object of kept) {
       const { stderr } = await cluster.kubectl(['delete', object, ...inNamespace, '--wait=false'], {
@@ -312,6 +322,6 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
       await expect.poll(annotations, { timeout: 60_000, interval: 1_000 }).toMatchObject(NO_PRUNE_MARKS);
     }
     await removeNetworks(cluster);
-    expect((await cluster.kubectl(['get', 'namespaces', '-o', 'name'])).stdout).not.toContain('reversed-');
+    expect((await cluster.kubectl(['get', 'namespaces', '-o', 'name'])).stdout).not.toContain(`${consortium}-`);
   }, 600_000);
 });

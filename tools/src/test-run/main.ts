@@ -116,7 +116,7 @@ async function main(options: Options): Promise<boolean> {
   section('failed', total.failed);
   if (tier === 'release') printLeft(planAll(files, absent, journal), true);
   if (tier === 'quick')
-    output.step('`npm run test:full` adds the other integration and API tests, and the cluster scenarios');
+    output.step('`npm run test:full` adds the other integration and API tests, and the short cluster scenarios');
   console.log(`\n${counts(total)}`);
   return total.failed.length === 0 && total.passed > 0;
 }

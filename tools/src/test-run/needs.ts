@@ -24,10 +24,18 @@ export interface Selection {
 const { env } = process;
 export const isNightly = (): boolean => env.QUORUM_NIGHTLY === '1';
 
-/** These files compile large Go programs, which would take minutes of each CI run. */
-const LONG_BUILDS = [
+/** Files that run only in the release tier, or when they are named, to keep `.ci/run` under 55 minutes. */
+const LONG_FILES = [
+  // These compile large Go programs.
   'e2e/src/cert-manager/cert-manager.api.test.ts',
   'tools/src/monitoring/otelcol.integration.test.ts',
+  // These run under load or faults for a minute or more.
+  'e2e/src/signer/big-run.integration.test.ts',
+  'operator/src/controllers/quorum-node/rollout/faults.api.test.ts',
+  'operator/src/sequences.api.test.ts',
+  'tools/src/monitoring/prometheus.integration.test.ts',
+  // Integration and API tests cover the same components.
+  ...['backup', 'checklist', 'healing', 'placement', 'tessera'].map((name) => `e2e/scenarios/${name}.e2e.test.ts`),
 ];
 
 function inPath(...programs: string[]): () => Promise<boolean> {
@@ -46,7 +54,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
       name: 'the release tier (npm run test:release, or QUORUM_NIGHTLY=1)',
       present: isNightly,
       titles: /QUORUM_NIGHTLY|\(nightly\b/,
-      blocks: named ? [] : LONG_BUILDS,
+      blocks: named ? [] : LONG_FILES,
     },
     {
       name: 'real GoQuorum (GOQUORUM_BIN, its geth in PATH, or the official image)',
@@ -67,7 +75,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
     },
     {
       name: 'a run of all scenarios',
-      present: () => !named || !projects.includes('e2e'),
+      present: () => (isNightly() && !named) || !projects.includes('e2e'),
       titles: /are granted to no more than is used/,
     },
     {

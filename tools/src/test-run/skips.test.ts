@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { REPOSITORY } from '../demo/install.ts';
 import { needsOf } from './needs.ts';
+import { AUDIT } from './plan.ts';
 import { PROJECTS } from './projects.ts';
-import { blockerOf, type Need } from './skips.ts';
+import { blockerOf, excuseFor, type Need } from './skips.ts';
 import { type Tally, tallyOf } from './tally.ts';
 
 const present = (): boolean => false;
@@ -54,3 +55,18 @@ test.each([false, true])('outside the release tier, the cert-manager file runs o
   expect(absent).toHaveLength(1);
   expect(blockerOf('api', 'e2e/src/cert-manager/cert-manager.api.test.ts', absent)).toBe(named ? undefined : absent[0]);
 });
+
+test.each([
+  ['0', false, true],
+  ['1', true, true],
+  ['1', false, false],
+])(
+  'with QUORUM_NIGHTLY=%s and named files: %s, the audit of unused permissions may be skipped: %s',
+  (nightly, named, may) => {
+    vi.stubEnv('QUORUM_NIGHTLY', nightly);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const needs = needsOf({ projects: ['e2e'], named });
+    const need = excuseFor({ file: AUDIT.file, title: 'permissions are granted to no more than is used' }, needs);
+    expect(need?.present()).toBe(!may);
+  },
+);

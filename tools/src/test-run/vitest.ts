@@ -30,7 +30,7 @@ export async function runFiles(
   const env = {
     QUORUM_TEST_JOURNAL: journal,
     ...(named && { QUORUM_SCENARIOS_NAMED: '1' }),
-    ...(named && isAuditIncomplete(files) && { QUORUM_AUDIT_INCOMPLETE: '1' }),
+    ...(isAuditIncomplete(files) && { QUORUM_AUDIT_INCOMPLETE: '1' }),
   };
   const code = await execute(
     'vitest',
