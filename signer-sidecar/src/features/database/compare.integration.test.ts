@@ -69,7 +69,8 @@ async function account(next?: number) {
         keccak256(await sign(nonce, value)),
       ]),
     missing: async () => (await readFreezes(store)).get(address)?.missingTransactions,
-    list: (from?: number, blocks = 100) =>
+    // restore() mines while it waits, so the chain's length depends on the host's load.
+    list: (from?: number, blocks = Number.POSITIVE_INFINITY) =>
       listMissing(store, node, [address], from, { blocks, transactions: 9, ms: 1e6 }),
     address,
   };
