@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { ChangeList, ChangeView } from '@quorum-operator/common/contracts/changes.ts';
 import type { EventPage } from '@quorum-operator/common/contracts/events.ts';
 import type { Statement } from '@quorum-operator/common/contracts/statement.ts';
 import { type RunResult, run } from '@quorum-operator/common/test/programs/process.ts';
@@ -81,6 +82,25 @@ export const RELEASES: readonly Release[] = [
     ledgerDay: '2027-01-01',
     nextNonce: 19,
   },
+  {
+    name: '0.6.0',
+    migration: 39,
+    backup: 'nightly-20270104090000',
+    backupRows: {
+      transactions: 20,
+      approval_warnings: 2,
+      approval_runs: 3,
+      debit_authorizations: 2,
+      user_names: 6,
+      administrator_quorums: 1,
+      changes: 7,
+    },
+    auditEntries: 134,
+    logLines: 128,
+    filteredBlock: 63,
+    ledgerDay: '2027-01-04',
+    nextNonce: 20,
+  },
 ];
 
 /** The releases that the slow tests cover in this run. */
@@ -155,8 +175,8 @@ export interface LaterFacts extends Facts {
 
 /** Contents of test-only-facts.json for a release at migration 0023 or later. */
 export interface PaymentFacts extends LaterFacts {
-  /** bob pays. adele and carol approve. */
-  readonly sessions: Readonly<Record<'adele' | 'bob' | 'carol', string>>;
+  /** bob pays. adele and carol approve. From migration 0039, boris is an administrator beside adele. */
+  readonly sessions: Readonly<Record<'adele' | 'bob' | 'boris' | 'carol', string>>;
   readonly token: string;
   /** The account that created the token with nonce 0. */
   readonly tokenDeployer: string;
@@ -175,6 +195,14 @@ export interface FeedFacts extends PaymentFacts {
   readonly lostCursor: string;
   /** Calldata of the payment `sent-reference`. */
   readonly referenceCalldata: string;
+}
+
+/** Contents of test-only-facts.json for a release at migration 0039 or later. */
+export interface QuorumFacts extends FeedFacts {
+  /** The version that waits for the quorum. `policyVersion` is the confirmed one. */
+  readonly proposedPolicyVersion: string;
+  /** A debit that no administrator has acknowledged. */
+  readonly unreviewedDebit: { readonly token: string; readonly hash: string };
 }
 
 export interface ApprovalAnswer {
@@ -207,6 +235,12 @@ export interface FeedAnswers extends Answers {
   readonly missing: { readonly count: number };
   readonly statements: { readonly query: string; readonly json: Statement; readonly csv: string }[];
   readonly feed: EventPage;
+}
+
+/** Contents of answers.json for a release at migration 0039 or later. */
+export interface QuorumAnswers extends FeedAnswers {
+  readonly quorum: ChangeList;
+  readonly decidedChanges: ChangeView[];
 }
 
 /** Runs `kubectl quorum` and returns its stdout. Throws CommandError unless it exits with 0. */

@@ -6,11 +6,13 @@ import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import type { TokenFile, TokenRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import { referenceIn } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
+import { NEWEST_MIGRATION } from '@quorum-operator/signer-sidecar/adapters/store/migrate.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import { postgresClient } from '@quorum-operator/signer-sidecar/features/backup/postgres.ts';
 import { queryReport } from '@quorum-operator/signer-sidecar/features/ledger/queries.ts';
 import { listTransactions } from '@quorum-operator/signer-sidecar/features/payments/history-rows.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
+import { marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import {
@@ -39,6 +41,8 @@ import {
   metricsOf,
   missing,
   type PaymentFacts,
+  type QuorumAnswers,
+  type QuorumFacts,
   RELEASES_OF_TIER,
   released,
   sidecar,
@@ -57,6 +61,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   const hasPayments = release.migration >= 23;
   const hasSettlements = release.migration >= 28;
   const hasFeed = release.migration >= 34;
+  const hasQuorum = release.migration >= 39;
   let issuer: Awaited<ReturnType<typeof makeIssuer>>;
   let pki: TestPki;
   let postgres: TestPostgres;
@@ -89,6 +94,13 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       await execute(`UPDATE filters SET polled_ms = ${Date.now()}; UPDATE credential_failures SET last_at = now()`);
     }
     if (hasPayments) await execute(`UPDATE approvals SET expires_at = now() + '1 hour'`);
+    if (hasQuorum) {
+      await execute(`UPDATE changes SET expires_at = now() + '1 hour' WHERE closed IS NULL`);
+      // The confirmed provider has rotated its key. origins.json names the same source, so the new key needs no vote.
+      const [provider] = json<{ issuers: object[] }>('issuers/issuers.json').issuers;
+      const issuers = [{ ...provider, jwks: issuer.config![0]!.jwks }];
+      writeFileSync(path('issuers/issuers.json'), JSON.stringify({ issuers }));
+    }
     gateway = await startOnReleasedData('alpha-member', '.');
     user = { token: await issuer.token(facts.user, 'rpc://eth_* rpc://personal_sign', { roles: ['developer'] }) };
     operator = { client: await pki.issue(pki.operator, OPERATOR_URI) };
@@ -115,7 +127,11 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     });
     const signer = {
       name: 'alpha-signer',
-      accounts: keys.map(({ name, address, id }) => ({ name, address, keyId: id })),
+      accounts: keys.map(({ name, address, id }) => ({
+        ...{ name, address, keyId: id },
+        // Any other list than the confirmed one would be a new change.
+        ...(hasQuorum && name === 'successor' && { succeeds: 'default' }),
+      })),
       hsm: { ...hsm(accountToken), earlierSerials: replacement?.earlierSerials },
       replacements: replacement?.declared,
       service: { hsm: { ...hsm(service), pinFile: path('test-only-service-pin') }, keyId: service.keys[0]!.id },
@@ -130,6 +146,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     const config = testConfig(pki, { issuers: issuer.config, upstream, signer });
     return startGateway({ ...config, node: { ...config.node, name } }, log, {
       preStopMs: 0,
+      ...(hasQuorum && { issuersFile: path('issuers/issuers.json') }),
       ...(unscanned && { ledger: false }),
     });
   }
@@ -144,7 +161,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     cli('audit', 'verify', path(file), '--public-key', tokens.service.keys[0]!.publicKey);
 
   /** Sends a request, and retries while the gateway's database or HSM is starting. */
-  async function requestWithRetry(body: object, send: Send, { ports } = gateway): Promise<Reply> {
+  async function requestWithRetry(body: object | '', send: Send, { ports } = gateway): Promise<Reply> {
     let reply: Reply;
     const isRetryable = async (): Promise<boolean> => {
       reply = await post(ports.door, pki, body, { ...user, ...send });
@@ -157,21 +174,23 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   const call = (method: string, params: unknown[], session = facts.session, at = gateway): Promise<Reply> =>
     requestWithRetry(rpc(method, params), { headers: { 'quorum-session': session } }, at);
 
-  test('the migrations lock no table until a running signature has ended', async () => {
-    await execute('CREATE DATABASE signing TEMPLATE untouched', 'template1');
-    const config = { ...postgres.config, database: 'signing' };
-    const signature = postgresClient(config);
-    await signature.connect();
-    onTestFinished(() => signature.end());
-    await signature.query('BEGIN; SELECT next FROM nonces FOR UPDATE');
-    const store = new PostgresStore(config, log);
-    onTestFinished(() => store.close());
-    const locks = `SELECT relname, granted FROM pg_locks JOIN pg_stat_user_tables ON relid = relation
+  if (release.migration < NEWEST_MIGRATION) {
+    test('the migrations lock no table until a running signature has ended', async () => {
+      await execute('CREATE DATABASE signing TEMPLATE untouched', 'template1');
+      const config = { ...postgres.config, database: 'signing' };
+      const signature = postgresClient(config);
+      await signature.connect();
+      onTestFinished(() => signature.end());
+      await signature.query('BEGIN; SELECT next FROM nonces FOR UPDATE');
+      const store = new PostgresStore(config, log);
+      onTestFinished(() => store.close());
+      const locks = `SELECT relname, granted FROM pg_locks JOIN pg_stat_user_tables ON relid = relation
       WHERE pid IN (SELECT pid FROM pg_locks WHERE NOT granted) AND relname <> 'schema_migrations'`;
-    await expect.poll(() => execute(locks, 'signing')).toEqual([{ relname: 'nonces', granted: false }]);
-    await signature.query('COMMIT');
-    await store.whenReady();
-  });
+      await expect.poll(() => execute(locks, 'signing')).toEqual([{ relname: 'nonces', granted: false }]);
+      await signature.query('COMMIT');
+      await store.whenReady();
+    });
+  }
 
   test('the migrations keep every released row and value', async () => {
     const rowsOf = async (tables: string[]) => {
@@ -312,6 +331,19 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       return (await requestWithRetry(body ?? {}, { method: body ? 'POST' : 'GET', path: route, token, headers })).body;
     }
 
+    /** Like `as`, with the scope signer:admin. */
+    async function administer(
+      subject: 'adele' | 'boris',
+      route: string,
+      body?: object | '',
+      at = gateway,
+    ): Promise<Reply['body']> {
+      const token = await issuer.token(subject, 'rpc://eth_* signer:admin');
+      const send = { method: body === undefined ? 'GET' : 'POST', path: route, token };
+      const headers = { 'quorum-session': paid().sessions[subject] };
+      return (await requestWithRetry(body ?? '', { ...send, headers }, at)).body;
+    }
+
     describe('payments', () => {
       beforeAll(async () => {
         const { tokenDeployer: from } = paid();
@@ -320,6 +352,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
         const creations = [
           tokenCreation(address, 1_000n),
           ...odd.map((kind) => oddTokenCreation(kind, address, 1_000n)),
+          ...(hasQuorum ? [marketTokenCreation()] : []),
         ];
         for (const data of creations) await chain.rpc('eth_sendTransaction', [{ from, data, gasPrice: '0x0' }]);
         await chain.rpc('anvil_mine');
@@ -351,7 +384,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
               ['settled-unpaid', 'allowed'],
               // Stored with a non-breaking hyphen.
               ['INV-1', 'reference_conflict'],
-              // Signed by the account's next key. Only the stored lineage joins the two keys here.
+              // Signed by the account's next key. Without the quorum, only the stored lineage joins the two keys here.
               ['minted', 'reference_conflict'],
               ['mint-pending', 'reference_conflict'],
             ]
@@ -448,6 +481,43 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
             expect((await as('bob', `/v1/approvals/${id}`)).file.rows).toMatchObject(file!.rows!);
         });
 
+        if (hasQuorum) {
+          test('waiting requests keep their warnings', async () => {
+            const idOf = (wanted: string) => answers().approvals.find(({ reference }) => reference === wanted)!.id;
+            const warned = {
+              ambiguous_amount: idOf('ambiguous'),
+              similar_reference: idOf('SIGNED'),
+              wrong_total: fed().files['file-waiting']!.id,
+            };
+            for (const [reason, id] of Object.entries(warned)) {
+              const { warnings, file } = await as('carol', `/v1/approvals/${id}`);
+              expect(file?.warnings ?? warnings).toContainEqual(expect.objectContaining({ reason }));
+            }
+          });
+
+          test('the stopped file shows what it paid, and why its run stopped', async () => {
+            expect(await as('carol', `/v1/approvals/${fed().files['file-stopped']!.id}`)).toMatchObject({
+              file: { progress: 'partly_paid', paid: [{ amount: '20', count: 1 }] },
+              nextStep: expect.stringContaining('frozen'),
+            });
+          });
+
+          test("a user's name is shown, and stays taken", async () => {
+            const { users } = (await read('/v1/users')).body;
+            expect(users).toContainEqual(expect.objectContaining({ subject: 'carol', name: 'Carol Müller' }));
+            const { id } = users.find(({ subject }: { subject: string }) => subject === 'alice');
+            const rename = (name: string) => administer('adele', `/v1/users/${id}/rename`, { name });
+            expect(await rename('Carol Müller')).toMatchObject({ reason: 'name_taken' });
+            expect(await rename('Alice')).toMatchObject({ name: 'Alice' });
+          });
+
+          test('the waiting transfer of the coin is signed with its value', async () => {
+            const { hash } = await as('adele', approveRoute('coin-pending'), { wait: 60 });
+            const transfer = { to: `0x${'aa'.repeat(20)}`, value: toQuantity(52), input: '0x' };
+            expect(await chain.rpc('eth_getTransactionByHash', [hash])).toMatchObject(transfer);
+          });
+        }
+
         test("the waiting file's run continues, and a second approver pays it", async () => {
           const { id, request } = fed().files['file-waiting']!;
           const waiting = { state: 'awaiting_approval', approval: { id, approvals: 1 } };
@@ -491,9 +561,28 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
             expect(csv!.text.trimStart()).toMatch(new RegExp(`^${statements[0]!.csv.split('\n')[0]}\\b`));
             // The balances come from the recorded chain, which is not running.
             expect(replies.map(({ body }) => body)).toMatchObject(
-              statements.map(({ json: { entries, unrecorded, hidden } }) => ({ entries, unrecorded, hidden })),
+              statements.map(({ json: { entries, unrecorded, hidden } }) => ({
+                entries: entries.map(({ balanceAfter: _, ...stored }) => stored),
+                unrecorded,
+                hidden,
+              })),
             );
           });
+
+          if (hasQuorum) {
+            test('debits keep their authorizations and acknowledgement, and the remaining one can be acknowledged', async () => {
+              const { token, hash } = (facts as QuorumFacts).unreviewedDebit;
+              const body = { account: 'default', token, hash, reason: 'after the upgrade' };
+              await administer('boris', '/v1/statement/acknowledge', body, reader);
+              const { entries } = (await read(`/v1/statement?account=default&token=${token}`, reader)).body;
+              expect(entries.filter(({ direction }: { direction: string }) => direction === 'debit')).toMatchObject([
+                { amount: '400', authorization: { kind: 'allowance' } },
+                { amount: '700', authorization: { kind: 'permit' } },
+                { amount: '300', acknowledgement: { reason: 'court order 17' } },
+                { amount: '301', acknowledgement: { reason: body.reason } },
+              ]);
+            });
+          }
 
           test("the feed has the released events, and continues after the release's last cursor", async () => {
             const { events, next } = recordedAnswers().feed;
@@ -501,7 +590,8 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
             const freeze = { path: '/v1/accounts/default/freeze', token: await administrator() };
             expect((await requestWithRetry({}, freeze, reader)).status).toBe(200);
             const later = (await read(`/v1/events?after=${next}&types=account`, reader)).body.events;
-            expect(later).toMatchObject([{ type: 'account.frozen' }, { type: 'account.frozen' }]);
+            const acknowledged = hasQuorum ? [{ type: 'account.debit_acknowledged' }] : [];
+            expect(later).toMatchObject([...acknowledged, { type: 'account.frozen' }, { type: 'account.frozen' }]);
             expect((await read(`/v1/events?after=${fed().lostCursor}`, reader)).body.reason).toBe('cursor_lost');
           });
 
@@ -544,6 +634,50 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
         const { body } = await call('personal_sign', ['0x01', tokens.keys[1]!.address]);
         expect(body.error?.data.reason).toBe('account_frozen');
       });
+
+      if (hasQuorum) {
+        describe('the administrator quorum', () => {
+          const recordedAnswers = () => json<QuorumAnswers>('answers.json');
+          const decide = (subject: 'adele' | 'boris', action: 'confirm' | 'reject', wanted: string) => {
+            const { id } = recordedAnswers().quorum.changes.find(({ kind }) => kind === wanted)!;
+            return administer(subject, `/v1/changes/${id}/${action}`, action === 'reject' ? {} : '');
+          };
+
+          test('waiting and decided changes read as in the release, and the upgrade proposes nothing', async () => {
+            const { quorum, decidedChanges } = recordedAnswers();
+            // A recovery is postponed while no gateway runs.
+            const changes = quorum.changes.map(({ expiresAt: _, dueAt: __, nextStep: ___, ...stored }) => stored);
+            expect(changes.map(({ kind }) => kind)).toEqual(['unfreeze', 'configuration', 'recovery']);
+            expect(await administer('adele', '/v1/changes')).toMatchObject({ ...quorum, changes });
+            expect(decidedChanges.map(({ state }) => state)).toEqual(['applied', 'applied', 'rejected', 'withdrawn']);
+            for (const change of decidedChanges)
+              expect(await administer('adele', `/v1/changes/${change.id}`)).toMatchObject(change);
+          });
+
+          test('the released confirmation counts once, and a second one unfreezes the account', async () => {
+            expect(await decide('adele', 'confirm', 'unfreeze')).toMatchObject({ state: 'pending' });
+            expect(await decide('boris', 'confirm', 'unfreeze')).toMatchObject({ state: 'applied' });
+            expect((await call('personal_sign', ['0x01', tokens.keys[1]!.address])).body).toHaveProperty('result');
+          });
+
+          test("a payee's waiting address applies with the second confirmation, and payers are warned", async () => {
+            const { token, policyVersion, proposedPolicyVersion } = facts as QuorumFacts;
+            const transfer = { account: 'default', token, receiver: 'Müller & Söhne', amount: '1', dryRun: true };
+            expect(await as('bob', '/v1/transfers', transfer)).toMatchObject({ policyVersion });
+            expect(await decide('boris', 'confirm', 'configuration')).toMatchObject({ state: 'applied' });
+            expect(await as('bob', '/v1/transfers', transfer)).toMatchObject({
+              policyVersion: proposedPolicyVersion,
+              warnings: expect.arrayContaining([expect.objectContaining({ reason: 'payee_changed' })]),
+            });
+          });
+
+          test('the waiting recovery is not due, and another administrator can veto it', async () => {
+            expect(await administer('boris', '/v1/quorum/recovery', {})).toMatchObject({ state: 'pending' });
+            expect(await decide('adele', 'reject', 'recovery')).toMatchObject({ state: 'rejected' });
+            expect(await administer('adele', '/v1/changes')).toMatchObject({ required: 2, changes: [] });
+          });
+        });
+      }
     });
 
     test("the released ledger sums give the release's reports", async () => {

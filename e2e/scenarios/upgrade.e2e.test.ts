@@ -51,7 +51,7 @@ import {
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;
 const loadJob = (organization: string) => ({ name: `load-${organization}`, namespace: CLIENT_NAMESPACE });
-const VERSIONS = (['0.5.0', '0.4.0', '0.3.0', '0.1.0'] as const).filter(
+const VERSIONS = (['0.6.0', '0.5.0', '0.4.0', '0.3.0', '0.1.0'] as const).filter(
   (one) => process.env.QUORUM_UPGRADE_FROM?.split(',').includes(one) ?? true,
 );
 const CONNECTION_FAILURES = ['ECONNREFUSED', 'ECONNRESET', 'UND_ERR_SOCKET'];
@@ -66,7 +66,7 @@ interface Transaction {
 // Uses a separate cluster, because installing the old release would downgrade the shared cluster's CRDs.
 describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM_NIGHTLY=1, GOQUORUM_BIN)', (from) => {
   const hasPayments = from !== '0.1.0';
-  const hasFilesAndEvents = from === '0.5.0';
+  const hasFilesAndEvents = from === '0.5.0' || from === '0.6.0';
   const output = consoleOutput();
   let cluster: Cluster;
   let images: Images;

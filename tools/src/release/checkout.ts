@@ -10,6 +10,7 @@ export const RELEASES = {
   '0.3.0': { commit: '2e132f04e1383dc009afc36561da624dcfcb2228', builder: 'tools' },
   '0.4.0': { commit: 'a54e70038c0c7abb013f5a3c3441ec7d196fb4fc', builder: 'tools' },
   '0.5.0': { commit: '7f8fcf05a6f2e128f144c41ea6a00fffbf44e1ae', builder: 'tools' },
+  '0.6.0': { commit: 'eccdd95b4ca449459645f13afa39190de1d64800', builder: 'tools' },
 } as const;
 
 /**
