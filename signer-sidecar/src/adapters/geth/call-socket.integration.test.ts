@@ -75,9 +75,9 @@ test.each<[string, (socket: WebSocket) => void]>([
   expect(await resultOf(waiting)).toBe('http held');
 });
 
-test('fails with node_unavailable when a call times out', async () => {
+test('fails with node_busy when a call times out', async () => {
   const socket = new CallSocket(`ws://${(await startNode()).host}`, { timeoutMs: 50, maxResponseBytes: 1_000 });
   onTestFinished(() => socket.close());
   const failure = await vi.waitUntil(() => socket.pass(call('held')).catch((error: unknown) => error), 30_000);
-  expect(failure).toMatchObject({ data: { reason: 'node_unavailable' } });
+  expect(failure).toMatchObject({ data: { reason: 'node_busy' } });
 });

@@ -5,7 +5,7 @@
  */
 import type { Socket } from 'node:net';
 import { WebSocket } from 'ws';
-import { upstreamUnavailable } from '../../base/errors.ts';
+import { nodeBusy } from '../../base/errors.ts';
 import { InFlightMap } from '../../base/in-flight-map.ts';
 import type { RpcCall, RpcId } from '../../base/jsonrpc.ts';
 
@@ -38,7 +38,7 @@ export class CallSocket {
   /**
    * Sends a call, which must be read-only: after a lost connection, the node may have run it without responding.
    * @returns the response text, or undefined if the caller must use HTTP
-   * @throws RpcError `node_unavailable` after the timeout
+   * @throws RpcError `node_busy` after the timeout
    */
   async pass({ id, method, params }: RpcCall): Promise<string | undefined> {
     const webSocket = this.#webSocket ?? this.#connect();
@@ -49,7 +49,7 @@ export class CallSocket {
     if (request.length > MAX_REQUEST) return undefined;
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
-        reject(upstreamUnavailable(new Error('the request timed out')));
+        reject(nodeBusy());
         webSocket.terminate();
       }, this.#limits.timeoutMs);
       this.#pending.set(ownId, { id, timer, resolve });

@@ -2,6 +2,7 @@
  * The node's typed methods. Features call these, and never `call` or `batch`. Each throws
  * UpstreamRpcError for geth's error, and RpcError if no node responds.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { ErrorObject, RpcCall, RpcResponse } from '../../base/jsonrpc.ts';
 import { ignoreTooLarge, isBatchTooLarge, isPayloadUnreadable } from './node-errors.ts';
@@ -100,6 +101,14 @@ export async function getBlockNumber(chain: ChainClient): Promise<number> {
   return Number((await chain.call('eth_blockNumber', [])) ?? Number.NaN);
 }
 
+/** The call with which a gateway checks a node. */
+export const HEALTH_CHECK: Call = { method: 'eth_getBlockByNumber', params: ['latest', false] };
+
+export function isHealthCheck(calls: readonly object[]): boolean {
+  const [{ method, params } = {}] = calls as Partial<RpcCall>[];
+  return calls.length === 1 && method === HEALTH_CHECK.method && isDeepStrictEqual(params, HEALTH_CHECK.params);
+}
+
 export function getHead(chain: ChainClient): Promise<RpcHeader> {
   return chain.call('eth_getBlockByNumber', ['latest', false]) as Promise<RpcHeader>;
 }
@@ -152,11 +161,21 @@ export async function getNonce(chain: ChainClient, address: string, block: Block
   return Number(BigInt((await chain.call('eth_getTransactionCount', [address, tagOf(block)])) as string));
 }
 
-/** Like `getNonce` at the latest block, by address. */
-export async function getNonces(chain: ChainClient, addresses: readonly string[]): Promise<Map<string, number>> {
-  const params = [...new Set(addresses)].map((address) => [address, 'latest']);
-  const nonces = await batchOf<string>(chain, 'eth_getTransactionCount', params);
-  return new Map(params.map(([address], at) => [address!, Number(orThrow(nonces[at]!))]));
+/** An account's first nonce that is unmined, and its first one that the node's pool also lacks. */
+export type AccountNonces = Readonly<Record<'latest' | 'pending', number>>;
+
+/** Reads the nonces of several accounts in one request. */
+export async function getNonces(chain: ChainClient, addresses: readonly string[]): Promise<Map<string, AccountNonces>> {
+  const distinct = [...new Set(addresses)];
+  const params = distinct.flatMap((address) => ['latest', 'pending'].map((tag) => [address, tag]));
+  const nonces = (await batchOf<string>(chain, 'eth_getTransactionCount', params)).map((each) => Number(orThrow(each)));
+  return new Map(
+    distinct.map((address, at) => {
+      const [latest, pending] = [nonces[2 * at]!, nonces[2 * at + 1]!];
+      // The pool learns of a block a moment after the chain.
+      return [address, { latest, pending: Math.max(latest, pending) }];
+    }),
+  );
 }
 
 /** Returns the lowest nonce that is unused on the chain and in the node's pool. */

@@ -63,8 +63,10 @@ export interface RpcTransaction {
 
 export interface RpcPeer {
   enode?: string;
+  /** The hash of the public key. Its last 20 bytes are the peer's account address. */
+  id?: string;
   name?: string;
-  network?: { remoteAddress?: string; inbound?: boolean };
+  network?: { localAddress?: string; remoteAddress?: string; inbound?: boolean };
 }
 
 /** A public transaction to this address runs a private one (QuorumPrivacyPrecompileContractAddress in common/quorum.go). */

@@ -17,6 +17,8 @@ import { CallSocket } from './call-socket.ts';
 import {
   type CallForwarder,
   type ChainClient,
+  HEALTH_CHECK,
+  isHealthCheck,
   type ReadOptions,
   type UpstreamResponse,
   WITHOUT_LOGS,
@@ -26,8 +28,8 @@ import { LogSieve } from './log-sieve.ts';
 import { gethLogSource } from './log-source.ts';
 import { UpstreamRpcError } from './node-errors.ts';
 import { type PostOptions, postJson } from './post.ts';
-import type { RpcReceipt } from './rpc-types.ts';
-import { isScan, SCAN_LIMITS, ScanQueue, untilAbandoned } from './scan-queue.ts';
+import { isScan, isSimulation, ReadQueue, SCAN_LIMITS, untilAbandoned } from './read-queue.ts';
+import type { RpcHeader, RpcReceipt } from './rpc-types.ts';
 
 export function unsure(response: UpstreamResponse): UpstreamResponse {
   return 'error' in response ? { ...response, unsure: true } : response;
@@ -45,11 +47,7 @@ export interface UpstreamOptions {
 /** A larger response closes the shared WebSocket. Its calls are repeated over HTTP, where responses are metered. */
 const MAX_SHARED_BYTES = 1024 * 1024;
 
-/** The gateway's own calls that precede a send. A user's contract controls the size of their responses. */
-const SIMULATIONS = new Set(['eth_call', 'eth_estimateGas', 'eth_createAccessList']);
-
-/** Limit of concurrent user reads per node. The node holds each whole response in memory. */
-const READ_CONNECTIONS = 16;
+const isSend = ({ method }: { method: string }): boolean => method.startsWith('eth_sendRaw');
 
 /** Time for another gateway to queue a log query, read its pieces and report a timeout itself. */
 const FORWARDED_SCAN_MS = SCAN_LIMITS.waitMs + LOG_SCAN_MS + 5_000;
@@ -57,23 +55,32 @@ const FORWARDED_SCAN_MS = SCAN_LIMITS.waitMs + LOG_SCAN_MS + 5_000;
 interface Lane extends PostOptions {
   readonly pool: Pool;
   readonly meter: Meter;
+  readonly queue?: ReadQueue | undefined;
+}
+
+interface Pools {
+  /** For the gateway's own calls and for sends, which must not queue behind users' slow reads. */
+  readonly own: Pool;
+  /** For requests that must not wait for a connection: the health check, and reads that have a slot. */
+  readonly unlimited: Pool;
 }
 
 /** Reasons with which a gateway reports that it is temporarily unavailable. Another gateway may succeed. */
 const TRANSIENT_REASONS = new Set(['node_unavailable', 'overloaded', 'draining', 'rate_limited']);
 
 export class Upstream implements ChainClient, CallForwarder {
-  /** For the gateway's own calls and for sends, which must not queue behind users' slow reads. */
-  #pool: Pool;
-  #readPool: Pool;
-  readonly #openPools: () => [own: Pool, reads: Pool];
+  #pools: Pools;
+  readonly #openPools: () => Pools;
   readonly #path: string;
   readonly #isGateway: boolean;
   readonly #callSocket: CallSocket | undefined;
-  readonly #scans = new ScanQueue();
+  readonly #scans = new ReadQueue(SCAN_LIMITS);
+  readonly #simulations = new ReadQueue();
+  /** The gateway's own gas estimates, which precede a user's send. */
+  readonly #estimates = new ReadQueue();
+  readonly #lookups = new ReadQueue();
   readonly #logs = new LogScanner(
-    // Not the pool for users' reads: time in its queue would count as time of a dry run.
-    gethLogSource((request, meter, options) => this.#text(request, { pool: this.#pool, meter, ...options })),
+    gethLogSource((request, meter, options) => this.#text(request, { pool: this.#pools.own, meter, ...options })),
     () => this.#scans.hasWaiting,
   );
   #callsInFlight = 0;
@@ -86,36 +93,47 @@ export class Upstream implements ChainClient, CallForwarder {
     const limits = { timeoutMs: timeout, maxResponseBytes: MAX_SHARED_BYTES };
     this.#callSocket = options.webSocketUrl === undefined ? undefined : new CallSocket(options.webSocketUrl, limits);
     const poolOptions: Pool.Options = {
-      connections: options.connections ?? 64,
       connect: options.tls === undefined ? { timeout: 2_000 } : gatewayConnector(options.tls),
       headersTimeout: timeout,
       bodyTimeout: timeout,
       keepAliveTimeout: 30_000,
     };
-    this.#openPools = () => [
-      new Pool(origin, poolOptions),
-      new Pool(origin, { ...poolOptions, connections: options.connections ?? READ_CONNECTIONS }),
-    ];
-    [this.#pool, this.#readPool] = this.#openPools();
+    this.#openPools = () => ({
+      own: new Pool(origin, { ...poolOptions, connections: options.connections ?? 64 }),
+      unlimited: new Pool(origin, poolOptions),
+    });
+    this.#pools = this.#openPools();
   }
 
   /** Sends later requests over new connections, and lets those in flight finish. */
   reconnect(): void {
-    for (const pool of [this.#pool, this.#readPool]) pool.close(() => {});
-    [this.#pool, this.#readPool] = this.#openPools();
+    for (const pool of [this.#pools.own, this.#pools.unlimited]) pool.close(() => {});
+    this.#pools = this.#openPools();
   }
 
   /** A batch has a lower size limit, because the caller can split it. */
   #ownLane(calls: { method: string }[], { maxBytes, onLog }: ReadOptions = {}): Lane {
-    const request = calls.every(({ method }) => SIMULATIONS.has(method)) ? ResponseBudget.current() : undefined;
+    const request = calls.every(isSimulation) ? ResponseBudget.current() : undefined;
     const meter = request ?? ownMeter(maxBytes ?? (calls.length > 1 ? MAX_RESPONSE_BYTES : undefined));
-    return { pool: this.#pool, meter, sieve: onLog && new LogSieve(onLog) };
+    const queue = calls.some(({ method }) => method === 'eth_estimateGas') ? this.#estimates : undefined;
+    return { pool: this.#pools.own, meter, queue, sieve: onLog && new LogSieve(onLog) };
   }
 
   /** Responses to sends are small. They are not charged to the request, whose budget may be spent. */
   #userLane(calls: RpcCall[]): Lane {
-    if (calls.every(({ method }) => method === 'eth_sendRawTransaction')) return this.#ownLane(calls);
-    return { pool: this.#readPool, meter: ResponseBudget.current() ?? ownMeter(MAX_RESPONSE_BYTES) };
+    if (calls.every(isSend)) return this.#ownLane(calls);
+    const lane = { pool: this.#pools.unlimited, meter: ResponseBudget.current() ?? ownMeter(MAX_RESPONSE_BYTES) };
+    // A scan already has its slot, which it keeps for all of its pieces. Another gateway's health check needs none.
+    if (calls.some(isScan) || isHealthCheck(calls)) return lane;
+    return { ...lane, queue: calls.some(isSimulation) ? this.#simulations : this.#lookups };
+  }
+
+  /** Reads the latest header as the health check, which waits for no other request. */
+  async head(): Promise<RpcHeader> {
+    const lane = { pool: this.#pools.unlimited, meter: ownMeter() };
+    const response = (await this.#post({ jsonrpc: '2.0', id: 1, ...HEALTH_CHECK }, lane)) as UpstreamResponse;
+    if ('error' in response) throw new UpstreamRpcError(HEALTH_CHECK.method, response.error);
+    return response.result as RpcHeader;
   }
 
   async call(method: string, params: unknown[], options?: ReadOptions): Promise<unknown> {
@@ -169,7 +187,7 @@ export class Upstream implements ChainClient, CallForwarder {
   }
 
   readonly #graphql = async (request: object): Promise<unknown> =>
-    parse((await postJson(this.#pool, '/graphql', bytesOf(request), ownMeter(MAX_RESPONSE_BYTES))).text);
+    parse((await postJson(this.#pools.own, '/graphql', bytesOf(request), ownMeter(MAX_RESPONSE_BYTES))).text);
 
   /** Forwards one user call. Returns geth's response as text, so that large numbers keep their precision. */
   async pass(call: RpcCall): Promise<string> {
@@ -212,7 +230,6 @@ export class Upstream implements ChainClient, CallForwarder {
     return { ...response, id: call.id };
   }
 
-  /** A timeout counts as busy, not down. The health check in `KnownNode` detects a hung node and aborts this wait. */
   #scan(call: RpcCall): Promise<string> {
     const send = async (): Promise<string> => {
       if (ResponseBudget.isAbandoned()) throw nodeBusy();
@@ -223,9 +240,7 @@ export class Upstream implements ChainClient, CallForwarder {
         return untilAbandoned((signal) => this.#passOverHttp(call, { signal, headersTimeout: FORWARDED_SCAN_MS }));
       return this.#logs.scan(call, criteria, this.#userLane([call]).meter, ResponseBudget.isAbandoned);
     };
-    return this.#scans.run(ResponseBudget.currentUser(), send).catch((error: Error) => {
-      throw error.cause instanceof errors.HeadersTimeoutError ? nodeBusy() : error;
-    });
+    return this.#scans.run(ResponseBudget.currentUser(), send);
   }
 
   async #passTogether(calls: RpcCall[]): Promise<RpcResponse[]> {
@@ -237,8 +252,8 @@ export class Upstream implements ChainClient, CallForwarder {
     return calls.map((call, id) => ({ ...(byId.get(id) ?? { jsonrpc: '2.0', error }), id: call.id }) as RpcResponse);
   }
 
-  async #post(body: unknown, lane: Lane): Promise<unknown> {
-    const response = parse(await this.#text(body, lane));
+  async #post(request: object, lane: Lane): Promise<unknown> {
+    const response = parse(await this.#text(request, lane));
     for (const one of Array.isArray(response) ? response : [response]) this.#throwGatewayFailure(one);
     return response;
   }
@@ -256,23 +271,33 @@ export class Upstream implements ChainClient, CallForwarder {
     if (reason === 'node_busy') throw named(nodeBusy());
   }
 
-  async #text(body: unknown, lane: Lane): Promise<string> {
+  #text(request: object, lane: Lane): Promise<string> {
+    const [body, hasSend] = [bytesOf(request), ([request].flat() as RpcCall[]).some(isSend)];
+    const post = (): Promise<string> => this.#exchange(body, lane, hasSend);
+    return lane.queue?.run(ResponseBudget.currentUser(), post) ?? post();
+  }
+
+  /**
+   * A read that times out is not repeated at another node, which it would keep busy too. The health check in
+   * `KnownNode` detects a hung node sooner, and then moves its requests.
+   */
+  async #exchange(body: Buffer, lane: Lane, hasSend: boolean): Promise<string> {
     try {
-      const { status, text } = await postJson(lane.pool, this.#path, bytesOf(body), lane.meter, lane);
+      const { status, text } = await postJson(lane.pool, this.#path, body, lane.meter, lane);
       if (status === 413) throw tooLargeForNode();
       if (status !== 200 && !this.#isRpcResponse(status, text)) throw new Error(`HTTP ${status}`);
       // A stopping geth answers 200 without a body (serveSingleRequest in rpc/server.go).
       if (text === '' && lane.consume === undefined) throw new Error('empty response');
       return text;
     } catch (error) {
-      throw error instanceof RpcError ? error : upstreamUnavailable(error);
+      if (error instanceof RpcError) throw error;
+      throw error instanceof errors.HeadersTimeoutError && !hasSend ? nodeBusy() : upstreamUnavailable(error);
     }
   }
 
   /**
    * Whether a non-200 status still carries a JSON-RPC response, as a gateway's failure of a single call does. A
-   * rejected certificate does not. A denied method does: marking that gateway down would abort all other pending
-   * requests to it.
+   * rejected certificate does not. A denied method does, because the next gateway would deny it too.
    */
   #isRpcResponse(status: number, text: string): boolean {
     if (!this.#isGateway) return false;
@@ -281,7 +306,7 @@ export class Upstream implements ChainClient, CallForwarder {
 
   async close(): Promise<void> {
     this.#callSocket?.close();
-    await Promise.all([this.#pool.destroy(), this.#readPool.destroy()]);
+    await Promise.all([this.#pools.own.destroy(), this.#pools.unlimited.destroy()]);
   }
 }
 

@@ -1,16 +1,19 @@
 /** Forwards tenants' transactions within their shares. One that does not fit waits for blocks, which slows its signer down. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type CallForwarder, type ChainClient, getBlockNumber, getHead, getNonces } from '../../adapters/geth/chain.ts';
-import { outcomeOf } from '../../adapters/geth/outcome.ts';
+import { type CallForwarder, type ChainClient, getGasPrice, getHead, getNonces } from '../../adapters/geth/chain.ts';
+import { getPool } from '../../adapters/geth/pool.ts';
+import { cached } from '../../base/cached.ts';
 import { invalidParams, poolShareFull, type RpcError } from '../../base/errors.ts';
 import { failure, type RpcCall, type RpcResponse } from '../../base/jsonrpc.ts';
 import { ResponseBudget } from '../../base/response-budget.ts';
-import { type ChainView, PoolShares } from './pool-shares.ts';
+import { PoolShares } from './pool-shares.ts';
 import { readRawTransaction } from './raw-transaction.ts';
 
 /** Less than a draining gateway gives its requests. */
 const WAIT_MS = 10_000;
 const POLL_MS = 100;
+/** The node's pool is read at most this often. */
+const POOL_AGE_MS = 1_000;
 
 const unreadable = (): RpcError =>
   invalidParams('params[0] is not a signed transaction in RLP of at most 128 KiB', {
@@ -21,9 +24,10 @@ export class TenantSends {
   readonly #shares = new PoolShares();
   readonly #chain: ChainClient;
   readonly #node: CallForwarder;
-  /** The block at which all tenants' mined transactions were last released, and when. */
-  #released = { block: -1, at: 0 };
-  #releasing: Promise<void> | undefined;
+  /** The latest block, and when it was first read. */
+  #block: { hash: string; at: number } | undefined;
+  /** Counts the readings of the pool after which a waiting transaction may fit. */
+  #changes = 0;
 
   constructor(chain: ChainClient, node: CallForwarder) {
     this.#chain = chain;
@@ -43,49 +47,43 @@ export class TenantSends {
       return transaction === undefined ? [] : { call, ...transaction };
     });
     while (waiting.length > 0) {
-      const { block } = this.#released;
-      const view = await this.#observe(waiting.map(({ sender }) => sender));
+      const senders = waiting.map(({ sender }) => sender);
+      const [nonces] = await Promise.all([getNonces(this.#chain, senders), this.#updateShares()]);
+      const changes = this.#changes;
       const admitted = waiting.flatMap((transaction) => {
-        const giveBack = this.#shares.take(tenant, limit, transaction, view);
-        return giveBack === undefined ? [] : { call: transaction.call, giveBack };
+        const settle = this.#shares.take(tenant, limit, transaction, nonces.get(transaction.sender)!);
+        return settle === undefined ? [] : { call: transaction.call, settle };
       });
-      for (const [at, response] of (await this.#node.passBatch(admitted.map(({ call }) => call))).entries()) {
-        if (outcomeOf(response).kind !== 'accepted') admitted[at]!.giveBack();
-        responses.set(admitted[at]!.call, response);
-      }
+      const sent = await this.#node.passBatch(admitted.map(({ call }) => call)).finally(() => {
+        for (const { settle } of admitted) settle();
+      });
+      for (const [at, response] of sent.entries()) responses.set(admitted[at]!.call, response);
       waiting = waiting.filter(({ call }) => !responses.has(call));
-      if (waiting.length === 0) break;
+      // An admitted transaction can close the nonce gap before a waiting one.
+      if (admitted.length > 0) continue;
       onWait();
-      if (!(await this.#awaitRelease(block, deadline))) break;
+      if (!(await this.#awaitChange(changes, deadline))) break;
     }
     return calls.map((call) => responses.get(call) ?? failure(call.id, poolShareFull()));
   }
 
-  /** Reads the senders' nonces, and frees the slots of their mined transactions. */
-  async #observe(senders: string[]): Promise<ChainView> {
-    const [{ gasLimit }, nextNonces] = await Promise.all([getHead(this.#chain), getNonces(this.#chain, senders)]);
-    const view = { blockGasLimit: Number(gasLimit), nextNonces };
-    this.#shares.release(view);
-    return view;
-  }
+  readonly #updateShares = cached(async (): Promise<void> => {
+    const askedAt = performance.now();
+    const chain = this.#chain;
+    const [pool, head, gasPrice] = await Promise.all([getPool(chain), getHead(chain), getGasPrice(chain)]);
+    const hasFreed = this.#shares.update({ pool, askedAt, blockGasLimit: Number(head.gasLimit), gasPrice });
+    const isNewBlock = head.hash !== this.#block?.hash;
+    if (isNewBlock) this.#block = { hash: head.hash, at: askedAt };
+    if (isNewBlock || hasFreed) this.#changes += 1;
+  }, POOL_AGE_MS);
 
-  /** Whether slots were released after `block`. On a halted chain, only the first requests wait. */
-  async #awaitRelease(block: number, deadline: number): Promise<boolean> {
-    do {
-      this.#releasing ??= this.#releaseAll().finally(() => {
-        this.#releasing = undefined;
-      });
-      await this.#releasing;
-      if (performance.now() > Math.min(deadline, this.#released.at + WAIT_MS) || ResponseBudget.isAbandoned())
-        return false;
-    } while (this.#released.block === block);
-    return true;
-  }
-
-  async #releaseAll(): Promise<void> {
-    const block = await getBlockNumber(this.#chain);
-    if (block === this.#released.block) return sleep(POLL_MS);
-    await this.#observe(this.#shares.senders());
-    this.#released = { block, at: performance.now() };
+  /** Whether a block came or slots were freed in time. On a halted chain, only the first requests wait. */
+  async #awaitChange(changes: number, deadline: number): Promise<boolean> {
+    while (performance.now() < Math.min(deadline, this.#block!.at + WAIT_MS) && !ResponseBudget.isAbandoned()) {
+      await sleep(POLL_MS);
+      await this.#updateShares();
+      if (this.#changes !== changes) return true;
+    }
+    return false;
   }
 }

@@ -135,7 +135,7 @@ export class Dispatcher {
   /** @throws RpcError only if a tenant is too far ahead of its rate */
   async dispatch(parsed: ParsedBody, caller: RpcCaller, budget: ResponseBudget): Promise<HttpResponse> {
     const { tenant } = caller.identity;
-    if (tenant !== undefined) await this.#tenantCalls.pace(tenant, parsed.calls.length);
+    if (tenant !== undefined) await this.#tenantCalls.pace(tenant, parsed.calls);
     const { body, ...response } = await budget.run(() =>
       parsed.batch ? this.#batch(parsed.calls, caller, budget) : this.#single(parsed.calls[0]!, caller, budget),
     );

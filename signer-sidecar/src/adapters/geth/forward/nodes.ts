@@ -18,7 +18,6 @@ import type { TlsFiles } from '../../../base/tls-files.ts';
 import {
   type CallForwarder,
   type ChainClient,
-  getHead,
   getTransaction,
   type ReadOptions,
   type UpstreamResponse,
@@ -32,6 +31,8 @@ const POLL_MS = 2_000;
 const POLL_TIMEOUT_MS = 3_000;
 /** Missed polls until a node counts as down. A single timeout may be this process's own lack of CPU. */
 const MISSES = 2;
+
+const freshHead = (upstream: Upstream): Promise<RpcHeader> => upstream.head();
 
 export interface NodesOptions {
   /** URLs of geth in this pod. Absent if the pod has no node. */
@@ -59,14 +60,16 @@ export class KnownNode implements NodeView {
   readonly webSocketUrl: string;
   /** Name of the node's TesseraNode. */
   readonly tessera: string | undefined;
-  /** Runs before each request. If it rejects, the request is not sent and the node counts as down. */
+  /** Runs before each request and health check. If it rejects, the request is not sent. */
   admit: (() => Promise<void>) | undefined;
   up = true;
   head: Head | undefined;
   /** Error that last marked the node as down. */
   lastFailure: string | undefined;
-  readonly recentHead: () => Promise<RpcHeader> = cached(() => getHead(this.upstream), 250);
+  readonly recentHead: () => Promise<RpcHeader> = cached(() => this.upstream.head(), 250);
   #misses = 0;
+  /** The health check that follows a failed request. */
+  #recheck: Promise<void> | undefined;
   /**
    * One reject callback per pending request, called when the node goes down so that the request can fail over.
    * One shared promise would retain every response until then.
@@ -82,7 +85,10 @@ export class KnownNode implements NodeView {
     this.tessera = tessera;
   }
 
-  /** Runs a request, and rejects early if the node goes down meanwhile. */
+  /**
+   * Runs a request, and rejects early if the node goes down meanwhile. A caller can make its own request fail, so a
+   * failure only starts a health check (ADR 0076).
+   */
   async request<Answer>(request: (upstream: Upstream) => Promise<Answer>): Promise<Answer> {
     const { promise, resolve, reject } = Promise.withResolvers<Answer>();
     const id = ++this.#lastId;
@@ -91,7 +97,10 @@ export class KnownNode implements NodeView {
       this.#admitted(request).then(resolve, reject);
       return await promise;
     } catch (error) {
-      if (isUnavailable(error)) this.#miss(MISSES, error);
+      if (isUnavailable(error) && this.up)
+        this.#recheck ??= this.pollHead().finally(() => {
+          this.#recheck = undefined;
+        });
       throw error;
     } finally {
       this.#waiting.delete(id);
@@ -102,10 +111,11 @@ export class KnownNode implements NodeView {
     return this.admit === undefined ? request(this.upstream) : this.admit().then(() => request(this.upstream));
   }
 
-  async pollHead(read: (upstream: Upstream) => Promise<RpcHeader> = getHead): Promise<void> {
+  /** The health check. Only its result marks the node as up or down. */
+  async pollHead(read: typeof freshHead = freshHead): Promise<void> {
     try {
       // `read` may return a head that was cached before the node went down.
-      const { number, timestamp } = await withTimeout(this.#admitted(this.up ? read : getHead), POLL_TIMEOUT_MS);
+      const { number, timestamp } = await withTimeout(this.#admitted(this.up ? read : freshHead), POLL_TIMEOUT_MS);
       this.head = { number: Number(number), time: Number(timestamp) };
       this.#misses = 0;
       this.up = true;

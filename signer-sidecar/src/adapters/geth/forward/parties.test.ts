@@ -5,11 +5,11 @@ import { Parties } from './parties.ts';
 
 /** Stand-in node with one block per minute. Reports one of `heads` per request, then repeats the last. */
 async function node(name: string, heads: number[], tessera?: string): Promise<KnownNode> {
-  const call = async (method: string) => {
+  const call = async (method?: string) => {
     const number = `0x${(heads.length > 1 ? heads.shift() : heads[0])!.toString(16)}`;
     return method === 'eth_blockNumber' ? number : { number, timestamp: Number(number) * 60 };
   };
-  const known = new KnownNode(name, name === 'own', { call } as unknown as Upstream, '', tessera);
+  const known = new KnownNode(name, name === 'own', { call, head: call } as unknown as Upstream, '', tessera);
   await known.pollHead();
   return known;
 }
