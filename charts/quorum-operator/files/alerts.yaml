@@ -162,8 +162,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Account {{ $labels.account }} of {{ $labels.organization }} has had a transaction pending for {{ $value | humanizeDuration }}{{ with printf `max(quorum_signer_pending_nonce{consortium=%q,account=%q})` $labels.consortium $labels.account | query }}. Where gas has a price, reprice its nonce with kubectl quorum replace {{ $labels.account }}:{{ . | first | value | printf `%.0f` }}{{ end }}
-          description: A transaction has a nonce but has not been mined for more than three minutes. It blocks all later transactions of the account.
+          summary: Account {{ $labels.account }} of {{ $labels.organization }} has had a transaction pending for {{ $value | humanizeDuration }}{{ with printf `max(quorum_signer_stranded{consortium=%q,account=%q}) == 1` $labels.consortium $labels.account | query }}. The node has it, but validators seal blocks without it{{ end }}{{ with printf `max(quorum_signer_pending_nonce{consortium=%q,account=%q})` $labels.consortium $labels.account | query }}. Where gas has a price, reprice its nonce with kubectl quorum replace {{ $labels.account }}:{{ . | first | value | printf `%.0f` }}{{ end }}
+          description: A transaction has a nonce but has not been mined for more than three minutes. It blocks all later transactions of the account. If `quorum_signer_stranded` is 1, validators have dropped the transaction or refuse its gas price.
           runbook_url: docs/runbooks/alerts/QuorumNonceGap.md
       - alert: QuorumSignerRefusalsSurge
         expr: sum by (consortium, organization, node) (increase(quorum_door_requests_total{result="denied"}[5m])) + (sum by (consortium, organization, node) (increase(quorum_signer_policy_refusals_total[5m])) or sum by (consortium, organization, node) (increase(quorum_door_requests_total{result="denied"}[5m])) * 0) > 50

@@ -85,7 +85,7 @@ export type Transfer = Terms &
         readonly received?: string;
         readonly receivedText?: string;
       }
-    | { readonly state: 'sent'; readonly hash: string }
+    | { readonly state: 'sent'; readonly hash: string; readonly nextStep?: string }
     | { readonly state: 'awaiting_approval'; readonly approval: Approval }
   );
 

@@ -83,7 +83,7 @@ export function renderResult(file: PaymentFile): string {
     .map((state) => `, ${countOf(file, state)} ${state === 'sent' ? 'not mined yet' : state}`)
     .join('');
   const advice = file.unattended ? ' The gateway keeps paying.' : ' Running the file again pays only the unpaid rows.';
-  return `${renderRows(file.rows)}\n${countOf(file, 'paid')} of ${rowsText(file.count)} paid${rest}.${rest && advice}\n`;
+  return `${renderRows(file.rows)}\n${countOf(file, 'paid')} of ${rowsText(file.count)} paid${rest}.${rest && advice}\n${file.nextStep ? `${printable(file.nextStep)}\n` : ''}`;
 }
 
 export const renderRequestedFile = ({ rows, totals, warnings }: RequestedFile): string =>

@@ -128,7 +128,7 @@ function describe(transfer: Transfer): string {
       return `${operation === 'mint' ? 'Minted' : 'Paid'} ${payment}${blockNumber ? ` in block ${blockNumber}` : ''}, transaction ${hash}.${received === amount ? '' : ` The recipient received ${net}.`}${debit}${gas}`;
     }
     case 'sent':
-      return `Sent ${operation === 'mint' ? 'the mint of ' : ''}${payment}. Transaction ${transfer.hash} is not mined yet.`;
+      return `Sent ${operation === 'mint' ? 'the mint of ' : ''}${payment}. Transaction ${transfer.hash} is not mined yet.${transfer.nextStep ? ` ${transfer.nextStep}` : ''}`;
     case 'awaiting_approval': {
       const { id, approvers, required, expiresAt, blocked, nextStep } = transfer.approval;
       if (blocked !== undefined) {

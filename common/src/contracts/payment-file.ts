@@ -37,6 +37,10 @@ const summary = {
   totals: z.array(fileTotal).meta({ description: 'The total of all rows, per token.' }),
 };
 
+export const strandedStepField = z.string().optional().meta({
+  description: "Set while validators leave the account's next transaction out of blocks that have room for it.",
+});
+
 const rowResult = fileRow.extend({
   state: z.enum(['unpaid', 'sent', 'paid', 'unknown']).meta({
     description: 'sent: not mined yet. unknown: the chain does not show whether the transaction paid.',
@@ -98,6 +102,7 @@ export const paymentFile = z
       .literal(true)
       .optional()
       .meta({ description: 'Set while the gateway pays an approved file without further requests.' }),
+    nextStep: strandedStepField,
     errors: z.array(fileProblem),
     warnings: z.array(fileProblem),
   })

@@ -59,7 +59,12 @@ export interface SignerStatus {
   /** Absent from an older sidecar, which enforces no freeze and no token rules. */
   controls?: ControlsObservation;
   /** Accounts with a transaction that has waited for three minutes, and their lowest unmined nonce. */
-  stuck?: { address: string; nonce: number }[];
+  stuck?: {
+    address: string;
+    nonce: number;
+    /** Set if the node has the transaction, and validators seal blocks with room without it. */
+    isStranded?: true;
+  }[];
   /** The most recent error, without secrets. */
   lastError?: string;
 }

@@ -54,9 +54,13 @@ export class Metrics {
     'quorum_signer_pending_nonce',
     'Lowest nonce of an unmined transaction, or -1.',
   );
+  readonly #stranded = this.#perAccount(
+    'quorum_signer_stranded',
+    "1 while the node has the account's next transaction, and validators seal blocks with room without it.",
+  );
   readonly #resent = new Counter({
     name: 'quorum_signer_resent_total',
-    help: 'Resubmitted transactions that a node accepted.',
+    help: 'Transactions that the repair loop sent to a node that lacked them.',
     labelNames: ['account'],
     registers: [this.registry],
   });
@@ -175,6 +179,7 @@ export class Metrics {
       open: number;
       oldestSeconds: number;
       pendingNonce?: number | undefined;
+      isStranded?: boolean;
       resent: number;
       dropped: number;
       filled: number;
@@ -185,6 +190,7 @@ export class Metrics {
     this.#open.set({ account }, observed.open);
     this.#oldest.set({ account }, observed.oldestSeconds);
     this.#pendingNonce.set({ account }, observed.pendingNonce ?? -1);
+    this.#stranded.set({ account }, Number(observed.isStranded === true));
     this.#resent.inc({ account }, observed.resent);
     this.#dropped.inc({ account }, observed.dropped);
     this.#filled.inc({ account }, observed.filled);

@@ -19,6 +19,7 @@ import { Repeater } from '../base/repeater.ts';
 import { readTlsFiles, TlsWatcher } from '../base/tls-files.ts';
 import { startLedger } from '../features/ledger/run.ts';
 import { sizeLimit } from '../features/ledger/size-limit.ts';
+import { Announcer } from '../features/repair/announcer.ts';
 import { startStatements } from '../features/statements/run.ts';
 import { CANARY } from '../server/evidence/canary.ts';
 import { type DrainTimes, defaultDrainTimes } from '../server/gateway/drain.ts';
@@ -153,6 +154,8 @@ export async function startGateway(
       ledgerBytes: sizeLimit(config),
       registry: metrics.registry,
     });
+  const announcer = nodes.own && new Announcer(own, metrics.registry, log);
+  announcer?.start();
   const moduleLogs = limitModuleLogs(config.signer?.writablePaths ?? [], log);
   const { externalPorts } = gateway;
   log.info({ ports, externalPorts, node: config.node, signer: config.signer?.name }, 'gateway listening');
@@ -163,6 +166,7 @@ export async function startGateway(
     void watchNode.stop();
     dns.stop();
     await gateway.drain();
+    await announcer?.stop();
     await statements?.stop();
     await ledger?.stop();
     await signing?.stop();

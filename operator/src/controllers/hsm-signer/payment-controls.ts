@@ -62,8 +62,11 @@ function stuckWarning({ metadata }: HsmSigner, gateways: readonly GatewayPolicie
     const nonce = Math.max(...stuck.map((report) => report.nonce));
     const advice = gasHasPrice
       ? `If the chain is running, run: kubectl quorum replace ${address}:${nonce} --following --signer ${metadata.name} -n ${metadata.namespace}`
-      : 'Check that the chain is running';
-    return `Nonce ${nonce} of account ${address} is not mined, and blocks its later transactions. ${advice}`;
+      : 'Check that the chain is running, and that the node has a validator as its peer';
+    const cause = stuck.some((report) => report.nonce === nonce && report.isStranded)
+      ? ' The node has it, but validators seal blocks without it.'
+      : '';
+    return `Nonce ${nonce} of account ${address} is not mined, and blocks its later transactions.${cause} ${advice}`;
   });
   return [{ type: 'TransactionsMined', status: 'False', reason: reasons.TransactionStuck, message: each.join('; ') }];
 }

@@ -584,6 +584,10 @@ spec:
             - "60000000"
             - --miner.recommit
             - 10m
+            - --txpool.accountqueue
+            - "4096"
+            - --txpool.globalqueue
+            - "4096"
             - --http
             - --http.addr
             - 127.0.0.1

@@ -123,6 +123,11 @@ export function Outcome({ id, withTerms }: { id: string; withTerms?: boolean }):
                 ? 'The details are for its payer and approvers.'
                 : !withTerms && <a href={`#/payments/${id}`}>View the payment</a>}
             </Notice>
+            {'nextStep' in found && (
+              <Notice tone="warn" title="The payment is delayed">
+                {found.nextStep}
+              </Notice>
+            )}
             {withTerms && !('restricted' in found) && <Details payment={found} />}
           </>
         );

@@ -1,6 +1,7 @@
 /** Sends the rows through the path of a single transfer. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inParallel } from '@quorum-operator/common/base/parallel.ts';
+import { POOL_ROOM } from '../../adapters/geth/pool.ts';
 import { databaseError, type RpcError } from '../../base/errors.ts';
 import type { NonceAllocator } from '../nonces/nonces.ts';
 import { asTransfer, type FileRow } from '../payments/file.ts';
@@ -15,8 +16,6 @@ export interface SigningContext extends TransferContext {
 
 /** One batch of nonces is prepared while another is signed. */
 const IN_FLIGHT = 128;
-/** Below geth's default of 4,096 pending transactions, beyond which validators drop those of other nodes. */
-const MAX_UNMINED = 4_000;
 export const POLL_MS = 250;
 
 interface Signing {
@@ -38,7 +37,7 @@ export async function signRows(
     nextNonces.set(address, await allocator.nextNonce(address));
   const isBacklogFull = async (): Promise<boolean> => {
     for (const [address, next] of nextNonces)
-      if (next + IN_FLIGHT - (await allocator.minedNonce(address)) > MAX_UNMINED) return true;
+      if (next + IN_FLIGHT - (await allocator.minedNonce(address)) > POOL_ROOM) return true;
     return false;
   };
   const sign = async (row: FileRow, at: number): Promise<void> => {

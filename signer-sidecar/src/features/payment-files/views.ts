@@ -5,6 +5,7 @@ import type { Approval, Requirement } from '../approvals/rows.ts';
 import { countedVotes } from '../approvals/state.ts';
 import { countOf, type FileRow, rowView, type Totals, totalsOf, totalViews } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
+import { strandedStep } from '../payments/next-step.ts';
 import type { TransferContext } from '../transfers/request.ts';
 import type { ParsedFile } from './request.ts';
 import { type Result, resultsOf } from './results.ts';
@@ -47,6 +48,7 @@ export async function progressView(
       roles: [...required.roles],
       approvals: request ? countedVotes(request).length : 0,
     },
+    ...strandedStep(context, account),
     errors: [],
     warnings: [],
   };
@@ -77,5 +79,6 @@ export async function fileView(
   const unpaid = file.rows.filter((row) => resultOf(row).state === 'unpaid');
   const progress = await progressView(context, run, { ...wholeOf(file), unpaid: totalsOf(unpaid) }, rule);
   const rows = file.rows.map((row) => Object.assign(rowView(context, row), resultOf(row), { problem: undefined }));
-  return { ...progress, state, rows, warnings: await fileWarnings(context, file, unpaid, { payer: caller.identity }) };
+  const warnings = await fileWarnings(context, file, unpaid, { payer: caller.identity });
+  return { ...progress, state, rows, warnings, nextStep: state === 'paid' ? undefined : progress.nextStep };
 }

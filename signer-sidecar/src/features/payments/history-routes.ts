@@ -1,4 +1,5 @@
 import { payeeNameField } from '@quorum-operator/common/contracts/payees.ts';
+import { strandedStepField } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
 import { receiptOf } from '../../adapters/geth/receipts.ts';
 import { revertText, whyReverted } from '../../adapters/geth/revert.ts';
@@ -19,16 +20,17 @@ import {
   wantsAll,
 } from './access.ts';
 import { amountFilters } from './amount-filters.ts';
-import type { OutcomeContext, ViewContext } from './context.ts';
+import type { OutcomeContext, PaymentContext, ViewContext } from './context.ts';
 import { feeFields, feesOf } from './fees.ts';
 import { listTransactions, type TransactionView, transactionById } from './history-rows.ts';
+import { strandedStep } from './next-step.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from './outcomes.ts';
 import { recipientOf, recipientText, withPayeeNames } from './payees.ts';
 import { paymentFields } from './payment-fields.ts';
 import { amountFields, movedFields, withAmountText } from './readable.ts';
 import { settlementSchema } from './settlement-routes.ts';
 
-type HistoryContext = OutcomeContext & ViewContext;
+type HistoryContext = OutcomeContext & ViewContext & Pick<PaymentContext, 'sender'>;
 
 const states = ['accepted', 'signed', 'sent', 'mined', 'replaced', 'failed'] as const;
 
@@ -77,6 +79,7 @@ const transactionResponse = z
         'Why the transaction reverted, if that can be determined. `kind` is error, panic, custom, silent or out-of-gas.',
     }),
     reason: z.string().optional().meta({ description: 'Why the transaction failed or was replaced.' }),
+    nextStep: strandedStepField,
     settlement: settlementSchema.optional(),
     signedOnly: z
       .literal(true)
@@ -210,6 +213,7 @@ async function responsesOf(context: HistoryContext, views: readonly TransactionV
         ...withPayeeNames(context, view),
         ...outcomes.get(view.id),
         ...fees.get(view.id),
+        ...((view.state === 'signed' || view.state === 'sent') && strandedStep(context, view.from)),
       }),
     ),
   );

@@ -1,3 +1,4 @@
+import { strandedStepField } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { ZeroAddress } from 'ethers';
 import { z } from 'zod';
@@ -15,6 +16,7 @@ import { markMined, type StoredTransaction } from '../transactions/rows.ts';
 import type { PaymentContext } from './context.ts';
 import { feeFields, feesOf } from './fees.ts';
 import { type TransactionView, transactionById } from './history-rows.ts';
+import { strandedStep } from './next-step.ts';
 import { storedOutcomes } from './outcome-rows.ts';
 import { currentOutcome, outcomeOfReceipt, partyOf, type SentPayment, type TransferOutcome } from './outcomes.ts';
 import { paymentFields } from './payment-fields.ts';
@@ -43,6 +45,7 @@ export const transferResponse = z
     }),
     blockNumber: z.int().optional(),
     gasUsed: z.string().optional(),
+    nextStep: strandedStepField,
     ...paymentFields,
     ...reviewFields,
     ...movedFields,
@@ -90,7 +93,7 @@ export async function awaitTransfer(
     (await awaitOutcome(context, payment, wait, stopWaiting));
   if (finished === undefined || finished.outcome === 'unknown') {
     await briefly(context.sender.recordSent(id));
-    return { ...response, unit: view?.unit };
+    return { ...response, unit: view?.unit, ...(!finished && strandedStep(context, response.account)) };
   }
   const { outcome, received, debited, settlement, receipt, inDoubt } = finished;
   const transaction = {

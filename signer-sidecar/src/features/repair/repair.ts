@@ -1,6 +1,6 @@
 /**
- * The repair loop. It records mined transactions, resends the others unchanged in nonce order, and fills nonce gaps.
- * Every gateway runs it, and all steps are idempotent.
+ * The repair loop. It records mined transactions, sends the others unchanged and in nonce order as far as the send
+ * window allows, and fills nonce gaps. Every gateway runs it, and all steps are idempotent.
  */
 import type { Logger } from 'pino';
 import { type ChainClient, chainNonce, getNonce, getTransaction, oneNode } from '../../adapters/geth/chain.ts';
@@ -13,6 +13,7 @@ import { releaseNonce } from '../nonces/rows.ts';
 import { settleLostNonce } from '../replacements/lost-nonce.ts';
 import { rowById, uncomparedBelow } from '../replacements/rows.ts';
 import { endTransaction, markMined, type OpenTransaction, openTransactions } from '../transactions/rows.ts';
+import type { Sender } from '../transactions/sender.ts';
 import { reopenLost } from './chain-rollback.ts';
 import { type FillerTools, fillGaps } from './nonce-gaps.ts';
 import { failedBelow, markFollowed, markSent } from './rows.ts';
@@ -61,6 +62,9 @@ export interface RepairReport {
   oldestSeconds: number;
   /** The lowest unmined nonce, if a transaction waits. */
   pendingNonce?: number | undefined;
+  /** Whether validators seal blocks with room, but without the node's transaction with `pendingNonce`. */
+  isStranded?: boolean;
+  /** Number of transactions that were sent to a node that lacked them. */
   resent: number;
   /** Number of resent transactions that a node had accepted and then silently dropped. */
   dropped: number;
@@ -69,6 +73,8 @@ export interface RepairReport {
   foreign: number;
 }
 
+type Resent = Pick<RepairReport, 'resent' | 'dropped'>;
+
 /** Further work for each account in each pass, by its name in the log. */
 type Sweeps = Readonly<Record<string, (address: string) => Promise<void>>>;
 
@@ -76,6 +82,7 @@ export interface RepairContext extends FillerTools {
   readonly accounts: Accounts;
   readonly chain: ChainClient;
   readonly privates: PrivateSender | undefined;
+  readonly sender: Sender;
   readonly log: Logger;
 }
 
@@ -185,7 +192,7 @@ export class Repair {
     await this.#attempt(account, 'rechecking abandoned transactions', () =>
       this.#recheckAbandoned(chain, account, latest),
     );
-    const sent = await this.#attempt(account, 'resending transactions', () => this.#resend(account, waiting));
+    const sent = await this.#attempt(account, 'resending transactions', () => this.#sendWindow(account, open, latest));
     const filled = await this.#attempt(account, 'filling nonce gaps', () =>
       this.#fill(chain, account, waiting, latest, next),
     );
@@ -195,6 +202,7 @@ export class Repair {
       nonceGap: Math.max(next - latest, 0),
       oldestSeconds: waiting.reduce((oldest, { ageSeconds }) => Math.max(oldest, ageSeconds), 0),
       pendingNonce: waiting[0]?.nonce,
+      isStranded: waiting.length > 0 && this.#context.sender.windows.strandedNonce(account.address) === latest,
       resent: sent?.resent ?? 0,
       dropped: sent?.dropped ?? 0,
       filled: filled ?? 0,
@@ -266,15 +274,36 @@ export class Repair {
     return filled.length;
   }
 
-  async #resend(account: Account, waiting: OpenTransaction[]): Promise<{ resent: number; dropped: number }> {
-    const due = await this.#followed(waiting.filter((transaction) => this.#isDue(transaction)));
-    let resent = 0;
-    let dropped = 0;
+  /** @param open the account's first open transactions */
+  async #sendWindow(account: Account, open: OpenTransaction[], latest: number): Promise<Resent> {
+    const counts = { resent: 0, dropped: 0 };
+    if (open.length === 0) return counts;
+    const { address } = account;
+    const { pending, limit } = await this.#context.sender.windows.read(address);
+    for (let page = open; ; ) {
+      const inWindow = page.filter(({ nonce }) => nonce >= latest && nonce < limit);
+      await this.#resend(account, inWindow, counts);
+      // Beyond the first page, read only the transactions that the node lacks.
+      const from = Math.max(pending, (page.at(-1)?.nonce ?? limit) + 1);
+      if (page.length < PASS_SIZE || from >= limit) break;
+      ({ open: page } = await openTransactions(this.#context.store, address, Math.min(PASS_SIZE, limit - from), from));
+    }
+    const { resent, dropped } = counts;
+    if (dropped > 0)
+      this.#log.warn(
+        { account: address, dropped },
+        "a node's transaction pool dropped transactions that it had accepted",
+      );
+    if (resent > 0) this.#log.info({ account: address, resent }, 'resent transactions');
+    return counts;
+  }
+
+  async #resend(account: Account, waiting: OpenTransaction[], counts: Resent): Promise<void> {
+    const due = await this.#followed(waiting.filter((transaction) => this.#isDue(account, transaction)));
     for (let at = 0; at < due.length; at += SEND_AT_ONCE) {
       const batch = due.slice(at, at + SEND_AT_ONCE);
       const outcomes = await this.#send(batch);
       const accepted = batch.filter((_, index) => outcomes[index]!.kind === 'accepted');
-      resent += accepted.length;
       if (accepted.length > 0) {
         await markSent(
           this.#context.store,
@@ -283,18 +312,15 @@ export class Repair {
       }
       for (const [index, transaction] of batch.entries()) {
         const outcome = outcomes[index]!;
-        if (outcome.kind === 'accepted' && !outcome.known && transaction.status === 'sent') dropped += 1;
+        // "already known" is no progress: the node does not offer that transaction to its peers again.
+        if (outcome.kind === 'accepted' && !outcome.known) {
+          counts.resent += 1;
+          if (transaction.status === 'sent') counts.dropped += 1;
+        }
         if (outcome.kind === 'accepted' || outcome.kind === 'taken') continue; // a `taken` nonce is settled once it is mined
         await this.#notAccepted(account, transaction, outcome);
       }
     }
-    if (dropped > 0)
-      this.#log.warn(
-        { account: account.address, dropped },
-        "a node's transaction pool dropped transactions that it had accepted",
-      );
-    if (resent > 0) this.#log.info({ account: account.address, resent }, 'resent transactions');
-    return { resent, dropped };
   }
 
   /**
@@ -348,8 +374,9 @@ export class Repair {
     this.#log.error(fields, 'abandoned a transaction');
   }
 
-  #isDue({ status, ageSeconds, sentSecondsAgo, privateSend }: OpenTransaction): boolean {
+  #isDue({ address }: Account, { nonce, status, ageSeconds, sentSecondsAgo, privateSend }: OpenTransaction): boolean {
     const { graceSeconds } = this.#options;
+    if (status === 'signed' && this.#context.sender.windows.wasHeld(address, nonce)) return true;
     if (status === 'signed') return ageSeconds >= graceSeconds * (privateSend === undefined ? 1 : PRIVATE_GRACE);
     return (sentSecondsAgo ?? ageSeconds) >= this.#options.resendSeconds;
   }

@@ -20,12 +20,14 @@ export async function deliver(
   account: Account,
   stored: StoredTransaction,
   attempt: number,
+  mayHold: boolean,
 ): Promise<'done' | 'again'> {
   const { log, sender } = context;
-  const outcome = await sender.send(account.address, stored);
+  const outcome = await sender.send(account.address, stored, mayHold);
   const fields = { account: account.address, nonce: stored.nonce, hash: stored.hash };
   switch (outcome.kind) {
     case 'accepted':
+    case 'held':
       return 'done';
     case 'later':
       log.warn(

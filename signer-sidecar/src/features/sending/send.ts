@@ -109,7 +109,7 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Stor
     // 5. Store. Only this commit uses up the nonce.
     const stored = await allocation.store();
 
-    // 6. Send. If the node refuses the transaction, its nonce is released.
-    if ((await deliver(context, account, stored, attempt)) === 'done') return stored;
+    // 6. Send, unless a long backlog is ahead. If the node refuses the transaction, its nonce is released.
+    if ((await deliver(context, account, stored, attempt, request.nonce === undefined)) === 'done') return stored;
   }
 }

@@ -232,14 +232,16 @@ export async function openTransactions(
   queries: Queries,
   address: string,
   limit: number,
+  fromNonce = 0,
 ): Promise<{ next: number | undefined; open: OpenTransaction[] }> {
   const rows = await queries.query<Record<string, unknown>>(
     `SELECT n.next, t.id, t.nonce, t.purpose, t.hash, coalesce(t.cancellation, t.raw) AS raw,
        CASE WHEN t.cancellation IS NULL THEN t.private_args END AS private_args,
        extract(epoch FROM now() - t.created_at) AS age, extract(epoch FROM now() - t.sent_at) AS sent
      FROM nonces n LEFT JOIN transactions t ON t.address = n.address AND t.status IN ('signed', 'sent')
+       AND t.nonce >= $3
      WHERE n.address = $1 ORDER BY t.nonce LIMIT $2`,
-    [address, limit],
+    [address, limit, fromNonce],
     'transactions-open',
   );
   const open = rows.flatMap((row) =>

@@ -5,16 +5,22 @@ import { type PrivateSender, sendPrivate, sendRaw } from '../../adapters/geth/se
 import type { Store } from '../../adapters/store/store.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import { markAccepted, markReported, type StoredTransaction } from './rows.ts';
+import { SendWindows } from './send-window.ts';
 
 const MAX_BATCH = 64;
 const MARK_DELAY_MS = 50;
 
+/** A `held` transaction is beyond the send window. The repair loop sends it in its turn. */
+export type Delivery = Outcome | { kind: 'held' };
+
 interface Waiting {
   transaction: StoredTransaction;
-  resolve(outcome: Outcome): void;
+  mayHold: boolean;
+  resolve(outcome: Delivery): void;
 }
 
 export class Sender {
+  readonly windows: SendWindows;
   readonly #chain: ChainClient;
   readonly #privates: PrivateSender | undefined;
   readonly #store: Store;
@@ -25,22 +31,30 @@ export class Sender {
   #timer: NodeJS.Timeout | undefined;
 
   constructor(chain: ChainClient, privates: PrivateSender | undefined, store: Store, log: Logger) {
+    this.windows = new SendWindows(chain);
     this.#chain = chain;
     this.#privates = privates;
     this.#store = store;
     this.#log = log;
   }
 
-  /** Never rejects. An unresponsive node gives the outcome `later`. */
-  send(address: string, transaction: StoredTransaction): Promise<Outcome> {
+  /**
+   * Never rejects. An unresponsive node gives the outcome `later`.
+   * @param mayHold false for a client that chose the nonce, because it asks the node for its next one
+   */
+  async send(address: string, transaction: StoredTransaction, mayHold = true): Promise<Delivery> {
+    const { nonce, privateSend } = transaction;
     // Private transactions skip the queue. Tessera must first contact all recipients, and the pool tolerates
     // out-of-order nonces.
-    if (transaction.privateSend !== undefined) return this.#sendPrivate(transaction, transaction.privateSend);
+    if (privateSend !== undefined) {
+      if (mayHold && nonce >= (await this.windows.limitFor(address, nonce))) return { kind: 'held' };
+      return this.#sendPrivate(transaction, privateSend);
+    }
     const queue = this.#queues.get(address) ?? { waiting: [], running: false };
     this.#queues.set(address, queue);
     return new Promise((resolve) => {
-      queue.waiting.push({ transaction, resolve });
-      if (!queue.running) void this.#run(queue);
+      queue.waiting.push({ transaction, mayHold, resolve });
+      if (!queue.running) void this.#run(address, queue);
     });
   }
 
@@ -50,11 +64,17 @@ export class Sender {
     return outcome;
   }
 
-  async #run(queue: { waiting: Waiting[]; running: boolean }): Promise<void> {
+  async #run(address: string, queue: { waiting: Waiting[]; running: boolean }): Promise<void> {
     queue.running = true;
     await Promise.resolve(); // lets transactions from the same commit join this batch
     while (queue.waiting.length > 0) {
-      const batch = queue.waiting.splice(0, MAX_BATCH).sort((a, b) => a.transaction.nonce - b.transaction.nonce);
+      const next = queue.waiting.splice(0, MAX_BATCH).sort((a, b) => a.transaction.nonce - b.transaction.nonce);
+      const highest = next.findLast(({ mayHold }) => mayHold)?.transaction.nonce;
+      const limit = highest === undefined ? 0 : await this.windows.limitFor(address, highest);
+      const { batch = [], held = [] } = Object.groupBy(next, ({ transaction, mayHold }) =>
+        mayHold && transaction.nonce >= limit ? 'held' : 'batch',
+      );
+      for (const { resolve } of held) resolve({ kind: 'held' });
       const outcomes = await sendRaw(
         this.#chain,
         batch.map(({ transaction }) => transaction.raw),

@@ -16,10 +16,12 @@ import { noDecimals, parseAmount } from '../payments/amount.ts';
 import { checked, recipientOf, recipientText } from '../payments/payees.ts';
 import { waitSeconds } from '../payments/payment-fields.ts';
 import { chainOf, type Transfer } from '../payments/transfer.ts';
+import type { Sender } from '../transactions/sender.ts';
 
 export interface TransferContext extends ApprovalContext {
   readonly state: PrivateState | undefined;
   readonly privates: PayloadStore | undefined;
+  readonly sender: Sender;
 }
 
 export const transferBody = z

@@ -282,8 +282,10 @@ export class Signer {
       .all()
       .filter((account) => account.retired)
       .map(({ name, address, keyId }) => ({ name, address, keyId }));
-    const stuck = [...this.#reports].flatMap(([address, { oldestSeconds, pendingNonce: nonce }]) =>
-      nonce !== undefined && oldestSeconds > STUCK_SECONDS ? [{ address, nonce }] : [],
+    const stuck = [...this.#reports].flatMap(([address, { oldestSeconds, pendingNonce: nonce, isStranded }]) =>
+      nonce !== undefined && oldestSeconds > STUCK_SECONDS
+        ? [{ address, nonce, ...(isStranded && { isStranded }) }]
+        : [],
     );
     const hsmReady = loggedIn || idle;
     const databaseReady = store.ready() && this.#bound;

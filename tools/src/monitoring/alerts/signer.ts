@@ -74,17 +74,20 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'max by (consortium, organization, account) (quorum_signer_oldest_open_seconds) > 180 and max by (consortium, organization, account) (quorum_signer_nonce_gap) > 0',
     for: '30s',
     summary:
-      'Account {{ $labels.account }} of {{ $labels.organization }} has had a transaction pending for {{ $value | humanizeDuration }}{{ with printf `max(quorum_signer_pending_nonce{consortium=%q,account=%q})` $labels.consortium $labels.account | query }}. Where gas has a price, reprice its nonce with kubectl quorum replace {{ $labels.account }}:{{ . | first | value | printf `%.0f` }}{{ end }}',
+      'Account {{ $labels.account }} of {{ $labels.organization }} has had a transaction pending for {{ $value | humanizeDuration }}{{ with printf `max(quorum_signer_stranded{consortium=%q,account=%q}) == 1` $labels.consortium $labels.account | query }}. The node has it, but validators seal blocks without it{{ end }}{{ with printf `max(quorum_signer_pending_nonce{consortium=%q,account=%q})` $labels.consortium $labels.account | query }}. Where gas has a price, reprice its nonce with kubectl quorum replace {{ $labels.account }}:{{ . | first | value | printf `%.0f` }}{{ end }}',
     description:
-      'A transaction has a nonce but has not been mined for more than three minutes. It blocks all later transactions of the account.',
+      'A transaction has a nonce but has not been mined for more than three minutes. It blocks all later transactions of the account. If `quorum_signer_stranded` is 1, validators have dropped the transaction or refuse its gas price.',
     diagnostics: [
       'quorum_signer_pending_nonce',
+      'quorum_signer_stranded',
+      'quorum_door_peer_reconnections_total',
       'quorum_signer_open_transactions',
       'quorum_signer_resent_total',
       'quorum_signer_gaps_filled_total',
       'txpool_pending',
     ],
-    remediation: 'See [TransactionStuck](../TransactionStuck.md), which uses `kubectl quorum replace`.',
+    remediation:
+      'Follow [TransactionStuck](../TransactionStuck.md). It connects the node to a validator, or reprices the transaction with `kubectl quorum replace`.',
   },
   {
     name: 'QuorumSignerRefusalsSurge',

@@ -64,11 +64,12 @@ export const signerCases: Readonly<Record<string, Case>> = {
       [`quorum_signer_oldest_open_seconds{${nodeLabels},account="0xacc"}`]: '0+15x44',
       [`quorum_signer_nonce_gap{${nodeLabels},account="0xacc"}`]: '4x44',
       [`quorum_signer_pending_nonce{${nodeLabels},account="0xacc"}`]: '12345678x44',
+      [`quorum_signer_stranded{${nodeLabels},account="0xacc"}`]: '1x44',
     },
     at: '5m',
     labels: { consortium: 'demo', organization: 'alpha', account: '0xacc' },
     summary:
-      'Account 0xacc of alpha has had a transaction pending for 5m 0s. Where gas has a price, reprice its nonce with kubectl quorum replace 0xacc:12345678',
+      'Account 0xacc of alpha has had a transaction pending for 5m 0s. The node has it, but validators seal blocks without it. Where gas has a price, reprice its nonce with kubectl quorum replace 0xacc:12345678',
     quiet: {
       [`quorum_signer_oldest_open_seconds{${nodeLabels},account="0xacc"}`]: '6x44',
       [`quorum_signer_nonce_gap{${nodeLabels},account="0xacc"}`]: '400x44',

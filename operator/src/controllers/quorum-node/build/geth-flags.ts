@@ -53,6 +53,8 @@ const MIN_FREE_DISK_MB = 512;
  * - `gcmode archive`: otherwise, killing all validators at once rewrites finalized blocks.
  * - `mine` on every node: harmless on a non-validator, and a node that is voted in needs no restart.
  * - `networkid`: without it, geth assumes mainnet and allocates a 4 GiB cache.
+ * - `txpool` queues: a restarted validator fetches its peers' pools in random order, and by default keeps only 64
+ *   transactions per account behind a nonce gap.
  * - `--nodekey FILE`: without it, geth silently generates a new identity on an empty volume.
  */
 export function gethFlags(options: GethFlagOptions): string[] {
@@ -76,6 +78,7 @@ export function gethFlags(options: GethFlagOptions): string[] {
     ...['--miner.threads', '1'],
     ...gasFlags(options),
     ...['--miner.recommit', '10m'],
+    ...['--txpool.accountqueue', '4096', '--txpool.globalqueue', '4096'],
     '--http',
     ...['--http.addr', '127.0.0.1', '--http.port', String(ports.gethHttp), '--http.api', httpApi],
     ...(options.graphql ? ['--graphql'] : []),

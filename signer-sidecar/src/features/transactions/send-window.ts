@@ -1,0 +1,117 @@
+/**
+ * Limits how far ahead of the chain an account's transactions are sent to a node (ADR 0077). A node offers a transaction
+ * to each peer once, so a validator that drops one also loses those behind it, and gets back about 64 at a time.
+ */
+import { type AccountNonces, type ChainClient, getHead, getNonces, oneNode } from '../../adapters/geth/chain.ts';
+import { countPending, KEPT_BEHIND_GAP, POOL_ROOM, STRANDED_BLOCKS } from '../../adapters/geth/pool.ts';
+import { cached } from '../../base/cached.ts';
+
+/** On a busy chain, the window has room for `GROWTH` times the account's transactions that were mined in this time. */
+const RECENT_MS = 10_000;
+const GROWTH = 2;
+const OBSERVATION_AGE_MS = 500;
+
+export interface Observation extends AccountNonces {
+  /** Unix time, in milliseconds. */
+  readonly at: number;
+  /** `time` is the block's timestamp, in milliseconds. A block has room if at most half of its gas is used. */
+  readonly head: { readonly number: number; readonly time: number; readonly hasRoom: boolean };
+  /** The pending transactions of all senders in the node's pool. */
+  readonly poolSize: number;
+}
+
+export interface SendWindow extends AccountNonces {
+  /** The first nonce that is not sent yet. */
+  readonly limit: number;
+  /** Whether the node has the account's next transaction, and validators seal blocks with room without it. */
+  readonly isStranded: boolean;
+  /** Blocks with room that were observed since the account's last progress. */
+  readonly missedBlocks: number;
+  /** The window stays small up to this nonce, because later transactions would be dropped behind the stranded ones. */
+  readonly recoversAt: number;
+  /** The recent observations, oldest first. */
+  readonly observations: readonly Observation[];
+}
+
+export function nextWindow(before: SendWindow | undefined, observed: Observation): SendWindow {
+  const { latest, pending, at, head, poolSize } = observed;
+  const isWaiting = pending > latest && before?.latest === latest && before.pending > latest;
+  const isMissed = head.hasRoom && head.number !== before?.observations.at(-1)?.head.number;
+  const missedBlocks = isWaiting ? before.missedBlocks + Number(isMissed) : 0;
+  const isStranded = missedBlocks >= STRANDED_BLOCKS;
+  const recoversAt = isStranded ? pending : Math.min(before?.recoversAt ?? 0, pending);
+
+  const observations = [...(before?.observations ?? []).filter((each) => at - each.at <= RECENT_MS), observed];
+  const isOpen = head.hasRoom && at - head.time <= RECENT_MS;
+  const wanted = isOpen ? POOL_ROOM : KEPT_BEHIND_GAP + GROWTH * (latest - observations[0]!.latest);
+  const roomInPool = POOL_ROOM - Math.max(poolSize - (pending - latest), 0);
+  const size = latest < recoversAt ? 0 : Math.min(wanted, roomInPool);
+  const limit = latest + Math.max(size, KEPT_BEHIND_GAP);
+  return { latest, pending, limit, isStranded, missedBlocks, recoversAt, observations };
+}
+
+interface Account {
+  readonly read: () => Promise<SendWindow>;
+  window?: SendWindow;
+  highestHeld: number;
+}
+
+/** Each gateway observes the chain by itself, so gateways that share an account need no common state. */
+export class SendWindows {
+  readonly #chain: ChainClient;
+  readonly #accounts = new Map<string, Account>();
+
+  constructor(chain: ChainClient) {
+    this.#chain = chain;
+  }
+
+  /** @throws RpcError if no node responds */
+  read(address: string): Promise<SendWindow> {
+    return this.#account(address).read();
+  }
+
+  /** Returns the first nonce to hold back among those up to `highest`. Never rejects. */
+  async limitFor(address: string, highest: number): Promise<number> {
+    const account = this.#account(address);
+    if (account.window !== undefined && highest < account.window.latest + KEPT_BEHIND_GAP) return highest + 1;
+    // Without a node, the send reports the failure.
+    const limit = (await account.read().catch(() => undefined))?.limit ?? highest + 1;
+    if (highest >= limit) account.highestHeld = highest;
+    return limit;
+  }
+
+  /** Whether this gateway has held back this nonce or a later one. No request is then sending it. */
+  wasHeld(address: string, nonce: number): boolean {
+    return nonce <= this.#account(address).highestHeld;
+  }
+
+  /** Returns the nonce that validators leave out of their blocks, as last observed. */
+  strandedNonce(address: string): number | undefined {
+    const window = this.#accounts.get(address)?.window;
+    return window?.isStranded ? window.latest : undefined;
+  }
+
+  #account(address: string): Account {
+    const read = async (): Promise<SendWindow> => {
+      const observed = await observe(this.#chain, address);
+      account.window = nextWindow(account.window, observed);
+      return account.window;
+    };
+    const account: Account = this.#accounts.get(address) ?? { read: cached(read, OBSERVATION_AGE_MS), highestHeld: -1 };
+    this.#accounts.set(address, account);
+    return account;
+  }
+}
+
+async function observe(chain: ChainClient, address: string): Promise<Observation> {
+  const node = oneNode(chain);
+  // A tenant cannot read its host's pool. The host applies `POOL_ROOM` itself.
+  const [nonces, header, poolSize] = await Promise.all([
+    getNonces(node, [address]),
+    getHead(node),
+    chain.host ? 0 : countPending(node),
+  ]);
+  const hasRoom = 2 * Number(header.gasUsed) <= Number(header.gasLimit);
+  const head = { number: Number(header.number), time: Number(header.timestamp) * 1000, hasRoom };
+  return { ...nonces.get(address)!, at: Date.now(), head, poolSize };
+}
