@@ -7,9 +7,11 @@ import { waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
+import { toBeHex } from 'ethers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { DEPLOYMENT_SIGNER, deploymentSigner } from '../src/scenario/deployment-signer.ts';
 import { faultLine } from '../src/scenario/fault-line.ts';
+import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { killAllUntilReplaced, killPod, killUntilReplaced } from '../src/scenario/kill-pod.ts';
 import { onlyExample } from '../src/scenario/only-example.ts';
 import {
@@ -18,8 +20,10 @@ import {
   killOperatorUntilNewLeader,
   wakeFormerLeader,
 } from '../src/scenario/operator-faults.ts';
+import { deployTokenAs, enrolPayer, payFile } from '../src/scenario/payer.ts';
 import {
   evict,
+  fillBlocks,
   head,
   longestGapBetween,
   quorumNodes,
@@ -194,6 +198,32 @@ describe.skipIf(!runsSlowScenarios())(
       const throughSigner = { user: 'desk', node: DEPLOYMENT_SIGNER, signer: DEPLOYMENT_SIGNER, count: 2 };
       expect(await sendTransactions(cluster, images, issuers.get('alpha') as Issuer, [throughSigner])).toHaveLength(2);
     }, 1_200_000);
+
+    test.skipIf(!hasGoQuorum() || !isLocal())(
+      'mines each row of a file once that is pending while the validators restart (GOQUORUM_BIN)',
+      async () => {
+        const payer = await enrolPayer(cluster, images, issuers.get('alpha') as Issuer, 'alpha-member');
+        const token = await deployTokenAs(cluster, payer);
+        const payees = Array.from({ length: 400 }, (_, at) => toBeHex(0x50_000 + at, 20));
+        const atMember = <T>(method: string, ...params: unknown[]) =>
+          callGeth<T>(cluster, payer.namespace, 'alpha-member-0', method, params);
+        const paid = async () => {
+          const logs = await atMember<{ topics: string[] }[]>('eth_getLogs', { address: token, fromBlock: '0x0' });
+          return logs.map(({ topics }) => `0x${topics[2]!.slice(-40)}`).filter((to) => payees.includes(to));
+        };
+        // The rows wait behind these blocks, which outlast the restart of the first validators.
+        await fillBlocks(cluster, 'bravo', 60);
+        expect(await payFile(cluster, payer, token, payees)).toMatchObject({ signed: payees.length });
+        const paidAtRestart: number[] = [];
+        const watched = watchReplacement(cluster, 400, async () => void paidAtRestart.push((await paid()).length));
+        await setVerbosity(cluster, 2);
+        expect((await watched).order).toHaveLength(4);
+        await ready();
+        expect(paidAtRestart[0]).toBeLessThan(payees.length);
+        await expect.poll(async () => (await paid()).sort(), { timeout: 180_000, interval: 2_000 }).toEqual(payees);
+      },
+      900_000,
+    );
 
     test('a broken image stops the rollout at the first node, which is rolled back with onFailure RollBack', async () => {
       const before = await validatorPods(cluster);

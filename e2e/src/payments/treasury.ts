@@ -114,6 +114,8 @@ export class Treasury {
   spawns = false;
   /** Set before `start` to use the gateways of a host, whose chain is at `url`. */
   tenancy: { organization: string; url: string; host: TestPki; ports: number[]; consent(): void } | undefined;
+  /** Set before `start` to the URLs of two members. Each gateway then has one, and reads `doors.json` and the tenants. */
+  members: readonly string[] | undefined;
   readonly #cleanUps: (() => unknown)[] = [];
   readonly #sessions = new Map<User, string>();
   readonly #timeZone = noonZone();
@@ -154,7 +156,7 @@ export class Treasury {
       makeIssuer(),
       makeTestToken(KEYS),
       TestPostgres.start(),
-      this.tenancy?.url ?? this.#startChain(),
+      this.tenancy?.url ?? this.members?.[0] ?? this.#startChain(),
     ]);
     this.store = new PostgresStore(this.postgres.config, log);
     const options = { staticNetwork: true, polling: true, pollingInterval: 100, cacheTimeout: -1 };
@@ -220,7 +222,8 @@ export class Treasury {
     const config = testConfig(this.pki, {
       node: { name, namespace: 'demo-alpha', organization, consortium: 'demo', role: 'Member' },
       issuers: this.issuer.config,
-      upstream: { http: url },
+      upstream: { http: this.members?.[index] ?? url },
+      ...(this.members && { doorsFile: this.pki.file('doors.json') }),
       ...(host && { upstream: null, doorsFile: nameHost(this.pki, host, ports), ledger: { enabled: false } }),
       limits: { requestsPerSecond: 1_000, burst: 1_000 },
       ledger: { enabled: this.hasLedger },
@@ -232,7 +235,8 @@ export class Treasury {
   }
 
   async #spawnGateway(index: number, config: GatewayConfig): Promise<void> {
-    const ports = { door: await freePort(), ops: await freePort(), probes: 0 };
+    const kept = this.members && this.gateways[index]?.ports;
+    const ports = kept || { door: await freePort(), ops: await freePort(), probes: 0 };
     const child = spawnGateway({ ...config, listen: listeners(ports.door, ports.ops) }, this.pki, {});
     this.gateways[index] = {
       ports,

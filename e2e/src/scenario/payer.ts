@@ -2,6 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { call, deployToken } from '@quorum-operator/tools/demo/contracts.ts';
 import { enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
@@ -73,23 +74,34 @@ export function pay(cluster: Cluster, payer: Payer, payment: Payment, ...flags: 
   });
 }
 
-/** Passes the plugin's flags for the user's signer, JWT and password to `use`. */
-export async function withLogin<T>(payer: Payer, use: (flags: string[]) => Promise<T>): Promise<T> {
+/** Signs a file that pays one token to each payee, and returns the plugin's JSON output without waiting for blocks. */
+export function payFile(
+  cluster: Cluster,
+  payer: Payer,
+  token: string,
+  payees: readonly string[],
+): Promise<PaymentFile> {
+  return withLogin(payer, async (login, folder) => {
+    const file = join(folder, 'payments.csv');
+    await writeFile(file, ['recipient,amount,reference', ...payees.map((to, at) => `${to},1,row/${at}`)].join('\n'));
+    const command = ['pay', '--file', file, '--token', token, '--yes', '--wait', '0'];
+    const { stdout, stderr } = await quorum(cluster, ...command, ...login, '-o', 'json');
+    if (stdout === '') throw new Error(`kubectl quorum ${command.join(' ')}: ${stderr}`);
+    return JSON.parse(stdout);
+  });
+}
+
+/** Passes the plugin's flags for the user's signer, JWT and password to `use`, with a temporary folder. */
+export async function withLogin<T>(payer: Payer, use: (flags: string[], folder: string) => Promise<T>): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), 'quorum-payer-'));
   const [jwt, password] = [join(folder, 'jwt'), join(folder, 'password')];
   try {
     await writeFile(jwt, await payer.jwt(), { mode: 0o600 });
     await writeFile(password, payer.password, { mode: 0o600 });
-    return await use([
-      '-n',
-      payer.namespace,
-      '--signer',
-      payer.signer,
-      '--token-file',
-      jwt,
-      '--password-file',
-      password,
-    ]);
+    return await use(
+      ['-n', payer.namespace, '--signer', payer.signer, '--token-file', jwt, '--password-file', password],
+      folder,
+    );
   } finally {
     await rm(folder, { recursive: true });
   }

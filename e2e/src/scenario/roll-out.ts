@@ -6,7 +6,8 @@ import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { type Receipt, sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
 import type { Issuer } from '@quorum-operator/tools/demo/users.ts';
-import { callGeth } from './geth-rpc.ts';
+import { Wallet } from 'ethers';
+import { callGeth, callGethBatch } from './geth-rpc.ts';
 
 interface PodState {
   readonly uid: string;
@@ -140,6 +141,19 @@ export async function setVerbosity(cluster: Cluster, verbosity: number): Promise
 export async function head(cluster: Cluster, organization: string): Promise<number> {
   const pod = `${organization}-member-0`;
   return Number(await callGeth<string>(cluster, organizationNamespace(organization), pod, 'eth_blockNumber'));
+}
+
+/** Sends transactions that each use a block's gas, as another member can. Later ones wait behind them. */
+export async function fillBlocks(cluster: Cluster, organization: string, blocks: number): Promise<void> {
+  const member = [cluster, organizationNamespace(organization), `${organization}-member-0`] as const;
+  const chainId = await callGeth<string>(...member, 'eth_chainId');
+  const { gasLimit } = await callGeth<{ gasLimit: string }>(...member, 'eth_getBlockByNumber', ['latest', false]);
+  const wallet = Wallet.createRandom();
+  const send = async (_: unknown, nonce: number) => ({
+    method: 'eth_sendRawTransaction',
+    params: [await wallet.signTransaction({ type: 0, chainId, nonce, gasLimit, gasPrice: 0, data: '0xfe' })],
+  });
+  await callGethBatch(...member, await Promise.all(Array.from({ length: blocks }, send)));
 }
 
 /** In seconds. */

@@ -1,0 +1,59 @@
+/** A host and two tenants pay files on GoQuorum while its pool fills and its nodes restart. QUORUM_SEEDS repeats a run. */
+import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
+import fc from 'fast-check';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { crowd, DEFAULT_POOL, HostedNetwork } from './hosted-network.ts';
+
+const { GOQUORUM_BIN, QUORUM_NIGHTLY, QUORUM_SEEDS = '1' } = process.env;
+const NODES = [0, 1, 2, 3, 4, 5];
+const VALIDATORS = 4;
+
+/** Each round restarts one node while every organization signs a file. */
+const plan = fc.record({
+  order: fc.shuffledSubarray(NODES, { minLength: NODES.length }),
+  /** The round in which other accounts send more than a validator's pool holds. */
+  crowded: fc.constantFrom(...NODES),
+  rounds: fc.array(
+    fc.record({
+      rows: fc.integer({ min: 150, max: 450 }),
+      fullBlocks: fc.integer({ min: 3, max: 10 }),
+      signal: fc.constantFrom<NodeJS.Signals>('SIGTERM', 'SIGKILL'),
+    }),
+    { minLength: NODES.length, maxLength: NODES.length },
+  ),
+});
+
+describe.skipIf(!GOQUORUM_BIN || QUORUM_NIGHTLY !== '1' || !postgresBinaries()).each([
+  ["the operator's pool", []],
+  ["geth's default pool", DEFAULT_POOL],
+])('four validators and two members with %s (QUORUM_NIGHTLY=1, GOQUORUM_BIN, Postgres)', (_, extraArgs) => {
+  test.each(QUORUM_SEEDS.split(',').map(Number))(
+    'mines every row once with seed %i',
+    async (seed) => {
+      const { order, crowded, rounds } = fc.sample(plan, { seed, numRuns: 1, unbiased: true })[0]!;
+      const hosted = new HostedNetwork();
+      onTestFinished(() => hosted.stop(), 120_000);
+      const others = await crowd(110, 40);
+      await hosted.start({ validators: VALIDATORS, members: NODES.length - VALIDATORS, extraArgs }, ['acme', 'globex']);
+      const { network, members } = hosted;
+      const total = rounds.reduce((sum, { rows }) => sum + rows, 0);
+      const files = await Promise.all([hosted.host, ...hosted.tenants].map((payer) => hosted.newFile(payer, total)));
+
+      let signed = 0;
+      for (const [at, { rows, fullBlocks, signal }] of rounds.entries()) {
+        await hosted.fillBlocks(fullBlocks, members[at % 2]);
+        if (at === crowded) {
+          await hosted.sendTo(members[at % 2]!, others);
+          const { pending } = await network.call<{ pending: string }>(members[at % 2]!, 'txpool_status');
+          expect(Number(pending)).toBeGreaterThan(4_096);
+        }
+        const parts = files.map((file) => hosted.signFile({ ...file, rows: file.rows.slice(signed, signed + rows) }));
+        await Promise.race(parts);
+        await Promise.all([...parts, hosted.restart(network.nodes[order[at]!]!, signal)]);
+        signed += rows;
+      }
+      for (const file of files) await hosted.expectPaidOnce(file, 900);
+    },
+    1_800_000,
+  );
+});
