@@ -105,11 +105,11 @@ export class SendWindows {
 
 async function observe(chain: ChainClient, address: string): Promise<Observation> {
   const node = oneNode(chain);
-  // A tenant cannot read its host's pool. The host applies `POOL_ROOM` itself.
+  // A tenant cannot read its host's pool, and the host applies `POOL_ROOM` itself. Sending does not depend on the count.
   const [nonces, header, poolSize] = await Promise.all([
     getNonces(node, [address]),
     getHead(node),
-    chain.host ? 0 : countPending(node),
+    chain.host ? 0 : countPending(node).catch(() => 0),
   ]);
   const hasRoom = 2 * Number(header.gasUsed) <= Number(header.gasLimit);
   const head = { number: Number(header.number), time: Number(header.timestamp) * 1000, hasRoom };
