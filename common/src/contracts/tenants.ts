@@ -9,7 +9,8 @@ export const boundCa = z.object({ organization: z.string().min(1), ca: z.string(
 export type BoundCa = z.output<typeof boundCa>;
 
 export const tenantsFileSchema = z.object({
-  tenants: z.array(boundCa),
+  // An invalid entry is left out, so that it does not keep the others from loading.
+  tenants: z.array(z.unknown()).transform((all) => all.flatMap((entry) => boundCa.safeParse(entry).data ?? [])),
   limits: z
     .object({
       requestsPerSecond: z.number().positive().default(TENANT_LIMITS.requestsPerSecond),

@@ -29,6 +29,15 @@ export function parseBundle(pem: string): X509Certificate[] {
   return blocks.map((block) => new X509Certificate(block));
 }
 
+/** A damaged bundle issues nothing. Its error must not interrupt the loading of the other tenants. */
+function parseTenantBundle(pem = ''): X509Certificate[] {
+  try {
+    return parseBundle(pem);
+  } catch {
+    return [];
+  }
+}
+
 function valid(certificate: X509Certificate, now: number): boolean {
   return Date.parse(certificate.validFrom) <= now && now < Date.parse(certificate.validTo);
 }
@@ -73,7 +82,7 @@ export function identifyCertificate(
       ? identity
       : badCertificate("the operator's CA can issue only the roles operator and monitoring");
   }
-  if (isIssuedBy(leaf, parseBundle(trusted.tenantCas?.get(organization) ?? ''), now)) {
+  if (isIssuedBy(leaf, parseTenantBundle(trusted.tenantCas?.get(organization)), now)) {
     return role === 'node' && consortium === own.consortium
       ? { ...identity, isTenant: true }
       : badCertificate("a tenant's CA is trusted only for that tenant's gateways");

@@ -25,9 +25,10 @@ export function listTenants(
   host: TestPki,
   tenants: Record<string, TestPki>,
   limits?: Partial<TenantsFile['limits']>,
+  others: TenantsFile['tenants'] = [],
 ): void {
   const listed = Object.entries(tenants).map(([organization, pki]) => ({ organization, ca: bundleOf(pki) }));
-  mount(host, TENANTS_FILE, JSON.stringify({ tenants: listed, limits }));
+  mount(host, TENANTS_FILE, JSON.stringify({ tenants: [...others, ...listed], limits }));
 }
 
 /** Returns the tenant's `doorsFile`. The host is alpha. */

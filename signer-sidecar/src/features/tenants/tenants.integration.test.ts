@@ -193,7 +193,7 @@ test('holds transactions beyond the share until a block is mined, and refuses th
   expect([await nonce('latest'), await nonce('pending')]).toEqual([4, 8]);
 }, 30_000);
 
-test("closes a tenant's connections when its consent is withdrawn, and keeps those of others", async () => {
+test("closes a tenant's connections when its CA or its consent is withdrawn, and loads the others beside bad entries", async () => {
   const connect = async ({ certificatePem: cert, keyPem: key }: typeof client) => {
     const socket = new WebSocket(`wss://127.0.0.1:${host.ports.door}`, {
       ca: alpha.organization.certificatePem,
@@ -207,7 +207,9 @@ test("closes a tenant's connections when its consent is withdrawn, and keeps tho
     await connect(client),
     await connect(await globex.issue(globex.organization, nodeUri('node', 'globex'))),
   ];
-  listTenants(alpha, { globex });
+  // Entries that an earlier operator wrote unchecked.
+  const damaged = { organization: 'acme', ca: '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n' };
+  listTenants(alpha, { globex }, undefined, [{ organization: 'initech', ca: '' }, damaged]);
   await once(ofAcme, 'close');
   expect(reasonOf(await atTenant(BLOCK))).toBe('node_unavailable');
   expect((await fetch(`http://127.0.0.1:${tenant.ports.probes}/readyz`)).status).toBe(200);
