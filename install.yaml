@@ -1281,6 +1281,9 @@ spec:
                         description: Whether this cluster runs the nodes of the organization.
                         type: boolean
                         default: true
+                      tenant:
+                        description: Declares a tenant. Its new QuorumNodes and TesseraNodes are refused, and trouble in its namespace does not affect the Consortium's readiness.
+                        type: boolean
                       transactionManagers:
                         description: "Where TesseraNodes run. Shared (default) uses the organization's namespace. Namespace also creates <namespace>-tessera, for TesseraNodes with segment: Namespace."
                         type: string
@@ -1370,6 +1373,8 @@ spec:
                       - rule: has(self.__namespace__) == has(oldSelf.__namespace__)
                         message: "namespace can be neither added nor removed: the namespace holds keys and data. Add a new organization instead"
                         reason: FieldValueForbidden
+                      - rule: self.hosted || !has(self.tenant) || !self.tenant
+                        message: "tenant applies only to hosted organizations: remove it, or set hosted: true"
                       - rule: "!has(self.transactionManagers) || self.transactionManagers == 'Shared' || self.hosted"
                         message: "transactionManagers applies only to hosted organizations: remove it, or set hosted: true"
                       - rule: "!has(self.transactionManagers) || self.transactionManagers == 'Shared' || (has(self.__namespace__) ? size(self.__namespace__) <= 55 : size(self.name) <= 22)"
@@ -1752,6 +1757,8 @@ spec:
                   message: "validators must be spread: no organization may hold more than f = floor((n - 1) / 3) of them outside environment Development, or it alone could halt the chain"
                 - rule: sets.contains(self.organizations.map(o, o.name), self.validators.map(v, v.organization))
                   message: validators[].organization must name an entry of organizations
+                - rule: "!sets.intersects(self.organizations.map(o, has(o.tenant) && o.tenant, o.name), self.validators.map(v, v.organization))"
+                  message: "validators[].organization must not name a tenant: remove the validator, or remove tenant from the organization"
                 - rule: "[true, false].all(hosted, !sets.intersects(self.organizations.map(o, o.hosted == hosted, o.name), self.validators.map(v, has(v.node) != hosted, v.organization)))"
                   message: validators must be {organization, node} for a hosted organization, and {organization, address, enode} for a remote organization
                 - rule: "self.validators.all(v, self.validators.exists_one(w, w.organization == v.organization && (has(v.node) ? has(w.node) && w.node == v.node : has(w.address) && has(v.address) && w.address == v.address)))"
@@ -2265,6 +2272,67 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 64
+                      tenant:
+                        description: True if the organization is declared as a tenant, or has no node. Its namespace affects no other.
+                        type: boolean
+                      problem:
+                        description: What is wrong in a tenant's namespace.
+                        type: object
+                        required:
+                          - reason
+                          - message
+                        properties:
+                          reason:
+                            description: Reason of the first problem, in CamelCase. Each reason has a runbook.
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                          message:
+                            description: Description of the problems.
+                            type: string
+                            minLength: 1
+                            maxLength: 640
+                      peers:
+                        description: Nodes that started before the organization was declared as a tenant, and stay peers.
+                        type: array
+                        maxItems: 16
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 128
+                      cas:
+                        description: Fingerprints of a tenant's cert-manager CAs. Another tenant that presents one of them is refused.
+                        type: string
+                        minLength: 1
+                        maxLength: 4096
+                departed:
+                  description: Organizations that spec.organizations does not list, and what a new one of that name would inherit.
+                  type: array
+                  maxItems: 128
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - remains
+                    properties:
+                      name:
+                        description: Name of the organization.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      remains:
+                        description: QuorumNodes that list it in spec.tenants, and its Namespaces, which may hold keys and data.
+                        type: array
+                        maxItems: 16
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 160
                 certificates:
                   description: The certificates that this resource depends on.
                   type: array

@@ -1,4 +1,4 @@
-# The first node of a tenant. See docs/tenants.md.
+# The first node of a former tenant. See docs/tenants.md.
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumNode
 metadata: { name: member, namespace: shared-acme }

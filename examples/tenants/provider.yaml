@@ -18,7 +18,9 @@ spec:
   chainId: 83219
   genesis: { create: {} }
   validators: [{ organization: provider, node: validator }]
-  organizations: [{ name: provider }]
+  organizations:
+    - { name: provider }
+    # - { name: acme, tenant: true }
 ---
 apiVersion: quorum-operator.io/v1alpha1
 kind: QuorumNode

@@ -1,4 +1,5 @@
 # An organization without a node: two gateways, a SoftHSM account and a database. See docs/tenants.md.
+# Its entry in the Consortium's spec.organizations is { name: acme, tenant: true }.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -27,4 +28,4 @@ spec:
       kubernetes: {}
       grants:
         - subjects: ["system:serviceaccount:shared-acme:default"]
-          scopes: ["signer:admin", "rpc://eth_*", "rpc://net_*", "rpc://web3_*"]
+          scopes: ["signer:admin", "audit:read", "rpc://eth_*", "rpc://net_*", "rpc://web3_*"]

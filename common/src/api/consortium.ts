@@ -33,6 +33,7 @@ import { geth, networkId } from './geth.ts';
 import { customResources } from './kinds.ts';
 import { nameRules } from './name-rules.ts';
 import { disallowedNodes, permissionConfig, permissionConfigStays } from './permissioning.ts';
+import { departed, tenantStatus } from './tenancy.ts';
 import { passedTransitionsImmutable, transitionRecords, transitionRules, transitions } from './transitions.ts';
 import { undeclaredValidatorsRules, validatorSelection, validatorSet } from './validator-selection.ts';
 
@@ -220,6 +221,12 @@ const organization = rules(
       .optional()
       .describe('Namespace of a hosted organization. Defaults to <consortium>-<organization>.'),
     hosted: z.boolean().default(true).describe('Whether this cluster runs the nodes of the organization.'),
+    tenant: z
+      .boolean()
+      .optional()
+      .describe(
+        "Declares a tenant. Its new QuorumNodes and TesseraNodes are refused, and trouble in its namespace does not affect the Consortium's readiness.",
+      ),
     transactionManagers: z
       .enum(['Shared', 'Namespace'])
       .optional()
@@ -253,6 +260,11 @@ const organization = rules(
     check: (self) => self.hosted || self.namespace === undefined,
   },
   neverAddedOrRemoved('namespace', 'the namespace holds keys and data. Add a new organization instead'),
+  {
+    rule: 'self.hosted || !has(self.tenant) || !self.tenant',
+    message: 'tenant applies only to hosted organizations: remove it, or set hosted: true',
+    check: (self) => self.hosted || !self.tenant,
+  },
   {
     rule: "!has(self.transactionManagers) || self.transactionManagers == 'Shared' || self.hosted",
     message: 'transactionManagers applies only to hosted organizations: remove it, or set hosted: true',
@@ -467,6 +479,12 @@ const specRules: Rule<Shape>[] = [
     check: (self) => self.validators.every((v) => self.organizations.some((o) => o.name === v.organization)),
   },
   {
+    rule: '!sets.intersects(self.organizations.map(o, has(o.tenant) && o.tenant, o.name), self.validators.map(v, v.organization))',
+    message:
+      'validators[].organization must not name a tenant: remove the validator, or remove tenant from the organization',
+    check: (self) => !self.organizations.some((o) => o.tenant && held(self, o.name) > 0),
+  },
+  {
     rule: '[true, false].all(hosted, !sets.intersects(self.organizations.map(o, o.hosted == hosted, o.name), self.validators.map(v, has(v.node) != hosted, v.organization)))',
     message:
       'validators must be {organization, node} for a hosted organization, and {organization, address, enode} for a remote organization',
@@ -639,6 +657,7 @@ export const consortiumStatus = z.object({
           name: text(63).describe('Name of the organization.'),
           namespace: text(63).optional().describe('Namespace of a hosted organization.'),
           caNotAfter: text(64).optional().describe("Expiry time of the organization's CA certificate, RFC 3339."),
+          ...tenantStatus,
         }),
       )
       .max(MAX_ORGANIZATIONS),
@@ -646,6 +665,7 @@ export const consortiumStatus = z.object({
   )
     .optional()
     .describe('The organizations.'),
+  departed,
   certificates: certificateStatuses,
   summary: text(256).optional().describe('One-line summary of the organizations and nodes.'),
 });

@@ -2,7 +2,13 @@
 import type { QuorumBackup } from './backup.ts';
 import type { Consortium } from './consortium.ts';
 import type { HsmSigner } from './hsm-signer.ts';
-import { membershipFinding, type NamespaceRule, namespaceOf, tesseraNamespaceOf } from './membership.ts';
+import {
+  membershipFinding,
+  type NamespaceRule,
+  namespaceOf,
+  organizationOf,
+  tesseraNamespaceOf,
+} from './membership.ts';
 import type { QuorumNode } from './quorum-node.ts';
 import type { TesseraNode } from './tessera-node.ts';
 
@@ -10,23 +16,37 @@ export type MemberResource = QuorumNode | TesseraNode | HsmSigner | QuorumBackup
 
 /**
  * - `accepted`: valid, or has run. A resource that became invalid still has pods to check and keys to back up.
- * - `misplaced`: rejected because its Consortium, organization, namespace and environment do not match.
+ * - `misplaced`: rejected because its Consortium, organization, namespace and environment do not match, or because it is
+ *   a new node of a tenant.
  * - `invalid`: rejected by its controller before its first start.
  */
 export type Standing = 'accepted' | 'misplaced' | 'invalid';
 
-/** @param hasWorkload whether pods or data of the resource exist, which a restored resource's status does not show */
+/** Whether pods or data of a resource exist, which a restored resource's status does not show. */
+type HasWorkload = (only?: 'StatefulSet') => boolean;
+
 export function standingOf(
   resource: MemberResource,
   consortium: Consortium | undefined,
-  hasWorkload: () => boolean = () => false,
+  hasWorkload: HasWorkload = () => false,
 ): Standing {
+  if (isNewNodeOfTenant(resource, consortium, hasWorkload)) return 'misplaced';
   const mismatch = membershipFinding(resource, consortium, namespaceRule(resource));
   if (!mismatch && (!isRefused(resource) || isAwaited(resource, consortium!))) return 'accepted';
   // In another organization's namespace, the status can describe that organization's objects of the same name.
   const isForeign = mismatch?.reason === 'NamespaceMismatch' && isInOtherOrganization(resource, consortium!);
   if ((!isForeign && reportsRun(resource)) || hasWorkload()) return 'accepted';
   return mismatch ? 'misplaced' : 'invalid';
+}
+
+/** Retained data does not count as a start, or a tenant could bring back a node that was deleted. */
+export function isNewNodeOfTenant(
+  resource: MemberResource,
+  consortium: Consortium | undefined,
+  hasWorkload: HasWorkload,
+): boolean {
+  if (resource.kind !== 'QuorumNode' && resource.kind !== 'TesseraNode') return false;
+  return organizationOf(resource, consortium)?.tenant === true && !reportsRun(resource) && !hasWorkload('StatefulSet');
 }
 
 /** Keeps the resources that name the Consortium and are accepted, judging by their status alone. */

@@ -1,6 +1,15 @@
-/** The two sides of a tenancy: an HsmSigner names its host, and the host's QuorumNodes list their tenants. */
+/** A tenancy: an HsmSigner names its host, the host's QuorumNodes list their tenants, and the Consortium reports on them. */
 import { z } from 'zod';
-import { dnsLabel, integer, listSet, MAX_ORGANIZATIONS, ORGANIZATION_NAME_LENGTH } from './common.ts';
+import {
+  dnsLabel,
+  integer,
+  listAtomic,
+  listMap,
+  listSet,
+  MAX_ORGANIZATIONS,
+  ORGANIZATION_NAME_LENGTH,
+  text,
+} from './common.ts';
 
 /** Defaults for each tenant at one node. */
 export const TENANT_LIMITS = { requestsPerSecond: 5_000, pendingTransactions: 2_048 } as const;
@@ -28,3 +37,47 @@ export const tenants = z
   })
   .optional()
   .describe('Other organizations that this node serves. Changes apply without a restart.');
+
+/** Limits of the status, which must fit into one object even if every tenant has a problem. */
+export const MAX_PROBLEM_LENGTH = 640;
+export const MAX_LISTED = 16;
+export const MAX_DEPARTED = 128;
+
+/** Fields of a Consortium's `status.organizations`. */
+export const tenantStatus = {
+  tenant: z
+    .boolean()
+    .optional()
+    .describe('True if the organization is declared as a tenant, or has no node. Its namespace affects no other.'),
+  problem: z
+    .object({
+      reason: text(128).describe('Reason of the first problem, in CamelCase. Each reason has a runbook.'),
+      message: text(MAX_PROBLEM_LENGTH).describe('Description of the problems.'),
+    })
+    .optional()
+    .describe("What is wrong in a tenant's namespace."),
+  peers: listAtomic(z.array(text(128)).max(MAX_LISTED))
+    .optional()
+    .describe('Nodes that started before the organization was declared as a tenant, and stay peers.'),
+  cas: text(4096)
+    .optional()
+    .describe("Fingerprints of a tenant's cert-manager CAs. Another tenant that presents one of them is refused."),
+};
+
+export const departed = listMap(
+  z
+    .array(
+      z.object({
+        name: text(63).describe('Name of the organization.'),
+        remains: listAtomic(z.array(text(160)).max(MAX_LISTED)).describe(
+          'QuorumNodes that list it in spec.tenants, and its Namespaces, which may hold keys and data.',
+        ),
+      }),
+    )
+    .max(MAX_DEPARTED),
+  'name',
+)
+  .optional()
+  .describe('Organizations that spec.organizations does not list, and what a new one of that name would inherit.');
+
+export type Departed = NonNullable<z.output<typeof departed>>[number];

@@ -3,21 +3,28 @@ import { type Consortium, consortiumSpec } from '@quorum-operator/common/api/con
 import { type HsmSigner, hsmSignerSpec } from '@quorum-operator/common/api/hsm-signer.ts';
 import { type QuorumNode, quorumNodeSpec } from '@quorum-operator/common/api/quorum-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
+import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { beforeEach, expect, test } from 'vitest';
 import { testConsortium } from '../../test/workload/operator-testing.ts';
+import { standing, tenantRefusal } from '../domain/directory/accepted.ts';
 import { ledgerSettings } from '../domain/gateway/ledger.ts';
 import { gatewaysJson } from '../domain/gateway/peers.ts';
 import { copiesOfCa, hostNodes, PRIVATE_STATE_ANNOTATION } from '../domain/gateway/tenancy.ts';
 import { allowedConnections } from '../domain/network/allowed-connections.ts';
 import { beyondSpec } from '../domain/network/declared-policies.ts';
+import { fitting } from '../domain/pki/shared-bundles.ts';
 import { selectorLabels } from '../domain/workload/children/labels.ts';
 import { podsIn, policySpec } from '../domain/workload/networking/network-policy.ts';
-import { nodesVerdict } from './hsm-signer/deployment/decide.ts';
+import { nodesVerdict, podFindings } from './hsm-signer/deployment/decide.ts';
 import { readDeployment } from './hsm-signer/deployment/observe.ts';
 import { readTenants } from './quorum-node/tenants.ts';
 
 const ORGANIZATIONS = ['alpha', 'acme', 'globex'];
+const newCa = async (commonName: string) => (await createCa({ commonName, now: new Date(), days: 1 })).certificatePem;
+const CAS = Object.fromEntries(
+  await Promise.all([...ORGANIZATIONS, 'earlier'].map(async (name) => [name, await newCa(name)])),
+);
 let objects: KubeObject[];
 let consortium: Consortium;
 let node: QuorumNode;
@@ -48,6 +55,14 @@ const publish = (ca: string) =>
   add('ConfigMap', 'alpha', 'member-peers', {
     data: { 'tenants.json': JSON.stringify({ tenants: [{ organization: 'acme', ca }] }) },
   });
+const ofNode = () => ({
+  labels: {
+    ...selectorLabels({ instance: 'member', component: 'node' }),
+    [labels.component]: 'node',
+    [labels.consortium]: 'demo',
+    [labels.organization]: 'alpha',
+  },
+});
 const observe = () => readDeployment({ informers } as never, signer, true);
 const served = () => readTenants(informers, node, consortium)!;
 
@@ -73,16 +88,16 @@ beforeEach(() => {
     }),
   });
   for (const name of ORGANIZATIONS) {
-    add('ConfigMap', name, 'organization-ca', { data: { 'ca.crt': `CA of ${name}` } });
+    add('ConfigMap', name, 'organization-ca', { data: { 'ca.crt': CAS[name] } });
     add('Namespace', '', `demo-${name}`, {}, { labels: { [labels.consortium]: 'demo', [labels.organization]: name } });
   }
 });
 
 test("gives each side the other's CA when both agree", async () => {
-  expect(served()).toMatchObject({ file: { tenants: [{ organization: 'acme', ca: 'CA of acme' }] }, problems: [] });
+  expect(served()).toMatchObject({ file: { tenants: [{ organization: 'acme', ca: CAS.acme }] }, problems: [] });
   expect(await observe()).toMatchObject({
     gateways: [{ url: 'https://member.demo-alpha.svc:8443' }],
-    host: { organization: 'alpha', ca: 'CA of alpha' },
+    host: { organization: 'alpha', ca: CAS.alpha },
   });
 });
 
@@ -127,12 +142,8 @@ test.each<[string, () => unknown]>([
   ['it once had Tessera', markPrivate],
   ['its data was adopted', () => Object.assign(node.spec, { adopt: { claimName: 'old' } })],
   ['the Consortium no longer lists the tenant', () => consortium.spec.organizations.splice(1, 1)],
-  [
-    'the CA would not fit',
-    () => add('ConfigMap', 'acme', 'organization-ca', { data: { 'ca.crt': 'x'.repeat(900_000) } }),
-  ],
 ])('a node drops a tenant, and reports it, if %s', (_, change) => {
-  publish('earlier');
+  publish(CAS.earlier);
   change();
   expect(served()).toMatchObject({ file: { tenants: [] }, problems: [expect.any(String)] });
 });
@@ -143,20 +154,68 @@ test('a node reports a listed organization that does not name it', () => {
 });
 
 test("a node keeps a tenant's CA while that namespace is not cached", () => {
-  publish('earlier');
+  publish(CAS.earlier);
   objects = objects.filter(({ metadata }) => metadata.namespace !== 'demo-acme');
-  expect(served().file.tenants).toEqual([{ organization: 'acme', ca: 'earlier' }]);
+  expect(served().file.tenants).toEqual([{ organization: 'acme', ca: CAS.earlier }]);
 });
 
-test('a rotation checks the copies of a CA only while the host consents', () => {
+test.each([
+  ['empty', ''],
+  ['damaged', `${CAS.acme}-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n`],
+  ['inflated', CAS.acme.repeat(1_000)],
+])("a node serves the others, and a tenant's last good CA, if that tenant's bundle is %s", (_, ca) => {
+  node.spec.tenants!.organizations.push('globex');
+  add('ConfigMap', 'acme', 'organization-ca', { data: { 'ca.crt': ca } });
+  const globex = { organization: 'globex', ca: CAS.globex };
+  publish(ca);
+  expect(served().file.tenants).toEqual([globex]);
+  expect(served().problems).toContainEqual(expect.stringMatching(/acme.*organization-ca/));
+  publish(CAS.earlier);
+  expect(served().file.tenants).toEqual([{ organization: 'acme', ca: CAS.earlier }, globex]);
+});
+
+test('the largest bundles are left out of a file that is full', () => {
+  const bundles = [...Array(30).fill('x'.repeat(30_000)), 'small'];
+  expect(fitting(bundles)).toEqual([...bundles.slice(0, 26), 'small']);
+});
+
+test.each<[when: string, standing: string, change: () => unknown]>([
+  ['is new', 'misplaced', () => {}],
+  ['adopts data', 'misplaced', () => Object.assign(node.spec, { adopt: { claimName: 'old' } })],
+  ['has only retained data', 'misplaced', () => add('PersistentVolumeClaim', 'alpha', 'data', {}, ofNode())],
+  ['has a StatefulSet', 'accepted', () => add('StatefulSet', 'alpha', 'member', {}, ofNode())],
+  ['has run', 'accepted', () => Object.assign(node, { status: { image: 'geth' } })],
+])("a declared tenant's node that %s is %s", (_, expected, change) => {
+  consortium.spec.organizations[0]!.tenant = true;
+  change();
+  expect(standing(informers, node)).toBe(expected);
+  expect(tenantRefusal(informers, node)?.reason).toBe(expected === 'accepted' ? undefined : 'OrganizationIsTenant');
+  expect(hostNodes(informers, signer, consortium)).toEqual(expected === 'accepted' ? [node] : []);
+});
+
+test("a signer's pods wait while its namespace has another network's genesis", () => {
+  const reasonsWith = (sha256: string) =>
+    podFindings({
+      signer,
+      consortium: { ...consortium, status: { genesis: { sha256: 'ours' } } },
+      prepared: true,
+      pods: { genesis: { sha256 }, issuers: [] },
+    } as never).map(({ reason }) => reason);
+  expect([reasonsWith('ours'), reasonsWith('foreign')]).toEqual([[], ['GenesisNotReady']]);
+});
+
+test('a rotation checks the copies of a CA only while both sides agree', () => {
   publish('at host');
   const host = { organization: 'alpha', ca: 'at tenant' };
   add('ConfigMap', 'acme', 'signer-doors', { data: { 'doors.json': gatewaysJson([], { host, tenant: 'acme' }) } });
   const copies = () => ['demo-acme', 'demo-alpha'].flatMap((namespace) => copiesOfCa(informers, namespace));
   expect(copies()).toEqual([
-    { configMap: 'demo-alpha/member-peers', ca: 'at host' },
-    { configMap: 'demo-acme/signer-doors', ca: 'at tenant' },
+    { configMap: 'demo-alpha/member-peers', ca: 'at host', isAtTenant: false },
+    { configMap: 'demo-acme/signer-doors', ca: 'at tenant', isAtTenant: true },
   ]);
+  signer.spec.host!.organization = 'globex';
+  expect(copies()).toEqual([]);
+  signer.spec.host!.organization = 'alpha';
   delete node.spec.tenants;
   expect(copies()).toEqual([]);
 });

@@ -189,8 +189,9 @@ export class Checklist {
     const startedAt = this.#firstReconciledAt.get(name) ?? now().getTime();
     this.#firstReconciledAt.set(name, startedAt);
     if (now().getTime() - startedAt > MAX_AGE.observation * 1000) return true;
+    const degraded = new Set(consortium.status?.organizations?.flatMap((one) => (one.problem ? one.name : [])));
     return consortium.spec.organizations
-      .filter(({ hosted }) => hosted)
+      .filter((one) => one.hosted && !degraded.has(one.name))
       .every((one) => informers.isFollowing(organizationNamespace(consortium, one)));
   }
 

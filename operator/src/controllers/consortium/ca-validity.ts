@@ -1,6 +1,6 @@
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
 import { certificatesOf, inspect } from '../../domain/pki/inspect.ts';
-import type { Observation } from './observation.ts';
+import { type Observation, withoutDeclaredTenants } from './observation.ts';
 
 /** Warning period before a CA expires. Organizations need this time to exchange the new CA. */
 const CA_WARNING_MS = 90 * 86_400_000;
@@ -18,9 +18,13 @@ export function expiringCas(observation: Observation, only?: 'here'): { expired:
 }
 
 /** Lists organizations with no CA certificate valid yet, with the earliest start time. Skips unreadable bundles. */
-export function notYetValidCas({ consortium, organizations, now }: Observation): string[] {
+export function notYetValidCas(observation: Observation): string[] {
+  const { consortium, now } = observation;
   const bundles = [
-    ...organizations.map(({ name, ca }) => ({ name, pem: ca.kind === 'present' ? ca.value : '' })),
+    ...withoutDeclaredTenants(observation).map(({ name, ca }) => ({
+      name,
+      pem: ca.kind === 'present' ? ca.value : '',
+    })),
     ...consortium.spec.organizations.map(({ name, remote }) => ({ name, pem: remote?.caBundle ?? '' })),
   ];
   return bundles.flatMap(({ name, pem }) => {
@@ -38,7 +42,7 @@ export function notYetValidCas({ consortium, organizations, now }: Observation):
 function caExpiries(observation: Observation, only?: 'here'): { name: string; notAfter: Date }[] {
   const own = [
     { name: 'the operator', pem: observation.operatorCa.caPem },
-    ...observation.organizations.flatMap(({ name, ca }) =>
+    ...withoutDeclaredTenants(observation).flatMap(({ name, ca }) =>
       ca.kind === 'present' ? [{ name: `organization ${name}`, pem: ca.value }] : [],
     ),
   ];

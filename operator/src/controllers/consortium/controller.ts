@@ -32,7 +32,6 @@ import { Controller, type Outcome, type Watch } from '../../runtime/controller.t
 import { waiting } from '../../runtime/finding.ts';
 import { outranksRejection } from '../../runtime/rejected-status.ts';
 import { rejectionOf } from '../../runtime/rejection.ts';
-import { Rejections } from '../../runtime/rejections.ts';
 import { applyAll } from './apply-children.ts';
 import { breakGlassDue } from './break-glass.ts';
 import { children, namespaceAndRbac } from './build/children.ts';
@@ -44,14 +43,16 @@ import { gather, gatherClaims } from './gather.ts';
 import { GENESIS_SOURCE, genesisSourceMatches } from './genesis-status.ts';
 import { memberDirectory } from './members.ts';
 import type { Observation } from './observation.ts';
-import { perform } from './perform.ts';
+import { namespaceOfStep, perform } from './perform.ts';
 import { rotateCas } from './rotate.ts';
 import { statusOf, statusOfFailure, statusOfSuspended, validatorsAgreed, verdictOf } from './status.ts';
+import { TenantRejections } from './tenants/rejections.ts';
+import { inheritanceEvents, tenantMetrics, tenantWarnings } from './tenants/status.ts';
 import { transitionMetrics } from './transitions/metrics.ts';
 import { awaitsTransition, TRANSITION_READY, transitionReady } from './transitions/status.ts';
 import { RemoteValidatorVotes, type VoteState } from './voting/controller.ts';
 
-type ConsortiumDeps = ControllerDeps & { readonly rejections: Rejections };
+type ConsortiumDeps = ControllerDeps & { readonly rejections: TenantRejections };
 
 /** Verdict after a rejected write. Condition Applied supplies the message. */
 const FAILED: Verdict = { kind: 'failing', reason: reasons.ReconcileFailed, message: '' };
@@ -117,6 +118,7 @@ export function consortiumController(deps: ControllerDeps, votes = new RemoteVal
     ],
   });
   transitionMetrics(deps.client.metrics.registry, () => consortiums.list());
+  tenantMetrics(deps.client.metrics.registry, () => consortiums.list());
   const owned: ResourceType[] = [
     NAMESPACES,
     ROLEBINDINGS,
@@ -165,7 +167,7 @@ export async function reconcileConsortium(
   consortium: Consortium,
   votes?: RemoteValidatorVotes,
 ): Promise<Outcome> {
-  const rejections = new Rejections(deps, CONSORTIUMS, consortium);
+  const rejections = new TenantRejections(deps, consortium);
   return rejections.during(() => reconcile({ ...deps, rejections }, consortium, votes), FAILED);
 }
 
@@ -210,7 +212,7 @@ async function converge(deps: ConsortiumDeps, consortium: Consortium, votes: Vot
   const operatorCa = await ensureOperatorCa(deps);
   const claims = await prepareNamespaces(deps, consortium, await gatherClaims(deps, consortium));
   const { observation: gathered, decision } = await createMissing(deps, consortium, claims, operatorCa);
-  const observation = { ...gathered, votes };
+  const observation = { ...gathered, votes, failures: deps.rejections.failures };
   const desiredByNamespace = Map.groupBy(
     children(observation, memberDirectory(observation), decision.forks),
     ({ manifest }) => manifest.metadata.namespace!,
@@ -244,11 +246,13 @@ async function prepareNamespaces(
     const prepared = await deps.rejections.attemptIn(claim.namespace, () =>
       prepareNamespace(deps, consortium, claim).then(() => true),
     );
-    if (!prepared && !(await followNamespace(deps, claim.namespace))) unusable.add(claim.organization.name);
+    const isReadable =
+      prepared ?? (await deps.rejections.readIn(claim.namespace, () => followNamespace(deps, claim.namespace)));
+    if (!isReadable) unusable.add(claim.organization.name);
   });
   return claims.map((claim) => {
     if (!unusable.has(claim.organization.name)) return claim;
-    const message = `The namespace of organization ${claim.organization.name} cannot be prepared. See condition Applied.`;
+    const message = `The namespace of organization ${claim.organization.name} cannot be prepared.${claim.organization.tenant ? '' : ' See condition Applied.'}`;
     return { ...claim, state: 'blocked', finding: waiting('namespaces', reasons.ReconcileFailed, message) };
   });
 }
@@ -279,8 +283,8 @@ async function createMissing(
   for (let round = 1; ; round += 1) {
     const observation = await gather(deps, consortium, claims, operatorCa);
     const decision = decide(observation);
-    if (decision.steps.length === 0 || round === MAX_ROUNDS || deps.rejections.interrupted)
-      return { observation, decision };
+    const isDone = decision.steps.every((step) => deps.rejections.hasFailedIn(namespaceOfStep(step)));
+    if (isDone || round === MAX_ROUNDS || deps.rejections.interrupted) return { observation, decision };
     await write(deps, () => perform(deps, consortium, decision));
   }
 }
@@ -305,20 +309,22 @@ async function report(
   emitTransitionEvent(deps, observation, decision);
   emitVoteEvent(deps, observation);
   warnOfSourceChange(deps, observation, decision);
+  for (const note of [...tenantWarnings.events(consortium.status, status), ...inheritanceEvents(consortium)])
+    deps.events.event(consortium, note);
   if (
     verdict.kind === 'stalled' &&
     (before?.reason !== verdict.reason || !before.message.startsWith(verdict.message))
   ) {
     deps.events.event(consortium, { type: 'Warning', reason: verdict.reason, message: verdict.message });
   }
-  if (decision.findings.some((finding) => UNWATCHED.has(finding.reason)))
+  if (decision.findings.some((finding) => !decision.tenantFindings.includes(finding) && UNWATCHED.has(finding.reason)))
     return { kind: 'requeue', afterSeconds: RECHECK_SECONDS };
   const breakGlassExpiry = breakGlassDue(emergencies);
-  // The user's ConfigMap lacks the operator's labels, so no watch reports a change.
-  const polled = consortium.spec.genesis.import?.configMapRef !== undefined;
-  // Rotations and transitions go on while only a tenant is stalled.
-  const isTenantStalled = !decision.halted && decision.findings.some(({ kind }) => kind === 'stalled');
-  if (verdict.kind === 'stalled' && !isTenantStalled && breakGlassExpiry === undefined && !polled) return verdict;
+  // No watch reports a change of the user's ConfigMap, which lacks the operator's labels, or a tenant's recovery.
+  const polled =
+    consortium.spec.genesis.import?.configMapRef !== undefined ||
+    (status.organizations ?? []).some(({ problem }) => problem);
+  if (verdict.kind === 'stalled' && breakGlassExpiry === undefined && !polled) return verdict;
   const attestations = attestationsDue(consortium, observation.now);
   const times = [
     observation.operatorCa.renewAt,

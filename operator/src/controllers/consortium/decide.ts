@@ -1,8 +1,9 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { declaredTenants } from '../../domain/directory/tenants.ts';
 import { certificatesOf } from '../../domain/pki/inspect.ts';
 import { type Finding, reasons } from '../../domain/reasons/consortium.ts';
 import { stalled, waiting } from '../../runtime/finding.ts';
-import { type GenesisResolution, type KnownGenesis, resolveGenesis } from './genesis-source.ts';
+import { foreignCopies, type GenesisResolution, type KnownGenesis, resolveGenesis } from './genesis-source.ts';
 import { validatorName } from './genesis-validators.ts';
 import {
   hostedValidators,
@@ -10,7 +11,8 @@ import {
   isPeerBlocked,
   type Observation,
   type ObservedNode,
-  peerOrganizations,
+  tenantOrganizations,
+  withoutDeclaredTenants,
 } from './observation.ts';
 import { type ForkPlan, planForks } from './transitions/plan.ts';
 
@@ -23,8 +25,9 @@ export type Step =
   | { readonly kind: 'discardGenesis'; readonly namespace: string };
 
 export interface Decision {
-  /** Problems found, most important first. */
+  /** Problems that count in the Consortium's conditions, most important first. Those of declared tenants do not. */
   readonly findings: readonly Finding[];
+  readonly tenantFindings: readonly OrganizationFinding[];
   readonly genesis: GenesisResolution;
   /** Chain configuration for the nodes. Undefined while the genesis is unknown. */
   readonly forks?: ForkPlan | undefined;
@@ -35,10 +38,9 @@ export interface Decision {
 }
 
 /** A finding with `organization` concerns only that organization's namespace or CA. */
-export type Policy = (
-  observation: Observation,
-  genesis: GenesisResolution,
-) => readonly (Finding & { readonly organization?: string })[];
+type OrganizationFinding = Finding & { readonly organization?: string };
+
+export type Policy = (observation: Observation, genesis: GenesisResolution) => readonly OrganizationFinding[];
 
 export const namespacesOwned: Policy = ({ claims, tesseraClaims = [] }) =>
   [...claims, ...tesseraClaims].flatMap(({ finding, organization }) =>
@@ -89,7 +91,24 @@ export const issuersReady: Policy = ({ organizations }) =>
   organizations.flatMap(({ name, managed }) =>
     managed?.problem === undefined
       ? []
-      : [waiting('certificates', reasons.IssuerNotReady, `Organization ${name}: ${managed.problem}`)],
+      : {
+          organization: name,
+          ...waiting('certificates', reasons.IssuerNotReady, `Organization ${name}: ${managed.problem}`),
+        },
+  );
+
+const tenantCasNotShared: Policy = ({ organizations }) =>
+  organizations.flatMap(({ name, namespace, managed }) =>
+    managed?.sharedWith === undefined
+      ? []
+      : {
+          organization: name,
+          ...stalled(
+            'certificates',
+            reasons.AuthorityShared,
+            `A Secret in namespace ${namespace} has the CA of organization ${managed.sharedWith}, so the CA of ${name} is not published. Give its Issuer a separate CA, and delete the Secrets with the shared one. If the Issuer had access to that CA, replace the CA of ${managed.sharedWith} too.`,
+          ),
+        },
   );
 
 /**
@@ -209,25 +228,29 @@ const policies: readonly Policy[] = [
   casUsable,
   casNotLost,
   casNotShared,
+  tenantCasNotShared,
   issuersReady,
   keysValid,
   importedKeysProvided,
   keysNotLost,
   keysUnchanged,
   genesisKnown,
+  foreignCopies,
   addressesKnown,
 ];
 
 export function decide(observation: Observation): Decision {
   const genesis = resolveGenesis(observation);
-  const findings = policies.flatMap((policy) => policy(observation, genesis));
-  const peers = peerOrganizations(observation);
-  const stalledAt = new Set(findings.filter(({ kind }) => kind === 'stalled').map(({ organization }) => organization));
-  const halted = [...stalledAt].some((name) => name === undefined || peers.has(name));
+  const all = policies.flatMap((policy) => policy(observation, genesis));
+  const [tenants, declared] = [tenantOrganizations(observation), declaredTenants(observation.consortium)];
+  const findings = all.filter(({ organization = '' }) => !declared.has(organization));
+  const tenantFindings = all.filter(({ organization = '' }) => tenants.has(organization));
+  const stalledAt = new Set(all.filter(({ kind }) => kind === 'stalled').map(({ organization }) => organization));
+  const halted = [...stalledAt].some((name) => name === undefined || !tenants.has(name));
   const organizations = observation.organizations.filter(({ name }) => !stalledAt.has(name));
   const steps = halted ? [] : nextSteps(observation, organizations, genesis);
   const forks = genesis.kind === 'known' ? planForks(observation, genesis) : undefined;
-  return { findings, genesis, forks, halted, steps };
+  return { findings, tenantFindings, genesis, forks, halted, steps };
 }
 
 /**
@@ -258,18 +281,24 @@ function nextSteps(
       .filter(({ clusterIP }) => clusterIP === undefined)
       .map((node) => ({ kind: 'peerService' as const, node })),
   ];
-  const peers = peerOrganizations(observation);
-  const peerLacksKey = keys.some((step) => step.kind !== 'authority' || peers.has(step.organization));
+  const tenants = tenantOrganizations(observation);
+  const peerLacksKey = keys.some((step) => step.kind !== 'authority' || !tenants.has(step.organization));
   if (peerLacksKey || genesis.kind !== 'known' || isPeerBlocked(observation)) return keys;
-  return [...keys, ...genesisSteps(organizations, genesis)];
+  return [...keys, ...genesisSteps(organizations, genesis, tenants)];
 }
 
-function genesisSteps(organizations: Observation['organizations'], genesis: KnownGenesis): Step[] {
+function genesisSteps(
+  organizations: Observation['organizations'],
+  genesis: KnownGenesis,
+  tenants: ReadonlySet<string>,
+): Step[] {
   const outdated = organizations.filter((one) => genesis.provisional && (one.genesis ?? genesis.text) !== genesis.text);
-  if (outdated.length > 0) return outdated.map(({ namespace }) => ({ kind: 'discardGenesis', namespace }));
-  return organizations
+  const discards = outdated.map(({ namespace }): Step => ({ kind: 'discardGenesis', namespace }));
+  if (outdated.some(({ name }) => !tenants.has(name))) return discards;
+  const copies = organizations
     .filter((one) => one.genesis === undefined || (one.isGenesisUnlabeled && one.genesis === genesis.text))
-    .map(({ name, namespace }) => ({ kind: 'genesis', organization: name, namespace }));
+    .map(({ name, namespace }): Step => ({ kind: 'genesis', organization: name, namespace }));
+  return [...discards, ...copies];
 }
 
 function recordedAddress({ consortium }: Observation, node: ObservedNode): string | undefined {
@@ -299,7 +328,7 @@ function proofOfKey(observation: Observation, genesis: GenesisResolution, node: 
 function validatorsWithoutKey(observation: Observation, genesis: KnownGenesis): string[] {
   const held = new Set([
     ...observation.nodes.flatMap((node) => identityOf(node)?.address ?? []),
-    ...observation.organizations.flatMap(({ keyAddresses }) => keyAddresses ?? []),
+    ...withoutDeclaredTenants(observation).flatMap(({ keyAddresses }) => keyAddresses ?? []),
     ...observation.consortium.spec.validators.flatMap(({ address }) => address?.toLowerCase() ?? []),
   ]);
   return genesis.validators.filter((address) => !held.has(address));

@@ -9,6 +9,7 @@ import { TRUSTS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { type CaState, caState } from '../../domain/pki/ca.ts';
 import { leaves, objectsUsingCa, pods } from '../../domain/pki/ca-usage.ts';
 import { certificatesOf, shortFingerprint } from '../../domain/pki/inspect.ts';
+import { byTenancy, type Untrusting } from '../../domain/pki/rotation.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { TESSERA_TLS_VOLUME } from '../../domain/tessera/node-link.ts';
 import type { ObservedRotation } from './observation.ts';
@@ -21,28 +22,40 @@ type GatherDeps = Pick<ReadDeps, 'informers'>;
  * @param secret Secret `organization-ca`, which must be valid
  * @param namespaces the organization's namespace and its Tessera namespace
  * @param all the namespaces of the organizations in the member directory, whose Tesseras trust each other's CAs
+ * @param isTenant whether a namespace belongs to a tenant
  */
 export function gatherRotation(
   deps: GatherDeps,
   secret: Secret,
   namespaces: readonly string[],
   all: readonly Claim[],
+  isTenant: (namespace: string) => boolean = () => false,
 ): ObservedRotation | undefined {
   const state = caState(secret);
   if (!state) return undefined;
   return {
     state,
-    untrusting: state.next === undefined ? [] : untrusting(deps, state, namespaces, all),
+    ...byTenancy(state.next === undefined ? [] : untrusting(deps, state, namespaces, all, isTenant)),
     holding: state.previous === undefined ? [] : objectsUsingCa(deps, state.previous, namespaces),
   };
 }
 
-function untrusting(deps: GatherDeps, state: CaState, namespaces: readonly string[], all: readonly Claim[]): string[] {
+function untrusting(
+  deps: GatherDeps,
+  state: CaState,
+  namespaces: readonly string[],
+  all: readonly Claim[],
+  isTenant: (namespace: string) => boolean,
+): Untrusting[] {
   const [next] = certificatesOf(state.next!);
   const missesNextCa = (pem: string | undefined) => !certificatesOf(pem ?? '').includes(next!);
+  const entry = (kind: string, { namespace, name }: { namespace: string; name: string }): Untrusting => ({
+    object: `${kind} ${namespace}/${name}`,
+    isAtTenant: isTenant(namespace) && !namespaces.includes(namespace),
+  });
   const configMap = (namespace: string, name: string) => {
     const found = deps.informers.of(CONFIGMAPS).get({ namespace, name });
-    return missesNextCa(found?.data?.['ca.crt']) ? [`ConfigMap ${namespace}/${name}`] : [];
+    return missesNextCa(found?.data?.['ca.crt']) ? [entry('ConfigMap', { namespace, name })] : [];
   };
   const podMissesNextCa = ({ metadata }: Namespaced<Pod>): boolean => {
     const trusted = metadata.annotations?.[TRUSTS_ANNOTATION]?.split('-');
@@ -58,15 +71,15 @@ function untrusting(deps: GatherDeps, state: CaState, namespaces: readonly strin
     ...peers.flatMap((claim) => configMap(claim.namespace, objectNames.membersCa)),
     ...leaves(deps, namespaces)
       .filter((secret) => missesNextCa(secretText(secret, 'ca.crt')))
-      .map((secret) => `Secret ${secret.metadata.namespace}/${secret.metadata.name}`),
+      .map((secret) => entry('Secret', secret.metadata)),
     ...copiesOfCa(deps.informers, namespaces[0]!).flatMap((copy) =>
-      missesNextCa(copy.ca) ? `ConfigMap ${copy.configMap}` : [],
+      missesNextCa(copy.ca) ? { object: `ConfigMap ${copy.configMap}`, isAtTenant: copy.isAtTenant } : [],
     ),
     ...peers
       .flatMap((claim) => pods(deps, claim.namespace))
       .filter((pod) => readsAtStart(pod, namespaces.includes(pod.metadata.namespace)))
       .filter(podMissesNextCa)
-      .map((pod) => `Pod ${pod.metadata.namespace}/${pod.metadata.name}`),
+      .map((pod) => entry('Pod', pod.metadata)),
   ];
 }
 

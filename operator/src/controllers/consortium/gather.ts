@@ -1,4 +1,5 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { hostedNamespaces } from '@quorum-operator/common/api/membership.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
@@ -24,13 +25,18 @@ import type { ReadDeps } from '../../domain/deps.ts';
 import { isAccepted, listPeerTesseras } from '../../domain/directory/accepted.ts';
 import { type Claim, decideClaims, namespacesOf } from '../../domain/directory/claims.ts';
 import { storedDirectory } from '../../domain/directory/directory.ts';
+import { trustBundle } from '../../domain/pki/ca.ts';
 import type { OperatorCa } from '../../domain/pki/operator-ca.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
+import { bundleProblem } from '../../domain/pki/shared-bundles.ts';
 import { readObject } from '../../domain/read-object.ts';
 import { gatherCertManagerCa } from './cert-manager.ts';
 import { gatherRotation } from './gather-rotation.ts';
 import { GENESIS_VALIDATORS_KEY, parseGenesisValidators } from './genesis-validators.ts';
 import type { ImportSource, Observation, ObservedNode, ObservedOrganization, SecretState } from './observation.ts';
+import { gatherDeparted, outdatedCas } from './tenants/gather.ts';
+import type { TenantRejections } from './tenants/rejections.ts';
+import { withoutSharedCas } from './tenants/shared-cas.ts';
 
 export type GatherDeps = ReadDeps<'config' | 'now'>;
 
@@ -43,28 +49,49 @@ export async function gatherClaims(deps: GatherDeps, consortium: Consortium): Pr
   return decideClaims(consortium, deps.informers.of(CONSORTIUMS).list(), namespaces);
 }
 
-/** The unblocked namespaces of `claims` must already be cached. */
+/** The unblocked namespaces of `claims` must already be cached. A tenant that cannot be read is left out. */
 export async function gather(
-  deps: GatherDeps,
+  deps: GatherDeps & { readonly rejections: TenantRejections },
   consortium: Consortium,
   claims: readonly Claim[],
   operatorCa: OperatorCa,
 ): Promise<Observation> {
+  const { informers, rejections } = deps;
   const usable = claims.filter((claim) => claim.state !== 'blocked');
   const organizationClaims = usable.filter(({ isTesseraNamespace: tesseraNamespace }) => !tesseraNamespace);
-  const stored = storedDirectory(
-    organizationClaims.map(({ namespace }) =>
-      deps.informers.of(CONFIGMAPS).get({ namespace, name: objectNames.members(consortium.metadata.name) }),
-    ),
-  );
+  const isTenant = (namespace: string): boolean => rejections.tenants.has(namespace);
+  // A tenant can edit its copies, so those of an organization without nodes come last, and a declared tenant's never.
+  const sources = organizationClaims
+    .filter(({ organization }) => !organization.tenant)
+    .sort((one, other) => Number(isTenant(one.namespace)) - Number(isTenant(other.namespace)));
+  const copies = (name: string) =>
+    sources.flatMap(({ namespace }) => informers.of(CONFIGMAPS).get({ namespace, name }) ?? []);
+  const stored = storedDirectory(copies(objectNames.members(consortium.metadata.name)));
   const listed = stored && new Set(stored.organizations.map(({ name }) => name));
   // The stored directory may not list a new Tessera yet.
   const peers = usable.filter(
     ({ organization, namespace }) =>
-      listed?.has(organization.name) !== false || listPeerTesseras(deps.informers, namespace).length > 0,
+      listed?.has(organization.name) !== false || listPeerTesseras(informers, namespace).length > 0,
   );
   const byOrganization = Map.groupBy(usable, ({ organization }) => organization.name);
-  return {
+  const hosts = hostedNamespaces(consortium);
+  const read = await mapConcurrently(organizationClaims, (claim) =>
+    rejections.readIn(claim.namespace, async () => {
+      const own = byOrganization.get(claim.organization.name)!;
+      const [organization, nodes] = await Promise.all([
+        gatherOrganization(deps, consortium, claim, own, { peers, isTenant }),
+        gatherNodes(deps, consortium, claim),
+      ]);
+      const outdated = outdatedCas(
+        informers,
+        claim.namespace,
+        isTenant(claim.namespace) ? operatorCa.caPem : '',
+        hosts,
+      );
+      return { organization: { ...organization, outdatedCas: outdated }, nodes };
+    }),
+  );
+  return withoutSharedCas({
     consortium,
     now: deps.now(),
     operator: {
@@ -78,13 +105,19 @@ export async function gather(
     operatorCa,
     claims: claims.filter(({ isTesseraNamespace: tesseraNamespace }) => !tesseraNamespace),
     tesseraClaims: claims.filter(({ isTesseraNamespace: tesseraNamespace }) => tesseraNamespace),
-    organizations: await mapConcurrently(organizationClaims, (claim) =>
-      gatherOrganization(deps, consortium, claim, byOrganization.get(claim.organization.name)!, peers),
-    ),
-    nodes: (await Promise.all(organizationClaims.map((claim) => gatherNodes(deps, consortium, claim)))).flat(),
+    organizations: read.flatMap((one) => one?.organization ?? []),
+    nodes: read.flatMap((one) => one?.nodes ?? []),
     imported: await gatherImport(deps, consortium),
     stored,
-  };
+    storedMembersCa: copies(objectNames.membersCa)[0],
+    departed: gatherDeparted(informers, consortium),
+  });
+}
+
+interface OtherNamespaces {
+  /** The namespaces of the organizations in the member directory. */
+  readonly peers: readonly Claim[];
+  isTenant(namespace: string): boolean;
 }
 
 async function gatherOrganization(
@@ -92,14 +125,14 @@ async function gatherOrganization(
   consortium: Consortium,
   claim: Claim,
   own: readonly Claim[],
-  peers: readonly Claim[],
+  others: OtherNamespaces,
 ): Promise<ObservedOrganization> {
   const { namespace, organization } = claim;
   const tesseraNamespace = own.find((one) => one.isTesseraNamespace)?.namespace;
   const namespaces = tesseraNamespace === undefined ? [namespace] : [namespace, tesseraNamespace];
   const genesisKey = { namespace, name: objectNames.genesis(consortium.metadata.name) };
   const [ca, genesis] = await Promise.all([
-    gatherCa(deps, consortium, namespaces, peers),
+    gatherCa(deps, consortium, namespaces, others),
     // The cache may still hold a copy that was just replaced.
     isProvisional(consortium) ? deps.client.get(CONFIGMAPS, genesisKey) : readObject(deps, CONFIGMAPS, genesisKey),
   ]);
@@ -134,20 +167,28 @@ async function gatherCa(
   deps: GatherDeps,
   consortium: Consortium,
   namespaces: readonly string[],
-  peers: readonly Claim[],
+  { peers, isTenant }: OtherNamespaces,
 ): Promise<Pick<ObservedOrganization, 'ca' | 'caSecret' | 'rotation' | 'managed'>> {
   const { issuerRef } = consortium.spec;
   const namespace = namespaces[0]!;
+  const problemOf = (pem: string | undefined) =>
+    pem !== undefined && isTenant(namespace) ? bundleProblem(pem) : undefined;
   if (issuerRef) {
-    const managed = await gatherCertManagerCa(deps, namespaces, issuerRef);
+    const found = await gatherCertManagerCa(deps, namespaces, issuerRef);
+    const problem = problemOf(found.bundle);
+    const managed = problem
+      ? { issuer: issuerRef, problem: `${problem}. Check ca.crt in the TLS Secrets of namespace ${namespace}.` }
+      : found;
     const ca: SecretState<string> =
       managed.bundle === undefined ? { kind: 'absent' } : { kind: 'present', value: managed.bundle };
     return { ca, managed };
   }
   const secret = await readObject(deps, SECRETS, { namespace, name: objectNames.organizationCa });
   if (!secret) return { ca: { kind: 'absent' } };
-  const rotation = tryParse(() => gatherRotation(deps, secret, namespaces, peers));
+  const rotation = tryParse(() => gatherRotation(deps, secret, namespaces, peers, isTenant));
   if (rotation.kind !== 'present') return { ca: rotation };
+  const problem = problemOf(rotation.value && trustBundle(rotation.value.state));
+  if (problem) return { ca: { kind: 'invalid', message: problem } };
   return rotation.value
     ? {
         ca: { kind: 'present', value: rotation.value.state.current },

@@ -9,7 +9,7 @@ import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import { type Finding, reasons } from '../../domain/reasons/consortium.ts';
 import { stalled, waiting } from '../../runtime/finding.ts';
 import { importedDifferences } from './genesis-differences.ts';
-import type { Observation } from './observation.ts';
+import { genesisHolders, type Observation } from './observation.ts';
 
 export function parseWithFlags(text: string, { geth = {} }: ConsortiumSpec): ImportedGenesis | InvalidGenesis {
   const { blockPeriodSeconds, requestTimeoutSeconds, gasLimit } = geth;
@@ -65,10 +65,11 @@ function consensusMismatch(
  * never overlap. A request for a genesis that has since been replaced does not count.
  * @param stored SHA-256 of each stored copy
  */
-export function isInUse({ consortium, nodes, organizations }: Observation, stored: readonly string[]): boolean {
+export function isInUse(observation: Observation, stored: readonly string[]): boolean {
+  const { consortium, nodes } = observation;
   if (!isProvisional(consortium)) return true;
   // Transitions are stored only after a node has reported a block. After a restore they are the only evidence of that.
-  if (organizations.some(({ storedForks = [] }) => storedForks.length > 0)) return true;
+  if (genesisHolders(observation).some(({ storedForks = [] }) => storedForks.length > 0)) return true;
   const recorded = consortium.status?.genesis?.sha256;
   const settled = recorded !== undefined && stored.length > 0 && stored.every((sha256) => sha256 === recorded);
   return nodes.some(

@@ -15,7 +15,14 @@ import {
   renderGenesisValidators,
   validatorName,
 } from './genesis-validators.ts';
-import { hostedValidators, identityOf, type Observation } from './observation.ts';
+import {
+  genesisHolders,
+  hostedValidators,
+  identityOf,
+  type Observation,
+  type ObservedOrganization,
+  tenantOrganizations,
+} from './observation.ts';
 
 export interface KnownGenesis {
   readonly kind: 'known';
@@ -73,13 +80,7 @@ function fixedGenesis(
     const [expected, where] = recorded
       ? [recorded, 'status.genesis.sha256']
       : [stored[0]!.sha256, `the SHA-256 of the copy in namespace ${stored[0]!.namespace}`];
-    return pending(
-      stalled(
-        'genesis',
-        reasons.GenesisConflict,
-        `ConfigMap ${foreign.namespace}/${observation.consortium.metadata.name}-genesis has SHA-256 ${foreign.sha256}, but ${where} is ${expected}. Save the incorrect ConfigMap, because a chain that ran on it cannot start without it. Then delete it with break-glass access, and the operator recreates it.`,
-      ),
-    );
+    return pending(conflict(observation, foreign, `${where} is ${expected}`));
   }
   const resolved = recorded
     ? recordedGenesis(observation, recorded, stored[0], candidate)
@@ -91,30 +92,69 @@ function fixedGenesis(
     : resolved;
 }
 
+function conflict({ consortium }: Observation, { namespace, sha256 }: StoredCopy, expected: string): Finding {
+  return stalled(
+    'genesis',
+    reasons.GenesisConflict,
+    `ConfigMap ${namespace}/${consortium.metadata.name}-genesis has SHA-256 ${sha256}, but ${expected}. Save the incorrect ConfigMap, because a chain that ran on it cannot start without it. Then delete it with break-glass access, and the operator recreates it.`,
+  );
+}
+
+/** Reports each tenant that has another genesis. A provisional genesis replaces such copies instead. */
+export function foreignCopies(
+  observation: Observation,
+  genesis: GenesisResolution,
+): (Finding & { organization: string })[] {
+  if (genesis.kind !== 'known' || genesis.provisional) return [];
+  const tenants = tenantOrganizations(observation);
+  return observation.organizations
+    .filter((one) => tenants.has(one.name) && one.genesis !== genesis.text)
+    .flatMap((one) => copyOf(observation, one) ?? [])
+    .filter(({ sha256 }) => sha256 !== genesis.sha256)
+    .map((copy) => ({
+      ...conflict(observation, copy, `the network's is ${genesis.sha256}`),
+      organization: copy.organization,
+    }));
+}
+
 function genesisValidatorsOf(
-  { organizations }: Observation,
+  observation: Observation,
   { sha256 }: KnownGenesis,
   candidate: GenesisResolution,
 ): GenesisValidators | undefined {
-  const stored = organizations.find(({ genesisValidators }) => genesisValidators !== undefined)?.genesisValidators;
+  const stored = genesisHolders(observation).find(
+    ({ genesisValidators }) => genesisValidators !== undefined,
+  )?.genesisValidators;
   return stored ?? (candidate.kind === 'known' && candidate.sha256 === sha256 ? candidate.namedValidators : undefined);
 }
 
 interface StoredCopy {
+  readonly organization: string;
   readonly namespace: string;
   readonly sha256: string;
   /** Undefined when the ConfigMap is damaged. */
   readonly genesis?: ImportedGenesis;
 }
 
-function storedCopies({ organizations, consortium }: Observation): StoredCopy[] {
-  return organizations.flatMap(({ namespace, genesis: text }) => {
-    if (text === undefined) return [];
-    const genesis = parseWithFlags(text, consortium.spec);
-    return genesis.kind === 'genesis'
-      ? { namespace, sha256: genesis.sha256, genesis }
-      : { namespace, sha256: 'unknown (not a valid genesis)' };
-  });
+/** Once a checksum is recorded, a tenant's copy counts only if it has that checksum, and no other copy exists. */
+function storedCopies(observation: Observation): StoredCopy[] {
+  const copiesOf = (all: readonly ObservedOrganization[]) => all.flatMap((one) => copyOf(observation, one) ?? []);
+  const recorded = observation.consortium.status?.genesis?.sha256;
+  if (recorded === undefined) return copiesOf(genesisHolders(observation));
+  const tenants = tenantOrganizations(observation);
+  const copies = copiesOf(observation.organizations.filter(({ name }) => !tenants.has(name)));
+  return copies.length > 0 ? copies : copiesOf(observation.organizations).filter(({ sha256 }) => sha256 === recorded);
+}
+
+function copyOf(
+  { consortium }: Observation,
+  { name: organization, namespace, genesis: text }: ObservedOrganization,
+): StoredCopy | undefined {
+  if (text === undefined) return undefined;
+  const genesis = parseWithFlags(text, consortium.spec);
+  return genesis.kind === 'genesis'
+    ? { organization, namespace, sha256: genesis.sha256, genesis }
+    : { organization, namespace, sha256: 'unknown (not a valid genesis)' };
 }
 
 function recordedGenesis(

@@ -4,7 +4,7 @@ import { type DomainCondition, type Finding, reasons } from '../../domain/reason
 import type { Decision } from './decide.ts';
 import { conflictMessage, createdDifferences, importedDifferences } from './genesis-differences.ts';
 import { parseWithFlags, sourceChange } from './genesis-import.ts';
-import { hostedValidators, identityOf, type Observation, peerOrganizations } from './observation.ts';
+import { hostedValidators, identityOf, type Observation, tenantOrganizations } from './observation.ts';
 
 export function failed(type: string, { reason, message }: Finding): DomainCondition {
   return { type, status: 'False', reason, message };
@@ -64,10 +64,10 @@ export function genesisSourceMatches(observation: Observation, { genesis }: Deci
 
 /** Ignores a tenant that lacks its copy, because nodes and transitions wait for this. */
 export function isStored(observation: Observation): boolean {
-  const peers = peerOrganizations(observation);
+  const tenants = tenantOrganizations(observation);
   const { organizations } = observation;
   const hasCopy = organizations.some(({ genesis }) => genesis !== undefined);
-  return organizations.every(({ name, genesis }) => genesis !== undefined || (hasCopy && !peers.has(name)));
+  return organizations.every(({ name, genesis }) => genesis !== undefined || (hasCopy && tenants.has(name)));
 }
 
 export function genesisRecord(observation: Observation, { genesis }: Decision): ConsortiumStatus['genesis'] {

@@ -71,6 +71,9 @@ function withLeaving(
 
 function hosted(observation: Observation, organization: Organization): MemberOrganization {
   const observed = observation.organizations.find((candidate) => candidate.name === organization.name);
+  // Only a tenant's namespace can be blocked here.
+  const stored = observation.stored?.organizations.find(({ name }) => name === organization.name);
+  if (!observed && stored) return stored;
   return {
     name: organization.name,
     hosted: true,

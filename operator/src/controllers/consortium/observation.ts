@@ -1,14 +1,18 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { Departed } from '@quorum-operator/common/api/tenancy.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import type { Claim } from '../../domain/directory/claims.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
+import { declaredTenants, tenantNames } from '../../domain/directory/tenants.ts';
 import type { CaState } from '../../domain/pki/ca.ts';
 import type { IssuerRef } from '../../domain/pki/cert-manager/issuer.ts';
 import type { OperatorCa } from '../../domain/pki/operator-ca.ts';
 import type { ObjectHead } from '../../domain/retention/risks.ts';
 import type { ClusterDns } from '../../domain/workload/networking/dns.ts';
+import type { Rejection } from '../../runtime/rejection.ts';
 import type { GenesisValidators } from './genesis-validators.ts';
 import type { VoteState } from './voting/controller.ts';
 
@@ -60,12 +64,15 @@ export interface ObservedOrganization {
   /** Addresses of all cached node key Secrets in the namespace, including those of deleted nodes. */
   readonly keyAddresses?: readonly string[] | undefined;
   readonly tesseraNodes: readonly TesseraNode[];
+  /** Sentences about ConfigMaps that a rotation has left behind. */
+  readonly outdatedCas?: readonly string[] | undefined;
 }
 
 export interface ObservedRotation {
   readonly state: CaState;
-  /** See `RotationView` for this field and the next. */
+  /** See `RotationView` for this field and the next two. */
   readonly untrusting: readonly string[];
+  readonly untrustingTenants?: readonly string[] | undefined;
   readonly holding: readonly string[];
 }
 
@@ -74,6 +81,8 @@ export interface CertManagerCa {
   /** PEM bundle; undefined until cert-manager has issued a first certificate. */
   readonly bundle?: string | undefined;
   readonly problem?: string | undefined;
+  /** Another organization whose CA this tenant presents. The tenant then has no bundle. */
+  readonly sharedWith?: string | undefined;
 }
 
 export type ImportSource =
@@ -104,6 +113,11 @@ export interface Observation {
   readonly imported?: ImportSource | undefined;
   /** The member directory as last stored. */
   readonly stored?: MemberDirectory | undefined;
+  /** ConfigMap `members-ca` as last stored. */
+  readonly storedMembersCa?: ConfigMap | undefined;
+  readonly departed?: readonly Departed[] | undefined;
+  /** Steps that failed in the namespaces of tenants, by organization. */
+  readonly failures?: ReadonlyMap<string, Rejection> | undefined;
   /** The chain's validator set and vote state. Undefined until it has been queried. */
   readonly votes?: VoteState | undefined;
 }
@@ -112,30 +126,61 @@ export function hostedValidators(observation: Observation): ObservedNode[] {
   return observation.nodes.filter((node) => node.declared);
 }
 
+/** Names the organizations whose namespace must not affect any other (see `tenantNames`). */
+export function tenantOrganizations(observation: Observation): Set<string> {
+  const { consortium, organizations, stored } = observation;
+  const observed = new Set(organizations.map(({ name }) => name));
+  const listed = stored?.organizations.filter(({ nodes, tesseras }) => nodes.length + tesseras.length > 0) ?? [];
+  const withNodes = new Set([...organizationsWithNodes(observation), ...listed.map(({ name }) => name)]);
+  // Without a directory, nothing shows that a blocked namespace has no nodes.
+  return tenantNames(consortium, (name) => withNodes.has(name) || (!stored && !observed.has(name)));
+}
+
+function organizationsWithNodes({ organizations, nodes }: Observation): string[] {
+  return [
+    ...nodes.map(({ organization }) => organization),
+    ...organizations.filter(({ tesseraNodes }) => tesseraNodes.length > 0).map(({ name }) => name),
+  ];
+}
+
 /**
  * Names the organizations in the member directory and in `members-ca`: remote ones, and those with a node or Tessera.
- * Every namespace has a copy of both, so tenants are left out. A listed organization stays, because a Tessera that
- * trusts its CA would restart.
+ * Every namespace has a copy of both, so other tenants are left out. A listed organization stays, because a Tessera
+ * that trusts its CA would restart.
  */
-export function peerOrganizations({ consortium: { spec }, organizations, nodes, stored }: Observation): Set<string> {
-  const observed = new Set(organizations.map(({ name }) => name));
-  const withNodes = new Set([
-    ...[...spec.validators, ...nodes].map(({ organization }) => organization),
-    ...organizations.filter(({ tesseraNodes }) => tesseraNodes.length > 0).map(({ name }) => name),
+export function peerOrganizations(observation: Observation): Set<string> {
+  const { consortium, stored } = observation;
+  const tenants = tenantOrganizations(observation);
+  const listed = new Set([
+    ...organizationsWithNodes(observation),
     ...(stored?.organizations ?? []).map(({ name }) => name),
   ]);
-  // Without a directory, nothing shows that a blocked namespace has no nodes.
-  const peers = spec.organizations.filter(
-    ({ name, hosted }) => !hosted || withNodes.has(name) || (!stored && !observed.has(name)),
+  return new Set(
+    consortium.spec.organizations.map(({ name }) => name).filter((name) => !tenants.has(name) || listed.has(name)),
   );
-  return new Set(peers.map(({ name }) => name));
 }
 
 /** Whether a blocked claim, such as a terminating namespace, may hide keys or a CA that other organizations need. */
 export function isPeerBlocked(observation: Observation): boolean {
-  const peers = peerOrganizations(observation);
+  const tenants = tenantOrganizations(observation);
   const observed = new Set(observation.organizations.map(({ name }) => name));
-  return observation.claims.some(({ organization: { name } }) => peers.has(name) && !observed.has(name));
+  return observation.claims.some(({ organization: { name } }) => !tenants.has(name) && !observed.has(name));
+}
+
+/** Leaves out the declared tenants, whose state does not count in the Consortium's conditions. */
+export function withoutDeclaredTenants({ consortium, organizations }: Observation): ObservedOrganization[] {
+  const declared = declaredTenants(consortium);
+  return organizations.filter(({ name }) => !declared.has(name));
+}
+
+/**
+ * Lists the organizations whose stored genesis and transitions are believed. A tenant can edit its ConfigMaps. Without
+ * any other copy, as early in a restore, an organization whose nodes do not exist yet counts too.
+ */
+export function genesisHolders(observation: Observation): ObservedOrganization[] {
+  const tenants = tenantOrganizations(observation);
+  const others = observation.organizations.filter(({ name }) => !tenants.has(name));
+  return others.some(({ genesis }) => genesis !== undefined) ? others : withoutDeclaredTenants(observation);
 }
 
 export function identityOf(node: ObservedNode): NodeIdentity | undefined {

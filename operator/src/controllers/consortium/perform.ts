@@ -25,10 +25,12 @@ type PerformDeps = Pick<ControllerDeps, 'applier' | 'client' | 'events' | 'now' 
 export async function perform(deps: PerformDeps, consortium: Consortium, decision: Decision): Promise<void> {
   await deps.preconditions.requireUnchanged(consortium);
   await mapConcurrently(decision.steps, (step) =>
-    deps.rejections.attemptIn(('node' in step ? step.node : step).namespace, () =>
-      performStep(deps, consortium, decision, step),
-    ),
+    deps.rejections.attemptIn(namespaceOfStep(step), () => performStep(deps, consortium, decision, step)),
   );
+}
+
+export function namespaceOfStep(step: Step): string {
+  return ('node' in step ? step.node : step).namespace;
 }
 
 async function performStep(deps: PerformDeps, consortium: Consortium, decision: Decision, step: Step): Promise<void> {

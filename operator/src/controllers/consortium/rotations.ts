@@ -1,3 +1,4 @@
+import { timestamp } from '../../base/timestamp.ts';
 import { certificatesOf, shortFingerprint } from '../../domain/pki/inspect.ts';
 import { decideRotation, type RotationDecision } from '../../domain/pki/rotation.ts';
 import { named, rotationSentence } from '../../domain/pki/rotation-message.ts';
@@ -38,9 +39,12 @@ export function rotationMessage(observation: Observation): string | undefined {
 
 function sentence(observation: Observation, { organization, namespace, decision }: OrganizationRotation) {
   if (decision.kind === 'rest') return undefined;
-  const state = observation.organizations.find(({ name }) => name === organization)?.rotation?.state;
+  const { state, untrustingTenants = [] } =
+    observation.organizations.find(({ name }) => name === organization)?.rotation ?? {};
   if (!state) return undefined;
   const subject = `Organization ${organization} is rotating to a new CA`;
+  if (decision.kind === 'wait' && decision.reason.kind === 'time' && untrustingTenants.length > 0)
+    return `${subject}: the new CA starts issuing at ${timestamp(decision.at!)}, and leaves behind ${named(untrustingTenants)}`;
   if (decision.kind !== 'wait' || decision.reason.kind !== 'awaited') return rotationSentence(subject, decision);
   const fingerprint = shortFingerprint(certificatesOf(state.next!)[0]!);
   return `${subject}. Send the bundle in ConfigMap ${namespace}/organization-ca to ${named(decision.reason.who)}. Once every recipient trusts it, run: kubectl annotate consortium ${observation.consortium.metadata.name} --overwrite ${ACCEPTED_ANNOTATION}=${fingerprint}`;

@@ -31,8 +31,15 @@ import {
   specConflict,
 } from './genesis-status.ts';
 import { highestBlock } from './highest-block.ts';
-import { hostedValidators, identityOf, type Observation, type ObservedNode } from './observation.ts';
+import {
+  hostedValidators,
+  identityOf,
+  type Observation,
+  type ObservedNode,
+  withoutDeclaredTenants,
+} from './observation.ts';
 import { rotationMessage } from './rotations.ts';
+import { departedRecords, tenantMessages, tenantRecords, tenantWarnings } from './tenants/status.ts';
 import { TRANSITION_READY, transitionReady, transitionStatus } from './transitions/status.ts';
 
 /** Conditions that are removed when they no longer apply. */
@@ -76,6 +83,8 @@ export function statusOf(
     conditions = setCondition(conditions, { ...condition, observedGeneration: generation }, now);
   }
   conditions = withRisks(conditions, { KeyHasOwner: ownedKeys(consortium, keySecrets(observation)) }, generation, now);
+  const records = { organizations: organizationRecords(observation, decision), departed: departedRecords(observation) };
+  conditions = tenantWarnings.set(conditions, tenantMessages(records), generation, now);
   const { observedGeneration } = consortium.status ?? {};
   const previous = { conditions, ...(observedGeneration === undefined ? {} : { observedGeneration }) };
   return {
@@ -85,7 +94,7 @@ export function statusOf(
     ...transitionRecord(observation, decision),
     validators: validatorRecords(observation),
     validatorSet: validatorSet(observation),
-    organizations: organizationRecords(observation),
+    ...records,
     certificates: certificateRecords(observation),
     summary: summary(observation),
   };
@@ -210,7 +219,7 @@ function certificatesValid(observation: Observation, decision: Decision): Domain
   const type = 'CertificatesValid';
   const finding = headline(decision.findings.filter(({ blocks }) => blocks === 'certificates'));
   if (finding) return failed(type, finding);
-  if (observation.organizations.some(({ ca }) => ca.kind !== 'present')) {
+  if (withoutDeclaredTenants(observation).some(({ ca }) => ca.kind !== 'present')) {
     return {
       type,
       status: 'False',
@@ -272,8 +281,9 @@ function validatorSet({ consortium: { spec, status }, votes }: Observation): Con
   return votes?.set?.slice(0, 1024) ?? status?.validatorSet;
 }
 
-function organizationRecords(observation: Observation): ConsortiumStatus['organizations'] {
+function organizationRecords(observation: Observation, decision: Decision): ConsortiumStatus['organizations'] {
   const { consortium, claims, organizations } = observation;
+  const tenants = tenantRecords(observation, decision);
   const claimed = new Map(claims.map((claim) => [claim.organization.name, claim]));
   const observed = new Map(organizations.map((one) => [one.name, one]));
   const remotes = new Map(remoteCaExpiries(observation).map((one) => [one.organization, one]));
@@ -289,6 +299,7 @@ function organizationRecords(observation: Observation): ConsortiumStatus['organi
       name,
       ...(claim ? { namespace: claim.namespace } : {}),
       ...(caNotAfter === undefined ? {} : { caNotAfter }),
+      ...tenants.get(name),
     };
   });
 }

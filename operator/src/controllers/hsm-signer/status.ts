@@ -155,8 +155,12 @@ export function status(
   };
 }
 
-function settingWarnings({ signer, pods }: SignerObservation): SettingWarnings {
+function settingWarnings({ signer, consortium, pods }: SignerObservation): SettingWarnings {
   const { module, database } = signer.spec;
+  // By namespace, so that a signer that names another organization learns nothing about it.
+  const problem = consortium?.status?.organizations?.find(
+    (one) => one.namespace === signer.metadata.namespace,
+  )?.problem;
   const [field, resources] = ['spec.module.daemon.resources', module.daemon?.resources];
   return {
     QuantityImplausible: [
@@ -165,6 +169,7 @@ function settingWarnings({ signer, pods }: SignerObservation): SettingWarnings {
       ...implausibleSize('spec.database.provision.storage.size', database.provision?.storage.size),
     ],
     CpuDefaultsMissing: missingCpuDefaults(field, resources, pods?.deployment, HSM_DAEMON),
+    TenantDegraded: problem ? [`${problem.reason}: ${problem.message}`] : [],
   };
 }
 

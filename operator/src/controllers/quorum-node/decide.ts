@@ -20,7 +20,8 @@ import { tesseraIn } from './tessera-connection.ts';
 export type { Finding, Policy };
 export { adoptedDataValid, genesisExists };
 
-export const membershipValid: Policy = ({ node, consortium }) => membershipFinding(node, consortium);
+export const membershipValid: Policy = ({ node, consortium, tenantRefusal }) =>
+  membershipFinding(node, consortium) ?? tenantRefusal;
 
 /** The schema checks `gcMode: Full` only against the role, but the Consortium declares validators by name. */
 export const archivesAsValidator: Policy = (observation) => {

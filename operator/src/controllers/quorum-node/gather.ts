@@ -11,6 +11,7 @@ import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube
 import { earlierConfigurations } from '../../domain/consensus/earlier-configurations.ts';
 import { isGenesisConfirmed } from '../../domain/consensus/genesis-use.ts';
 import type { ReadDeps } from '../../domain/deps.ts';
+import { tenantRefusal } from '../../domain/directory/accepted.ts';
 import { databaseNode, nodesOfSigner } from '../../domain/gateway/database-node.ts';
 import { gatewaysOf, readDirectory, readGenesis, readGenesisValidators } from '../../domain/gateway/inputs.ts';
 import { nodeIssuers, readIssuers } from '../../domain/gateway/issuers.ts';
@@ -112,6 +113,7 @@ export async function gather(
     copyFor: copyRequest(deps, node),
     others: otherNodes(deps, node, operator),
     validatorPods: validatorPods(deps, node),
+    tenantRefusal: tenantRefusal(deps.informers, node),
     tenants: readTenants(deps.informers, node, consortium),
     gateways: gatewaysOf(
       nodesOf(deps.informers, consortiumRef.name).filter((other) => other.metadata.uid !== node.metadata.uid),

@@ -14,6 +14,7 @@ import type {
   Service,
   StatefulSet,
 } from '@quorum-operator/common/kube/manifests.ts';
+import type { TenantRefusal } from '../../domain/directory/accepted.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { GenesisReading } from '../../domain/gateway/inputs.ts';
 import type { IssuerReading } from '../../domain/gateway/issuers.ts';
@@ -75,6 +76,7 @@ export interface NodeObservation {
   readonly senders?: Readonly<Record<string, string>> | undefined;
   /** Only for a node whose gateway signs, because the signer's database stores them. */
   readonly tesseraStates?: readonly TesseraState[] | undefined;
+  readonly tenantRefusal?: TenantRefusal | undefined;
   readonly tenants?: TenantsReading | undefined;
   readonly issuers: readonly IssuerReading[];
   readonly statefulSet?: StatefulSet | undefined;

@@ -10,9 +10,8 @@ import {
   signersNaming,
   tenantsOf,
 } from '../../domain/gateway/tenancy.ts';
+import { bundleProblem, fitting, usableBundle } from '../../domain/pki/shared-bundles.ts';
 
-/** The CAs share a ConfigMap of 1 MiB with the peer lists, which must always fit. */
-const MAX_CA_BYTES = 800_000;
 const MAX_NAMED = 5;
 
 export interface TenantsReading {
@@ -41,14 +40,15 @@ export function readTenants(
   );
   const { cas } = publishedCas(informers, node);
   const all = [...hosted].flatMap(([organization, namespace]): BoundCa[] => {
-    // After the operator's start, a tenant's namespace may not be cached yet. That must not close its connections.
-    const ca = organizationCa(informers, namespace) ?? cas.get(organization);
+    // A tenant keeps its last good CA while its ConfigMap is damaged, or not cached yet after the operator's start.
+    const ca = usableBundle(organizationCa(informers, namespace)) ?? usableBundle(cas.get(organization));
     return ca === undefined ? [] : [{ organization, ca }];
   });
-  let bytes = 0;
-  const tenants = all.filter((tenant) => {
-    bytes += JSON.stringify(tenant).length;
-    return bytes <= MAX_CA_BYTES;
+  const tenants = fitting(all);
+  const served = new Set(tenants.map(({ organization }) => organization));
+  const damaged = [...hosted].filter(([name, namespace]) => {
+    const ca = served.has(name) ? undefined : organizationCa(informers, namespace);
+    return ca !== undefined && bundleProblem(ca) !== undefined;
   });
   return {
     file: { tenants, limits },
@@ -62,7 +62,11 @@ export function readTenants(
         `no HsmSigner has spec.host.organization: ${node.spec.organization}.`,
       ),
       ...about(
-        all.slice(tenants.length).map(({ organization }) => organization),
+        damaged.map(([name]) => name),
+        'its ConfigMap organization-ca has no usable CA.',
+      ),
+      ...about(
+        all.map(({ organization }) => organization).filter((name) => !served.has(name)),
         'no room for more CA certificates. Use other nodes.',
       ),
     ],

@@ -10,8 +10,8 @@ import { externalEndpoint } from './exposure.ts';
 import type { Finding, Policy } from './finding.ts';
 import type { TesseraObservation } from './observation.ts';
 
-export const membershipHolds: Policy = ({ tessera, consortium }) =>
-  membershipFinding(tessera, consortium, tessera.spec.segment);
+export const membershipHolds: Policy = ({ tessera, consortium, tenantRefusal }) =>
+  membershipFinding(tessera, consortium, tessera.spec.segment) ?? tenantRefusal;
 
 export const segmentDeclared: Policy = ({ tessera, consortium }) => {
   const organization = organizationOf(tessera, consortium);

@@ -11,7 +11,7 @@ import {
 } from '@quorum-operator/common/kube/resources.ts';
 import { type KubeObject, keyOf, keyString, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ReadDeps } from '../../domain/deps.ts';
-import { isAccepted, standing } from '../../domain/directory/accepted.ts';
+import { isAccepted, standing, tenantRefusal } from '../../domain/directory/accepted.ts';
 import { readDirectory } from '../../domain/gateway/inputs.ts';
 import { MEMBER_CAS_ANNOTATION } from '../../domain/pki/annotations.ts';
 import { stableTrustBundle } from '../../domain/pki/ca.ts';
@@ -105,6 +105,7 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
       .map((candidate) => keyString(keyOf(candidate)))
       .sort(),
     namesake: namesakeOf(tessera, placed),
+    tenantRefusal: tenantRefusal(deps.informers, tessera),
     statefulSet,
     externalService: cached(SERVICES, objectNames.externalPeerService(tessera.metadata.name)),
     aliases: inClusterAliases(directory, keyOf(tessera), clusterDomain, (key) => deps.informers.of(SERVICES).get(key)),

@@ -3,6 +3,7 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Pod, Service, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import type { TenantRefusal } from '../../domain/directory/accepted.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
 import type { RotationView } from '../../domain/pki/rotation.ts';
@@ -49,6 +50,7 @@ export interface TesseraObservation extends OtherTesserasObservation {
   readonly tesseras: readonly string[];
   /** `namespace/name` of an older TesseraNode of the organization with the same name, in its other namespace. */
   readonly namesake?: string | undefined;
+  readonly tenantRefusal?: TenantRefusal | undefined;
   readonly statefulSet?: StatefulSet | undefined;
   /** Service `<tessera>-p2p-external`. */
   readonly externalService?: Service | undefined;

@@ -1,12 +1,18 @@
 /** Applies `standingOf` to cached resources. Controllers read the resources that they do not reconcile through it. */
 
 import { CONSORTIUMS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import { type MemberResource, type Standing, standingOf } from '@quorum-operator/common/api/standing.ts';
+import {
+  isNewNodeOfTenant,
+  type MemberResource,
+  type Standing,
+  standingOf,
+} from '@quorum-operator/common/api/standing.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import { DEPLOYMENTS, PERSISTENTVOLUMECLAIMS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { getCondition } from '../../runtime/conditions.ts';
+import { type Finding, stalled } from '../../runtime/finding.ts';
 import type { Informers } from '../informers.ts';
 import type { Component } from '../workload/children/labels.ts';
 
@@ -22,7 +28,20 @@ const COMPONENTS: Readonly<Record<MemberResource['kind'], readonly Component[]>>
 
 export function standing(informers: Caches, resource: MemberResource): Standing {
   const consortium = informers.of(CONSORTIUMS).get({ name: resource.spec.consortiumRef.name });
-  return standingOf(resource, consortium, () => hasWorkload(informers, resource));
+  return standingOf(resource, consortium, (only) => hasWorkload(informers, resource, only));
+}
+
+export type TenantRefusal = Finding<'OrganizationIsTenant', 'children'>;
+
+export function tenantRefusal(informers: Caches, resource: MemberResource): TenantRefusal | undefined {
+  const { consortiumRef, organization } = resource.spec;
+  const consortium = informers.of(CONSORTIUMS).get({ name: consortiumRef.name });
+  if (!isNewNodeOfTenant(resource, consortium, (only) => hasWorkload(informers, resource, only))) return undefined;
+  return stalled(
+    'children',
+    'OrganizationIsTenant',
+    `Consortium ${consortiumRef.name} declares organization ${organization} as a tenant, which cannot add a ${resource.kind}. Delete this ${resource.kind}, or ask the provider to remove tenant from the organization's entry.`,
+  );
 }
 
 export function isAccepted(informers: Caches, resource: MemberResource): boolean {
@@ -57,11 +76,13 @@ export function listForMetrics<T extends MemberResource>(informers: Caches, type
     );
 }
 
-function hasWorkload(informers: Caches, { kind, metadata, spec }: MemberResource): boolean {
+function hasWorkload(informers: Caches, { kind, metadata, spec }: MemberResource, only?: string): boolean {
   const isOwn = ({ metadata: { labels: found = {} } }: KubeObject): boolean =>
     found[labels.instance] === metadata.name &&
     found[labels.consortium] === spec.consortiumRef.name &&
     found[labels.organization] === spec.organization &&
     COMPONENTS[kind].some((component) => component === found[labels.component]);
-  return WORKLOAD_TYPES.some((type) => informers.of(type).list(metadata.namespace).some(isOwn));
+  return WORKLOAD_TYPES.some(
+    (type) => (only ?? type.kind) === type.kind && informers.of(type).list(metadata.namespace).some(isOwn),
+  );
 }

@@ -8,6 +8,7 @@ import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../deps.ts';
+import { tenantRefusal } from '../directory/accepted.ts';
 import type { ExternalListener } from '../gateway/external-listener.ts';
 import { CERTIFICATES, issuerOf } from '../pki/cert-manager/issuer.ts';
 import { CaMissingError, ensureCertificate } from '../pki/certificate.ts';
@@ -92,7 +93,11 @@ function permittedHosts(
   const users: HostUsers = {
     clusterDomain: config.clusterDomain,
     consortium: informers.consortiums.get({ name: owner.spec.consortiumRef.name }),
-    resources: [...informers.quorumNodes.list(), ...informers.hsmSigners.list(), ...informers.tesseraNodes.list()],
+    resources: [
+      ...informers.quorumNodes.list(),
+      ...informers.hsmSigners.list(),
+      ...informers.tesseraNodes.list(),
+    ].filter((one) => !tenantRefusal(informers, one)),
   };
   const hosts = [...new Set(exposure.hosts)].map((host) => ({
     host,

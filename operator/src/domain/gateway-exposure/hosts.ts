@@ -1,4 +1,5 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { organizationOf } from '@quorum-operator/common/api/membership.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { vaultLocation } from '@quorum-operator/common/api/tessera-vault.ts';
 import { externalListeners, type GatewayOwner } from '../gateway/external-listener.ts';
@@ -19,7 +20,10 @@ export function otherUserOf(host: string, owner: GatewayOwner, users: HostUsers)
   const user = resources
     .filter(({ spec }) => spec.consortiumRef.name === owner.spec.consortiumRef.name)
     .find((other) => {
-      const sharesCa = other.spec.organization === owner.spec.organization || consortium?.spec.issuerRef !== undefined;
+      // Outside Development, a tenant that shares a CA is refused.
+      const hasOwnCa = organizationOf(other, consortium)?.tenant && consortium?.spec.environment !== 'Development';
+      const sharesCa =
+        other.spec.organization === owner.spec.organization || (consortium?.spec.issuerRef !== undefined && !hasOwnCa);
       return peerHosts(other).includes(host) || (sharesCa && serverHosts(other, owner).includes(host));
     });
   return user && `${user.kind} ${user.metadata.namespace}/${user.metadata.name}`;

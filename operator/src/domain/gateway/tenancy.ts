@@ -11,7 +11,7 @@ import { TENANTS_FILE, tenantsFileSchema } from '@quorum-operator/common/contrac
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, NAMESPACES, PERSISTENTVOLUMECLAIMS } from '@quorum-operator/common/kube/resources.ts';
 import { keyOf } from '@quorum-operator/common/kube/types.ts';
-import type { Caches } from '../directory/accepted.ts';
+import { type Caches, tenantRefusal } from '../directory/accepted.ts';
 import { chainDataClaim } from '../retention/objects.ts';
 import { GATEWAYS_KEY } from './peers.ts';
 
@@ -48,7 +48,10 @@ export function signersNaming(informers: Caches, consortium: string, host: strin
 /** Lists the nodes on which a tenant and its host agree. */
 export function hostNodes(informers: Caches, { spec }: HsmSigner, consortium: Consortium | undefined): QuorumNode[] {
   return nodesListing(informers, spec.consortiumRef.name, spec.organization).filter(
-    (node) => node.spec.organization === spec.host?.organization && !membershipFinding(node, consortium),
+    (node) =>
+      node.spec.organization === spec.host?.organization &&
+      !membershipFinding(node, consortium) &&
+      !tenantRefusal(informers, node),
   );
 }
 
@@ -83,19 +86,34 @@ export function publishedCas(
   return { configMap: `${metadata.namespace}/${name}`, cas: found ? published.get(found)! : new Map() };
 }
 
-/** Lists the copies of an organization's CA bundle at its hosts and tenants. A rotation waits until each has the new CA. */
-export function copiesOfCa(informers: Caches, namespace: string): { configMap: string; ca: string }[] {
+export interface CaCopy {
+  /** `namespace/name` of the ConfigMap. */
+  readonly configMap: string;
+  readonly ca: string;
+  readonly isAtTenant: boolean;
+}
+
+/**
+ * Lists the copies of an organization's CA bundle at its hosts and tenants. Only a tenancy on which both sides agree
+ * counts, so that neither side alone can hold up a rotation.
+ */
+export function copiesOfCa(informers: Caches, namespace: string): CaCopy[] {
   const { [labels.consortium]: consortium = '', [labels.organization]: organization = '' } =
     informers.of(NAMESPACES).get({ name: namespace })?.metadata.labels ?? {};
-  const nodes = nodesListing(informers, consortium, organization).filter(({ spec }) => !spec.suspend);
-  // A signer without consent must not be able to hold up the rotation.
   const declared = informers.of(CONSORTIUMS).get({ name: consortium });
+  const nodes = informers
+    .of(HSMSIGNERS)
+    .list(namespace)
+    .flatMap((signer) =>
+      signer.spec.host && !membershipFinding(signer, declared) ? hostNodes(informers, signer, declared) : [],
+    )
+    .filter(({ spec }) => !spec.suspend);
   const signers = signersNaming(informers, consortium, organization).filter(
-    (signer) => hostNodes(informers, signer, declared).length > 0,
+    (signer) => !membershipFinding(signer, declared) && hostNodes(informers, signer, declared).length > 0,
   );
-  return [...nodes, ...signers].flatMap((resource) => {
+  return [...new Set(nodes), ...signers].flatMap((resource) => {
     const { configMap, cas } = publishedCas(informers, resource);
     const ca = cas.get(organization);
-    return ca === undefined ? [] : { configMap, ca };
+    return ca === undefined ? [] : { configMap, ca, isAtTenant: resource.kind === 'HsmSigner' };
   });
 }

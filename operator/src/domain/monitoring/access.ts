@@ -7,6 +7,7 @@ import type { Applier } from '../../runtime/apply.ts';
 import type { InformerView } from '../../runtime/informer.ts';
 import { bundle, caState, issuingCa } from '../pki/ca.ts';
 import { type CertificateDeps, ensureCertificate } from '../pki/certificate.ts';
+import { fitting, usableBundle } from '../pki/shared-bundles.ts';
 import { manifest } from '../workload/children/manifest.ts';
 
 /** Secret with the client certificate (tls.crt, tls.key), in the operator's namespace. */
@@ -46,8 +47,8 @@ export async function ensureMonitoringAccess(deps: MonitoringDeps): Promise<void
     .of(CONFIGMAPS)
     .list()
     .filter(({ metadata }) => metadata.name === objectNames.organizationCa)
-    .flatMap(({ data }) => data?.['ca.crt'] ?? []);
+    .flatMap(({ data }) => usableBundle(data?.['ca.crt']) ?? []);
   if (cas.length === 0) return;
   const about = { kind: 'ConfigMap', name: MONITORING_CA, namespace, labels: own } as const;
-  await deps.applier.apply(CONFIGMAPS, manifest(about, { data: { 'ca.crt': bundle([...cas].sort()) } }));
+  await deps.applier.apply(CONFIGMAPS, manifest(about, { data: { 'ca.crt': bundle(fitting(cas.sort())) } }));
 }

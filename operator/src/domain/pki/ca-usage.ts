@@ -31,7 +31,7 @@ export function objectsUsingCa(deps: GatherDeps, previous: string, namespaces: r
 }
 
 /** A backup's certificate counts only while its pod runs, or a one-off backup would block a rotation forever. */
-export function leaves(deps: GatherDeps, namespaces: readonly string[]): Secret[] {
+export function leaves(deps: GatherDeps, namespaces: readonly string[]): Namespaced<Secret>[] {
   return namespaces
     .flatMap((namespace) => deps.informers.of(SECRETS).list(namespace))
     .filter(

@@ -12,7 +12,7 @@ import { type CaState, caState, issuingCa } from './ca.ts';
 import { type CertificateDeps, type EnsuredCertificate, ensureCertificate } from './certificate.ts';
 import { certificatesOf, inspect, issuedBy } from './inspect.ts';
 import { CA_DAYS, takeRotationStep } from './rotate.ts';
-import { decideRotation, type RotationDecision, type RotationView } from './rotation.ts';
+import { byTenancy, decideRotation, type RotationDecision, type RotationView, type Untrusting } from './rotation.ts';
 import { secretData, secretText } from './secrets.ts';
 
 const COMMON_NAME = 'quorum-operator CA';
@@ -86,11 +86,12 @@ async function rotationView(deps: OperatorCaDeps, state: CaState): Promise<Rotat
   const clientKey = { namespace, name: objectNames.operatorClientTls };
   const client = state.previous ? await deps.client.get(SECRETS, clientKey) : undefined;
   const usesPrevious = state.previous !== undefined && issuedBy(secretText(client, 'tls.crt') ?? '', state.previous);
+  const untrusting = state.next === undefined ? [] : untrustingConfigMaps(deps, state.next);
   return {
     state,
     now: deps.now(),
     spreadMs: trustSpreadSeconds * 1000,
-    untrusting: state.next === undefined ? [] : untrustingConfigMaps(deps, state.next),
+    ...byTenancy(untrusting),
     holding: usesPrevious ? [`Secret ${namespace}/${clientKey.name}`] : [],
     awaited: [],
   };
@@ -100,7 +101,7 @@ async function rotationView(deps: OperatorCaDeps, state: CaState): Promise<Rotat
  * Lists the `operator-ca` ConfigMaps that lack a CA, across all Consortiums. A ConfigMap that is not cached counts as
  * lacking it, because the operator may have just started or the Consortium may be suspended.
  */
-function untrustingConfigMaps({ informers, config }: OperatorCaDeps, pem: string): string[] {
+function untrustingConfigMaps({ informers, config }: OperatorCaDeps, pem: string): Untrusting[] {
   if (!informers) return [];
   // A Consortium's status names the operator CA that its gateways trust.
   const own = `${config.namespace}/${objectNames.operatorCaSecret}`;
@@ -108,14 +109,13 @@ function untrustingConfigMaps({ informers, config }: OperatorCaDeps, pem: string
     .of(CONSORTIUMS)
     .list()
     .filter(({ status }) => status?.certificates?.some(({ name }) => name === own));
-  const namespaces = consortiums.flatMap(({ status }) =>
-    (status?.organizations ?? []).flatMap(({ namespace }) => namespace ?? []),
-  );
+  const organizations = consortiums.flatMap(({ status }) => status?.organizations ?? []);
   const [caCertificate] = certificatesOf(pem);
-  return namespaces.flatMap((namespace) => {
+  return organizations.flatMap(({ namespace, tenant = false }) => {
+    if (namespace === undefined) return [];
     const configMap = informers.of(CONFIGMAPS).get({ namespace, name: objectNames.operatorCa });
     const trusts = certificatesOf(configMap?.data?.['ca.crt'] ?? '').includes(caCertificate!);
-    return trusts ? [] : [`ConfigMap ${namespace}/${objectNames.operatorCa}`];
+    return trusts ? [] : [{ object: `ConfigMap ${namespace}/${objectNames.operatorCa}`, isAtTenant: tenant }];
   });
 }
 

@@ -14,6 +14,8 @@ export function rotationSentence(subject: string, decision: RotationDecision): s
   switch (reason.kind) {
     case 'untrusting':
       return `${subject}: waiting until the new CA is trusted by ${named(reason.who)}`;
+    case 'tenants':
+      return `${subject}: waiting until the new CA is trusted by ${named(reason.who)}, and going on without these tenants at ${timestamp(reason.until)}`;
     case 'holding':
       return `${subject}: the new CA is issuing certificates, and the old CA is still in use by ${named(reason.who)}`;
     case 'awaited':

@@ -60,6 +60,21 @@ describe('the next step of a CA rotation', () => {
       () => view(next(), { untrusting: ['Pod a'] }),
       { kind: 'wait', phase: 'spreading', reason: { kind: 'untrusting', who: ['Pod a'] } },
     ],
+    [
+      'to wait for a tenant for up to six times the spread',
+      () => view(next(), { untrustingTenants: ['ConfigMap a'], now: later(59 * minute) }),
+      { kind: 'wait', reason: { kind: 'tenants', who: ['ConfigMap a'], until: later(60 * minute) } },
+    ],
+    [
+      'to go on without a tenant after that',
+      () => view(next(), { untrustingTenants: ['ConfigMap a'], now: later(60 * minute) }),
+      { kind: 'markTrusted' },
+    ],
+    [
+      'to keep the timer when a tenant stops trusting the new CA',
+      () => view({ ...next(), trustedSince: start }, { untrustingTenants: ['ConfigMap a'], now: later(10 * minute) }),
+      { kind: 'switch' },
+    ],
     ['to record when the new CA is trusted everywhere', () => view(next()), { kind: 'markTrusted' }],
     [
       'to reset the timer when a pod stops trusting the new CA',

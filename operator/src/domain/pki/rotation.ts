@@ -1,7 +1,11 @@
+import { CLOCK_SKEW_MS } from '@quorum-operator/common/formats/x509.ts';
 import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
 import { needsBackdating } from './backdate.ts';
 import type { CaState } from './ca.ts';
 import { inspect, needsRenewal, renewalTime } from './inspect.ts';
+
+/** A rotation waits for tenants for this many times `spreadMs`, from the creation of the next CA. */
+const TENANT_WAIT = 6;
 
 export interface RotationView {
   readonly state: CaState;
@@ -10,10 +14,23 @@ export interface RotationView {
   readonly spreadMs: number;
   /** Objects that do not trust the next CA yet, such as "ConfigMap demo-alpha/members-ca". Empty without a next CA. */
   readonly untrusting: readonly string[];
+  /** Such objects in the namespaces of tenants. They delay the rotation only for a limited time. */
+  readonly untrustingTenants?: readonly string[] | undefined;
   /** Objects that still use a certificate of the previous CA. Set only while there is a previous CA. */
   readonly holding: readonly string[];
   /** Members in other clusters that have not yet confirmed adding the new CA to their bundles. */
   readonly awaited: readonly string[];
+}
+
+/** An object that does not trust the next CA yet. */
+export interface Untrusting {
+  readonly object: string;
+  readonly isAtTenant: boolean;
+}
+
+export function byTenancy(all: readonly Untrusting[]): { untrusting: string[]; untrustingTenants: string[] } {
+  const objects = (atTenant: boolean) => all.filter((one) => one.isAtTenant === atTenant).map(({ object }) => object);
+  return { untrusting: objects(false), untrustingTenants: objects(true) };
 }
 
 export type RotationDecision =
@@ -38,6 +55,7 @@ export type RotationPhase = 'spreading' | 'reissuing';
 
 export type WaitReason =
   | { readonly kind: 'untrusting' | 'holding' | 'awaited'; readonly who: readonly string[] }
+  | { readonly kind: 'tenants'; readonly who: readonly string[]; readonly until: Date }
   | { readonly kind: 'time' };
 
 /**
@@ -57,7 +75,14 @@ export function decideRotation(view: RotationView): RotationDecision {
   return needsRenewal(facts, now) ? { kind: 'begin', why: 'age' } : { kind: 'rest', at: renewalTime(facts) };
 }
 
-function spreading({ state, now, spreadMs, untrusting, awaited }: RotationView): RotationDecision {
+function spreading({
+  state,
+  now,
+  spreadMs,
+  untrusting,
+  untrustingTenants = [],
+  awaited,
+}: RotationView): RotationDecision {
   const phase = 'spreading';
   const { trustedSince } = state;
   if (untrusting.length > 0) {
@@ -65,6 +90,10 @@ function spreading({ state, now, spreadMs, untrusting, awaited }: RotationView):
     if (trustedSince) return { kind: 'unmarkTrusted' };
     return { kind: 'wait', phase, reason: { kind: 'untrusting', who: untrusting } };
   }
+  const until = new Date(inspect(state.next!).notBefore.getTime() + CLOCK_SKEW_MS + TENANT_WAIT * spreadMs);
+  // A tenant never restarts the timer, or it could delay the rotation again just before the limit.
+  if (!trustedSince && untrustingTenants.length > 0 && now < until)
+    return { kind: 'wait', phase, reason: { kind: 'tenants', who: untrustingTenants, until } };
   if (!trustedSince || isInFuture(trustedSince, now)) return { kind: 'markTrusted' };
   const at = new Date(trustedSince.getTime() + spreadMs);
   if (now < at) return { kind: 'wait', phase, reason: { kind: 'time' }, at };

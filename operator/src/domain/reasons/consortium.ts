@@ -62,6 +62,13 @@ export const reasons = {
   /** Several organizations would share one CA. */
   AuthorityShared: 'AuthorityShared',
 
+  /** Condition TenantsHealthy. `status.organizations[].problem` has each tenant's own reason. */
+  TenantDegraded: 'TenantDegraded',
+  /** A rotation went on without a tenant whose ConfigMap could not be updated. */
+  TenantLeftBehind: 'TenantLeftBehind',
+  /** Condition DeparturesComplete, and an event when a new organization inherits consent or data. */
+  OrganizationRemains: 'OrganizationRemains',
+
   /** Condition ChainProgressing. */
   BlocksArrive: 'BlocksArrive',
   /** The chain has halted because too few validators are running. */

@@ -25,6 +25,8 @@ export const reasons = {
   ...exposureReasons,
   NoNode: 'NoNode',
   HostNotServing: 'HostNotServing',
+  /** Condition NamespaceHealthy: the Consortium reports a problem of the signer's organization. */
+  TenantDegraded: 'TenantDegraded',
   SignersStarting: 'SignersStarting',
   SignersFailing: 'SignersFailing',
   SignersServing: 'SignersServing',

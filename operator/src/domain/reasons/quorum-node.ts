@@ -17,6 +17,7 @@ export const reasons = {
   ConsortiumNotFound: 'ConsortiumNotFound',
   OrganizationUnknown: 'OrganizationUnknown',
   OrganizationNotHosted: 'OrganizationNotHosted',
+  OrganizationIsTenant: 'OrganizationIsTenant',
   NamespaceMismatch: 'NamespaceMismatch',
   EnvironmentMismatch: 'EnvironmentMismatch',
   /** The Consortium declares the node a validator, but the node has role Member and must not seal. */

@@ -12,6 +12,7 @@ export const reasons = {
   ConsortiumNotFound: 'ConsortiumNotFound',
   OrganizationUnknown: 'OrganizationUnknown',
   OrganizationNotHosted: 'OrganizationNotHosted',
+  OrganizationIsTenant: 'OrganizationIsTenant',
   NamespaceMismatch: 'NamespaceMismatch',
   EnvironmentMismatch: 'EnvironmentMismatch',
   /** The Consortium's namespace or CAs do not exist yet. */

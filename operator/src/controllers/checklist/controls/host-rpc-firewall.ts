@@ -15,7 +15,7 @@ export const hostRpcFirewall: Control = {
   id: 'host.rpc-firewall',
   sentence: 'Only previously identified systems can reach JSON-RPC.',
   enforcedBy:
-    'geth listens on loopback. Each node and each signer Deployment has a NetworkPolicy that allows the clients in spec.rpc.clients, and the source ranges or proxy of spec.rpc.exposure. No other policy may add to it, and no ranges may allow everyone.',
+    'geth listens on loopback. Each node and each signer Deployment has a NetworkPolicy that allows the clients in spec.rpc.clients, the gateways of its own organization and of its tenants, and the source ranges or proxy of spec.rpc.exposure. No other policy may add to it, and no ranges may allow everyone.',
   notObserved: `${BEYOND_POLICIES} Who can run a pod that matches a listed client, and whom a listed proxy serves. Connections from outside the cluster, and whether a proxy or load balancer reports their true addresses.`,
   maxAgeSeconds: MAX_AGE.ingressProbe,
   dependsOnPolicies: true,

@@ -7,6 +7,7 @@ import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { GROUP, labels, ports } from '@quorum-operator/common/base/names.ts';
 import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import type { IngressProbeFindings } from '@quorum-operator/common/contracts/evidence.ts';
+import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { NetworkPolicy, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { JOBS, NETWORKPOLICIES, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
@@ -171,8 +172,14 @@ export class IngressProbe {
   }
 
   async #policies(namespaces: readonly string[]): Promise<NetworkPolicy[]> {
-    const { client } = this.#deps;
-    const lists = await mapConcurrently(namespaces, (namespace) => client.list(NETWORKPOLICIES, { namespace }));
+    const { client, config } = this.#deps;
+    // The policies of other namespaces only trigger probes, so a namespace that cannot be read does not stop them.
+    const lists = await mapConcurrently(namespaces, (namespace) =>
+      client.list(NETWORKPOLICIES, { namespace }).catch((error: unknown) => {
+        if (namespace !== config.namespace && error instanceof KubeApiError && error.isForbidden) return { items: [] };
+        throw error;
+      }),
+    );
     return lists.flatMap(({ items }) => items);
   }
 

@@ -3,7 +3,7 @@ import { type ChainConfiguration, type ForkRecord, forkBlocks, withForks } from 
 import { rejectedBy } from '../../../domain/consensus/rejected-block.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
 import type { KnownGenesis } from '../genesis-source.ts';
-import type { Observation } from '../observation.ts';
+import { genesisHolders, type Observation } from '../observation.ts';
 import { configurationName } from './config-map.ts';
 import { decideForks, type ForkDecision, forkRecords } from './decide.ts';
 import { type ChainEvidence, withOutcomes } from './outcome.ts';
@@ -31,7 +31,7 @@ export function planForks(observation: Observation, genesis: KnownGenesis): Fork
     declared: consortium.spec.transitions ?? [],
     recorded,
     rejected,
-    stored: new Set(observation.organizations.flatMap(({ storedForks }) => storedForks ?? [])),
+    stored: new Set(genesisHolders(observation).flatMap(({ storedForks }) => storedForks ?? [])),
     ofGenesis: forkBlocks(genesis.text),
     initializesOnce: genesis.initializesOnce,
     head,

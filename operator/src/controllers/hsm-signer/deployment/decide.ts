@@ -22,7 +22,16 @@ export function podFindings({ signer, consortium, prepared, pods }: SignerObserv
       ),
     ];
   }
-  // Accounts are bound to the genesis at the first start, so it must be final.
+  // Accounts are bound to the genesis at the first start, so it must be the network's, and final.
+  if ((consortium.status?.genesis?.sha256 ?? pods.genesis.sha256) !== pods.genesis.sha256) {
+    return [
+      waiting(
+        'pods',
+        reasons.GenesisNotReady,
+        `ConfigMap ${pods.genesis.configMap} does not hold the genesis of Consortium ${consortium.metadata.name}. Ask the provider to replace it (docs/runbooks/GenesisConflict.md).`,
+      ),
+    ];
+  }
   if (isProvisional(consortium) && !pods.deployment) {
     return [
       waiting(

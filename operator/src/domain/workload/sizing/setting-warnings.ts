@@ -18,6 +18,7 @@ const CONDITIONS = {
   QuantityImplausible: 'QuantitiesPlausible',
   CpuDefaultsMissing: 'ResourceDefaultsApplied',
   TenantNotServed: 'TenantsServed',
+  TenantDegraded: 'NamespaceHealthy',
   GethFlagUnknown: 'GethFlagsKnown',
 } as const;
 

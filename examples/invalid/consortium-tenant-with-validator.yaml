@@ -1,0 +1,14 @@
+# expect: validators[].organization must not name a tenant
+apiVersion: quorum-operator.io/v1alpha1
+kind: Consortium
+metadata:
+  name: wrong
+spec:
+  environment: Development
+  chainId: 83210
+  genesis:
+    create: {}
+  validators:
+    - { organization: alpha, node: alpha-validator }
+  organizations:
+    - { name: alpha, tenant: true }
