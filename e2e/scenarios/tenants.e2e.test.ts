@@ -50,6 +50,8 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
     const step = (heading: string) => shell(commandsUnder(PAGE, heading), env);
     const reason = (tenant: string) =>
       getField(cluster, ['hsmsigner/signer', ...of(tenant)], '{.status.conditions[?(@.type=="Ready")].reason}');
+    const conditionOf = (type: string) =>
+      getField(cluster, ['consortium/shared'], `{.status.conditions[?(@.type=="${type}")].reason}`);
     const nodePods = () =>
       getField(cluster, ['pods', ...of('provider')], '{.items[*].metadata.uid} {.items[*].status..restartCount}');
     const payer = async (tenant: string): Promise<Payer> => ({
@@ -58,6 +60,28 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       password: (await readFile(join(home, `quorum-${tenant}/password`), 'utf8')).trim(),
       jwt: () => shell(login(tenant), env),
     });
+
+    /** The host lists initech, whose ConfigMap `organization-ca` is empty and immutable. */
+    async function addBrokenTenant(): Promise<void> {
+      const own = { 'quorum-operator.io/consortium': 'shared', 'quorum-operator.io/organization': 'initech' };
+      const labels = { ...own, 'app.kubernetes.io/managed-by': 'quorum-operator' };
+      const ca = { immutable: true, data: { 'ca.crt': '' } };
+      const items = [
+        { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shared-initech', labels: own } },
+        {
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
+          metadata: { name: 'organization-ca', namespace: 'shared-initech', labels },
+          ...ca,
+        },
+      ];
+      await cluster.kubectl(['create', '-f', '-'], {
+        input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+      });
+      const entry = { op: 'add', path: '/spec/organizations/-', value: { name: 'initech', tenant: true } };
+      await cluster.kubectl(['patch', 'consortium', 'shared', '--type=json', '-p', JSON.stringify([entry])]);
+      await expect.poll(() => conditionOf('TenantsHealthy'), SOON).toBe('TenantDegraded');
+    }
 
     async function payOnce(tenant: string): Promise<FirstPayment> {
       const payee = newPayee();
@@ -119,14 +143,24 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       if (cluster) await setTrustSpread(cluster, 600).then(() => removeNetworks(cluster));
     });
 
-    test('tenants become Ready once their host consents, and no node restarts', async () => {
+    test('tenants become Ready once their host consents, beside one with an empty CA, and no node restarts', async () => {
       await step('Add tenants');
       await shell('kubectl wait quorumnodes --all -n shared-provider --for=condition=Ready --timeout=6m', env);
       for (const tenant of TENANTS) await expect.poll(() => reason(tenant), SOON).toBe('HostNotServing');
       const before = await nodePods();
-      await step('Give consent');
+      await addBrokenTenant();
+      await shell(commandsUnder(PAGE, 'Give consent').replace('"acme"', '"initech","acme"'), env);
       await step('Create the administrators');
       expect(await nodePods()).toBe(before);
+      expect(await conditionOf('Ready')).toBe('Running');
+      expect(await conditionOf('TenantsHealthy')).toBe('TenantDegraded');
+    });
+
+    test('the broken tenant recovers when its ConfigMap is deleted', async () => {
+      const emergency = await declareEmergency(cluster, 'a ConfigMap is immutable');
+      await cluster.kubectl(['delete', 'configmap', 'organization-ca', ...of('initech'), ...BREAK_GLASS]);
+      await endEmergency(cluster, emergency);
+      await expect.poll(() => conditionOf('TenantsHealthy'), SOON).toBe('');
     });
 
     test('one tenant pays the other, whose statement shows the credit', async () => {
@@ -239,6 +273,40 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       for (const tenant of TENANTS) await payOnce(tenant);
     });
 
-    testClosingCheck(() => closingCheck(cluster, PROVIDER, ...firsts));
+    test('a tenant leaves with its funds and records, and nothing of it remains', async () => {
+      const account = await getField(cluster, ['hsmsigner/signer', ...of('globex')], '{.status.accounts[0].address}');
+      const onChain = (payee: string) => balanceOf(cluster, PROVIDER, 'validator', { token, payee });
+      const [balance, successor] = [await onChain(account), newPayee()];
+      const [moveFunds, takeRecords] = blocksUnder(PAGE, 'Leave as a customer', 'sh').map((block) =>
+        block
+          .replaceAll('<token-address>', token)
+          .replace('<balance>', String(balance))
+          .replace('<new-address>', successor),
+      );
+      await shell(moveFunds!, env);
+      await expect.poll(() => Promise.all([account, successor].map(onChain)), SOON).toEqual([0, balance]);
+      await expect.poll(() => shell(takeRecords!, env), SOON).toContain('No problems found');
+      for (const file of ['statement.csv', 'audit.jsonl'])
+        expect((await readFile(join(home, 'quorum-globex', file), 'utf8')).toLowerCase()).toContain(successor);
+
+      const versions = () =>
+        getField(cluster, ['configmaps,secrets,networkpolicies', ...of('provider')], '{..resourceVersion}');
+      const before = await versions();
+      const [remove, destroy] = blocksUnder(PAGE, 'Remove a tenant', 'sh');
+      await underLoad(async () => {
+        await shell(remove!, env);
+        const departed = () => getField(cluster, ['consortium/shared'], '{.status.departed[*].remains[*]}');
+        await expect.poll(departed, SOON).toBe('Namespace shared-globex');
+        await shell(destroy!, env);
+        await expect.poll(() => conditionOf('DeparturesComplete'), SOON).toBe('');
+      });
+      expect(await versions()).toBe(before);
+      expect(await conditionOf('Ready')).toBe('Running');
+      await expect
+        .poll(async () => failingRows(failingOf(await liveReport(cluster, 'shared'), { relaxed: false })), SOON)
+        .toEqual({});
+    });
+
+    testClosingCheck(() => closingCheck(cluster, PROVIDER, firsts[0]!));
   },
 );

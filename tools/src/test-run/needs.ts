@@ -31,6 +31,7 @@ const LONG_FILES = [
   'tools/src/monitoring/otelcol.integration.test.ts',
   // These run under load or faults for a minute or more.
   'e2e/src/signer/big-run.integration.test.ts',
+  'operator/src/broken-tenant.api.test.ts',
   'operator/src/controllers/quorum-node/rollout/faults.api.test.ts',
   'operator/src/sequences.api.test.ts',
   'tools/src/monitoring/prometheus.integration.test.ts',
