@@ -289,9 +289,11 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       for (const file of ['statement.csv', 'audit.jsonl'])
         expect((await readFile(join(home, 'quorum-globex', file), 'utf8')).toLowerCase()).toContain(successor);
 
-      const versions = () =>
-        getField(cluster, ['configmaps,secrets,networkpolicies', ...of('provider')], '{..resourceVersion}');
+      // A validator's own ConfigMap changes every minute, with the highest block.
+      const shared = ['configmaps,secrets,networkpolicies', '-l', 'quorum-operator.io/component=consortium'];
+      const versions = () => getField(cluster, [...shared, ...of('provider')], '{.items[*].metadata.resourceVersion}');
       const before = await versions();
+      expect(before).not.toBe('');
       const [remove, destroy] = blocksUnder(PAGE, 'Remove a tenant', 'sh');
       await underLoad(async () => {
         await shell(remove!, env);
