@@ -33,7 +33,8 @@ let sent: string[];
 const chain: ChainClient = {
   call: async (method) => (method === 'eth_getBlockByNumber' ? { gasLimit: '0x3938700' } : '0x0'),
   batch: async (calls) =>
-    calls.map(({ params }) => {
+    calls.map(({ method, params }) => {
+      if (method !== 'eth_sendRawTransaction') return { result: '0x0' };
       sent.push((params as string[])[0]!);
       return { result: null };
     }),

@@ -1,4 +1,5 @@
 /** e2e/src/goquorum/gateway-memory measures the process under load. */
+
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:https';
@@ -8,6 +9,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test 
 import { WebSocket } from 'ws';
 import { makeIssuer, post, type Reply, rpc, TestPki, testConfig } from '../../../test/gateway/gateway-fixture.ts';
 import { SENT_HASH, SizedNode } from '../../../test/gateway/sized-node-fixture.ts';
+import { READ_LIMITS } from '../../adapters/geth/read-queue.ts';
 import { responseMemory } from '../../base/response-budget.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
@@ -140,12 +142,12 @@ test("passes on another gateway's memory refusal without marking its node as dow
   expect([replies[0]!.status, replies[0]!.headers['retry-after']]).toEqual([503, '1']);
 });
 
-test('does not queue a send behind reads that occupy all connections to the node', async () => {
+test('does not queue a send behind reads that occupy all slots of their caller', async () => {
   const gate = Promise.withResolvers<void>();
   [node.gate, node.held] = [gate.promise, 0];
   const { exchange } = await connect();
   const reads = exchange(...Array(70).fill(rpc('txpool_status', [{ held: true }])));
-  await until(() => node.held === 16);
+  await until(() => node.held === READ_LIMITS.perCaller);
   expect((await http(send).finally(gate.resolve)).body.result).toBe(SENT_HASH);
   expect(count(await reads)).toEqual({ ok: 70 });
 });
