@@ -4,6 +4,8 @@ import type { BlockLine } from '@quorum-operator/cli/export/chain.ts';
 import type { Manifest } from '@quorum-operator/cli/export/folder.ts';
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { hex } from '@quorum-operator/common/base/hex.ts';
+import { TESSERA_STATES_FILE, type TesseraState } from '@quorum-operator/common/contracts/tessera-states.ts';
+import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { getField, getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { curlCommand } from '@quorum-operator/tools/demo/commands.ts';
@@ -212,6 +214,13 @@ describe.skipIf(!hasCluster())('the example on a real cluster', () => {
     .concurrent(
       'reapplying the example and restarting the operator writes no child object and restarts no pod',
       async () => {
+        // The Tesseras can be Ready before they have reached each other, which changes the nodes' files once more.
+        const tesseraStates = async () => {
+          const { stdout } = await cluster.kubectl(['get', 'configmaps', '-A', '-o', 'json']);
+          const files = JSON.parse(stdout).items.flatMap(({ data }: ConfigMap) => data?.[TESSERA_STATES_FILE] ?? []);
+          return new Set(files.flatMap((text: string) => JSON.parse(text)).map(({ up }: TesseraState) => up));
+        };
+        await expect.poll(tesseraStates, { timeout: 120_000, interval: 1_000 }).toEqual(new Set([true]));
         const pods = await podIdentities(cluster);
         const since = new Date();
         await cluster.kubectl(['apply', '--server-side', '--field-manager=demo', '-f', EXAMPLE]);
