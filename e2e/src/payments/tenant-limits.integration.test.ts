@@ -1,4 +1,4 @@
-/** What one tenant can do to the payments of its host and of another tenant, on GoQuorum. */
+/** Tests on GoQuorum that one tenant cannot fail or delay the payments of its host or of another tenant. */
 import { rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { toBeHex, Wallet } from 'ethers';

@@ -21,7 +21,7 @@ const CONTENTS: Readonly<Record<string, (text: string, keys: number) => string>>
 };
 
 export class Damage {
-  /** What was done so far, with the status codes of the API server. */
+  /** The actions so far, with the status codes of the API server. */
   readonly trace: string[] = [];
   readonly #api: ApiClient;
   readonly #namespace: string;

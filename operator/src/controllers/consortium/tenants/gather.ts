@@ -1,4 +1,4 @@
-/** Reads from the caches what outlasts a rotation or an organization's departure. */
+/** Finds, in the caches, the objects that a rotation or an organization's departure has left behind. */
 
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { HSMSIGNERS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';

@@ -1,4 +1,4 @@
-/** What a Consortium's status says about its tenants, and about organizations that have left. */
+/** Reports a Consortium's tenants, and the organizations that have left, in its status, events and metrics. */
 import type { Consortium, ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
 import { MAX_DEPARTED, MAX_LISTED, MAX_PROBLEM_LENGTH } from '@quorum-operator/common/api/tenancy.ts';
 import { Gauge, type Registry } from 'prom-client';
