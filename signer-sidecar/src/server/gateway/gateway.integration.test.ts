@@ -385,7 +385,11 @@ describe('limits', () => {
   });
 
   test('refuses a user who leaves large responses unread, and still serves others', async () => {
-    const rpcResponse = vi.spyOn(node, 'answer').mockReturnValue({ result: 'x'.repeat(30 * 1024 * 1024) });
+    // Only the log query gets the large response, because a health check can run meanwhile.
+    const [answer, large] = [node.answer.bind(node), { result: 'x'.repeat(30 * 1024 * 1024) }];
+    const rpcResponse = vi
+      .spyOn(node, 'answer')
+      .mockImplementation((...call) => (JSON.stringify(call).includes('eth_getLogs') ? large : answer(...call)));
     const mallory = await token('mallory', 'rpc://eth_*');
     const body = JSON.stringify(rpc('eth_getLogs', [{}]));
     const head = `POST / HTTP/1.1\r\nhost: x\r\nauthorization: Bearer ${mallory}\r\ncontent-length: ${body.length}\r\n\r\n`;
