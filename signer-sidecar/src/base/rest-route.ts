@@ -43,8 +43,8 @@ export interface RestRoute<Body = unknown> {
   administrator?: 'notRequired' | 'requiredIfAnyExists';
   /** Set if the handler verifies a password, session, invitation code or PIN, and refuses disabled users itself. */
   verifiesUser?: true | ((body: Body) => boolean);
-  /** Accepts more issuers than other routes do. See `Trust`. */
-  trust?: 'votes' | 'recovery' | undefined;
+  /** Accepts more issuers than other routes do. See `AcceptedIssuers`. */
+  issuersFor?: 'votes' | 'recovery' | undefined;
   body?: z.ZodType<Body>;
   query?: z.ZodObject;
   handle(request: RestRequest<Body>): Promise<RestResponse>;

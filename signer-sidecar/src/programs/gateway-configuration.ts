@@ -62,7 +62,7 @@ export class GatewayConfiguration {
     }
     issuers.supervise({
       report: (value, at) => watch.report({ part: 'issuers', value, at, node: this.#node }),
-      trust: (declared) => enforcement.trust(this.#node, declared),
+      acceptedIssuers: (declared) => enforcement.acceptedIssuers(this.#node, declared),
     });
     enforcement.onChange = () => issuers.review();
     watch.start(() => {

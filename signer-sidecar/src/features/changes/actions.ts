@@ -13,7 +13,7 @@ import { withNames } from '../users/names.ts';
 import { findInvitation, findUser, type UserRecord, userById } from '../users/rows.ts';
 import type { Proposal } from './changes.ts';
 import { userText } from './decisions.ts';
-import type { Locked } from './state.ts';
+import type { QuorumTransaction } from './state.ts';
 
 /** `params` and `body` are those of the request that the last confirmation makes. `state` is what that request expects to find. */
 export interface ActionTerms {
@@ -24,63 +24,67 @@ export interface ActionTerms {
 
 /** Returns undefined if the request needs no confirmation. Throws RpcError if none would allow it. */
 type Rule<Body = never> = (
-  locked: Locked,
+  transaction: QuorumTransaction,
   request: RestRequest<Body>,
 ) => Promise<(Proposal & { terms: ActionTerms }) | undefined>;
 
-const named = async ({ queries: store, organization }: Locked, { user }: UserRecord): Promise<string> =>
+const named = async ({ queries: store, organization }: QuorumTransaction, { user }: UserRecord): Promise<string> =>
   `${user.role} ${userText(await withNames({ store, organization }, user))}`;
 
-function keepQuorumWithout({ administrators, standing: { record } }: Locked, id: string): void {
+function keepQuorumWithout({ administrators, status: { record } }: QuorumTransaction, id: string): void {
   const { length } = administrators.filter((each) => each.id !== id);
   if (length < administrators.length && length < record.required) throw tooFewAdministrators(record.required, length);
 }
 
 const invite: Rule<{ issuer: string; subject: string; name?: string; role: UserRole; seconds: number }> = async (
-  locked,
+  transaction,
   { body },
 ) => {
-  const known = await findUser(locked.queries, locked.organization, body);
-  if (known && body.role === 'user') keepQuorumWithout(locked, known.user.id);
-  const { issuer, subject } = locked.origin.who;
+  const known = await findUser(transaction.queries, transaction.organization, body);
+  if (known && body.role === 'user') keepQuorumWithout(transaction, known.user.id);
+  const { issuer, subject } = transaction.origin.who;
   return {
     kind: 'invite',
     terms: { body, state: [issuer, subject, known?.changedAt] },
     describe: async () => [
       `Invite ${userText(body)} as ${body.role}. The requester gets a code that is valid for ${Math.ceil(body.seconds / 3_600)} h.`,
       known?.enrolled
-        ? `This replaces the password of ${await named(locked, known)}. Check that they asked for it.`
+        ? `This replaces the password of ${await named(transaction, known)}. Check that they asked for it.`
         : 'Check that this is not a second login of a person who already has one.',
     ],
   };
 };
 
-const enrol: Rule<{ code: string }> = async (locked, { body }) => {
-  if (locked.standing.kind === 'unaccepted') throw databaseNotAccepted();
-  const found = await findInvitation(locked.queries, locked.organization, secretHash('invitation', body.code));
-  if (found?.user.role === 'user') keepQuorumWithout(locked, found.user.id);
+const enrol: Rule<{ code: string }> = async (transaction, { body }) => {
+  if (transaction.status.kind === 'unaccepted') throw databaseNotAccepted();
+  const found = await findInvitation(
+    transaction.queries,
+    transaction.organization,
+    secretHash('invitation', body.code),
+  );
+  if (found?.user.role === 'user') keepQuorumWithout(transaction, found.user.id);
   return undefined;
 };
 
 const userChange =
   (kind: 'enable' | 'disable' | 'delete', verb: string, isNeeded: (found: UserRecord) => boolean): Rule =>
-  async (locked, { params }) => {
-    const found = await userById(locked.queries, locked.organization, params.id!);
+  async (transaction, { params }) => {
+    const found = await userById(transaction.queries, transaction.organization, params.id!);
     if (found === undefined || !isNeeded(found)) return undefined;
     const { id } = found.user;
-    keepQuorumWithout(locked, id);
+    keepQuorumWithout(transaction, id);
     return {
       kind,
       terms: { params: { id }, state: found.changedAt },
-      describe: async () => [`${verb} ${await named(locked, found)}.`],
+      describe: async () => [`${verb} ${await named(transaction, found)}.`],
     };
   };
 
 const isAdministrator = ({ user, enrolled }: UserRecord): boolean => user.role === 'administrator' && enrolled;
 
-const pin: Rule<{ pin?: string; changedAtToken: boolean }> = async ({ origin, standing }, { body }) => {
+const pin: Rule<{ pin?: string; changedAtToken: boolean }> = async ({ origin, status }, { body }) => {
   // A new PIN that only this database has would lock the accepted one out of the token.
-  if (standing.kind === 'unaccepted') throw databaseNotAccepted();
+  if (status.kind === 'unaccepted') throw databaseNotAccepted();
   if (body.pin === undefined) return undefined;
   const { issuer, subject } = origin.who;
   return {

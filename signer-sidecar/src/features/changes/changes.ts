@@ -9,7 +9,7 @@ import { closeApproval, putVote } from '../approvals/rows.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { insertEvents } from '../events/rows.ts';
 import { type Change, changeById, descriptionOf, expireChange, insertChange, waitingChanges } from './rows.ts';
-import { abridged, gatewayOrigin, type Locked } from './state.ts';
+import { abridged, gatewayOrigin, type QuorumTransaction } from './state.ts';
 
 const MAX_WAITING_PER_USER = 100;
 
@@ -33,14 +33,14 @@ export const needsRepeating = ({ kind }: Change): boolean => kind === 'invite' |
 export const isFor = (change: Change, proposal: Proposal | undefined): proposal is Proposal =>
   change.kind === proposal?.kind && change.terms === sortedJson(proposal.terms);
 
-export function isConfirmed({ voters }: Locked, { state, votes, required }: Change): boolean {
+export function isConfirmed({ voters }: QuorumTransaction, { state, votes, required }: Change): boolean {
   return (
     state === 'pending' && voters.filter((voter) => votes.some((vote) => isSameUser(vote, voter))).length >= required
   );
 }
 
 export async function findChange(
-  { queries, organization }: Pick<Locked, 'queries' | 'organization'>,
+  { queries, organization }: Pick<QuorumTransaction, 'queries' | 'organization'>,
   id: string,
 ): Promise<Change> {
   const change = await changeById(queries, organization, id);
@@ -50,27 +50,27 @@ export async function findChange(
 }
 
 /** Returns the waiting change with the proposal's terms, or opens one. */
-export async function openChange(locked: Locked, proposal: Proposal): Promise<Change> {
-  const { queries, organization, standing } = locked;
+export async function openChange(transaction: QuorumTransaction, proposal: Proposal): Promise<Change> {
+  const { queries, organization, status } = transaction;
   const waiting = await waitingChanges(queries, organization);
   const known = waiting.find((change) => isFor(change, proposal));
   if (known !== undefined) return known;
-  const requester = locked.origin.who;
+  const requester = transaction.origin.who;
   if (waiting.filter((change) => isSameUser(change.requester, requester)).length >= MAX_WAITING_PER_USER)
     throw changeRefused(`${MAX_WAITING_PER_USER} of your changes are waiting`, 'Have them confirmed, or reject some.');
-  const { kind, terms, required = standing.record.required } = proposal;
+  const { kind, terms, required = status.record.required } = proposal;
   const description = await proposal.describe();
   return announce(
-    locked,
+    transaction,
     'requested',
-    await insertChange(queries, locked, { kind, terms, required, requester, description }),
+    await insertChange(queries, transaction, { kind, terms, required, requester, description }),
   );
 }
 
 /** Records the confirmation of the transaction's actor, whose session or password has been verified. */
-export async function vote(locked: Locked, change: Change): Promise<Change> {
-  const voter = locked.voters.find((each) => isSameUser(each, locked.origin.who));
-  if (locked.standing.kind === 'unaccepted' && change.kind !== 'database') throw databaseNotAccepted();
+export async function vote(transaction: QuorumTransaction, change: Change): Promise<Change> {
+  const voter = transaction.voters.find((each) => isSameUser(each, transaction.origin.who));
+  if (transaction.status.kind === 'unaccepted' && change.kind !== 'database') throw databaseNotAccepted();
   if (voter === undefined) {
     const problem = 'you are no longer an administrator, or this database does not have your latest password';
     throw changeRefused(
@@ -79,44 +79,47 @@ export async function vote(locked: Locked, change: Change): Promise<Change> {
     );
   }
   if (change.votes.some((earlier) => isSameUser(earlier, voter))) return change;
-  await putVote(locked.queries, locked.organization, change.id, { ...voter, roles: [] });
-  return announce(locked, 'confirmed', change.id);
+  await putVote(transaction.queries, transaction.organization, change.id, { ...voter, roles: [] });
+  return announce(transaction, 'confirmed', change.id);
 }
 
 export async function closeChange(
-  locked: Locked,
+  transaction: QuorumTransaction,
   { id }: Change,
   state: 'applied' | 'rejected' | 'withdrawn',
   reason?: string,
 ): Promise<Change> {
-  await closeApproval(locked.queries, id, state, locked.origin.who, reason, 'changes');
-  return announce(locked, state, id);
+  await closeApproval(transaction.queries, id, state, transaction.origin.who, reason, 'changes');
+  return announce(transaction, state, id);
 }
 
 /** Ends the waiting changes that can no longer be applied. */
-export async function withdrawChanges(locked: Locked, isOutdated: (change: Change) => boolean): Promise<void> {
-  for (const change of (await waitingChanges(locked.queries, locked.organization)).filter(isOutdated)) {
-    if (change.state === 'rejected') await expireChange(locked.queries, change.id);
-    else await closeChange({ ...locked, origin: gatewayOrigin(locked) }, change, 'withdrawn');
+export async function withdrawChanges(
+  transaction: QuorumTransaction,
+  isOutdated: (change: Change) => boolean,
+): Promise<void> {
+  for (const change of (await waitingChanges(transaction.queries, transaction.organization)).filter(isOutdated)) {
+    if (change.state === 'rejected') await expireChange(transaction.queries, change.id);
+    else await closeChange({ ...transaction, origin: gatewayOrigin(transaction) }, change, 'withdrawn');
   }
 }
 
-async function announce(locked: Locked, action: Step, changeId: string): Promise<Change> {
-  const { queries, origin } = locked;
-  const change = await findChange(locked, changeId);
+async function announce(transaction: QuorumTransaction, action: Step, changeId: string): Promise<Change> {
+  const { queries, origin } = transaction;
+  const change = await findChange(transaction, changeId);
   const facts = {
     changeId,
     description: abridged(await descriptionOf(queries, changeId)),
     reason: change.reason ?? undefined,
   };
-  const account = locked.accounts.all()[0]!;
+  const account = transaction.accounts.all()[0]!;
   const entry = auditEntry(origin, account, NO_DIGEST, {
     kind: 'change',
     action,
     ...facts,
     confirmations: [...change.votes],
   });
-  await locked.record(entry);
+  await transaction.record(entry);
   await insertEvents(queries, [
     { type: `change.${action}`, address: account.address, data: { ...facts, by: entry.who } },
   ]);

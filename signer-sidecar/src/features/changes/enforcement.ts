@@ -5,8 +5,8 @@ import { PoliciesInvalidError, parsePolicies } from '@quorum-operator/common/pol
 import type { Queries } from '../../adapters/store/store.ts';
 import { accountNotConfirmed, databaseNotAccepted } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
+import { type AcceptedIssuers, acceptedIssuersAt } from '../configuration/accepted-issuers.ts';
 import { type Configuration, hasAccount, isSame, policiesIn } from '../configuration/configuration.ts';
-import { type Trust, trustAt } from '../configuration/trust.ts';
 import type { LoadedPolicies } from '../policies/engine.ts';
 import { readConfirmed } from './rows.ts';
 import { type QuorumSource, type QuorumState, readState } from './state.ts';
@@ -21,7 +21,7 @@ interface Reading {
 
 export class Enforcement {
   readonly source: QuorumSource;
-  /** Called when `trust` may have changed. */
+  /** Called when `acceptedIssuers` may have changed. */
   onChange: (() => void) | undefined;
   #reads = 0;
   #latest: Reading | undefined;
@@ -35,8 +35,7 @@ export class Enforcement {
     const number = ++this.#reads;
     const state = await readState(queries, this.source);
     if (isSame(state, this.#latest?.state)) return state;
-    const confirmed =
-      state.standing.kind === 'off' ? undefined : await readConfirmed(queries, this.source.organization);
+    const confirmed = state.status.kind === 'off' ? undefined : await readConfirmed(queries, this.source.organization);
     if (number < (this.#latest?.number ?? 0)) return state;
     this.#latest = { number, state, confirmed, policies: confirmed && compiled(confirmed) };
     this.onChange?.();
@@ -46,13 +45,13 @@ export class Enforcement {
   /** The declared list of accounts still applies, because it can only stop an account. */
   policies(declared: LoadedPolicies | undefined): LoadedPolicies | undefined {
     const { state, policies } = this.#latest ?? {};
-    return state?.standing.kind === 'on' ? policies && { ...declared, ...policies } : declared;
+    return state?.status.kind === 'on' ? policies && { ...declared, ...policies } : declared;
   }
 
   /** Returns undefined while the confirmed issuers are needed and unknown. */
-  trust(node: string, declared: readonly LoadedIssuer[]): Trust | undefined {
+  acceptedIssuers(node: string, declared: readonly LoadedIssuer[]): AcceptedIssuers | undefined {
     const { state, confirmed } = this.#latest ?? {};
-    if (confirmed !== undefined) return trustAt(node, confirmed, declared, state?.standing.kind === 'on');
+    if (confirmed !== undefined) return acceptedIssuersAt(node, confirmed, declared, state?.status.kind === 'on');
     return !state && this.source.outsideRecord()?.required ? undefined : { all: declared, votes: [], recovery: [] };
   }
 
@@ -62,7 +61,7 @@ export class Enforcement {
    */
   assertMaySign(account?: Account): void {
     const { state, confirmed } = this.#latest ?? {};
-    if (state?.standing.kind === 'unaccepted') throw databaseNotAccepted();
+    if (state?.status.kind === 'unaccepted') throw databaseNotAccepted();
     if (confirmed && account && !hasAccount(confirmed, account)) throw accountNotConfirmed(account.name);
   }
 }

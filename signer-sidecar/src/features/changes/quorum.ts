@@ -26,7 +26,14 @@ import {
 } from './changes.ts';
 import { type Decision, declaredDecision, recoveryDecision, sizeDecision } from './decisions.ts';
 import { type Change, expireChange, identityHash } from './rows.ts';
-import { type ChangeContext, type Locked, lockState, type QuorumState, readState, withState } from './state.ts';
+import {
+  type ChangeContext,
+  inQuorumTransaction,
+  lockQuorum,
+  type QuorumState,
+  type QuorumTransaction,
+  readState,
+} from './state.ts';
 
 const RECOVERY = 'POST /v1/quorum/recovery';
 
@@ -37,7 +44,7 @@ const originOf = (method: string, { caller }: RestRequest, ...rules: string[]): 
 });
 
 /** Whether the caller was an administrator in the accepted database, while the gateway has another one. */
-export const isRecorded = ({ standing: { kind, record } }: QuorumState, { caller }: RestRequest): boolean =>
+export const isAcceptedAdministrator = ({ status: { kind, record } }: QuorumState, { caller }: RestRequest): boolean =>
   kind === 'unaccepted' && record.administrators.some(({ identity }) => identity === identityHash(caller.identity));
 
 export class Quorum {
@@ -58,16 +65,19 @@ export class Quorum {
     if (kind === undefined || action === undefined) return route;
     const run = (
       request: RestRequest,
-      check: (locked: Locked, proposal?: Proposal) => Promise<void>,
+      check: (transaction: QuorumTransaction, proposal?: Proposal) => Promise<void>,
     ): Promise<RestResponse> => {
       const checkQuorum: QuorumCheck = async (queries, record) => {
-        const locked = await lockState(this.#context, originOf(method, request), queries, record);
-        await check(locked, locked.standing.kind === 'off' ? undefined : await action.rule(locked, request as never));
+        const transaction = await lockQuorum(this.#context, originOf(method, request), queries, record);
+        await check(
+          transaction,
+          transaction.status.kind === 'off' ? undefined : await action.rule(transaction, request as never),
+        );
       };
       return route.handle({ ...request, caller: { ...request.caller, checkQuorum } });
     };
     const apply = (request: RestRequest, { id }: Change): Promise<RestResponse> =>
-      run(request, (locked, proposal) => useChange(locked, id, proposal));
+      run(request, (transaction, proposal) => useChange(transaction, id, proposal));
     this.#actions.set(kind, apply);
 
     const handle = async (request: RestRequest): Promise<RestResponse> => {
@@ -82,10 +92,10 @@ export class Quorum {
         if (!isNeeded) throw error;
       }
       // 2. The sender's confirmation is committed, whatever follows.
-      const change = await this.#asAdministrator(method, request, async (locked) => {
-        const proposal = locked.standing.kind !== 'off' && (await action.rule(locked, request as never));
+      const change = await this.#asAdministrator(method, request, async (transaction) => {
+        const proposal = transaction.status.kind !== 'off' && (await action.rule(transaction, request as never));
         if (!proposal) throw changeClosed('outdated');
-        return vote(locked, await openChange(locked, proposal));
+        return vote(transaction, await openChange(transaction, proposal));
       });
       // 3. The route runs again, and uses up the change in its own transaction.
       if (change.votes.length < change.required) throw unconfirmed(change);
@@ -98,8 +108,8 @@ export class Quorum {
   async confirm(request: RestRequest, id: string): Promise<Change> {
     const method = 'POST /v1/changes/{id}/confirm';
     try {
-      const change = await this.#asAdministrator(method, request, async (locked) =>
-        confirm(locked, await findChange(locked, id)),
+      const change = await this.#asAdministrator(method, request, async (transaction) =>
+        confirm(transaction, await findChange(transaction, id)),
       );
       const apply = this.#actions.get(change.kind);
       if (!apply || needsRepeating(change) || change.state !== 'pending' || change.votes.length < change.required)
@@ -110,7 +120,9 @@ export class Quorum {
       const state = error instanceof RpcError && error.data.reason === 'change_closed' && error.data.state;
       const isOutdated = (change: Change): boolean => change.id === id && !isDeclared(change);
       if (state === 'outdated')
-        await withState(this.#context, originOf(method, request), (locked) => withdrawChanges(locked, isOutdated));
+        await inQuorumTransaction(this.#context, originOf(method, request), (transaction) =>
+          withdrawChanges(transaction, isOutdated),
+        );
       if (state !== 'applied') throw error;
     }
     return findChange({ ...this.#context, queries: this.#context.store }, id);
@@ -120,29 +132,29 @@ export class Quorum {
   async reject(request: RestRequest, id: string, reason: string | undefined): Promise<Change> {
     const { store, organization } = this.#context;
     const method = 'POST /v1/changes/{id}/reject';
-    const reject = async (locked: Locked): Promise<Change> => {
-      const change = await findChange(locked, id);
+    const reject = async (transaction: QuorumTransaction): Promise<Change> => {
+      const change = await findChange(transaction, id);
       if (change.state === 'rejected') return change;
       if (change.state !== 'pending') throw changeClosed(change.state);
-      const target = locked.administrators.find(
+      const target = transaction.administrators.find(
         (each) => each.id === (JSON.parse(change.terms) as ActionTerms).params?.id,
       );
-      if (target && isSameUser(target, locked.origin.who))
+      if (target && isSameUser(target, transaction.origin.who))
         throw changeRefused('you cannot veto your own removal', 'Ask another administrator to reject it.');
-      return closeChange(locked, change, 'rejected', reason);
+      return closeChange(transaction, change, 'rejected', reason);
     };
     // The requester of a recovery could choose a database without the others' passwords, or get their address blocked.
     const { kind } = await findChange({ queries: store, organization }, id);
     return kind === 'recovery'
-      ? withState(this.#context, originOf(method, request), reject)
+      ? inQuorumTransaction(this.#context, originOf(method, request), reject)
       : this.#asAdministrator(method, request, reject);
   }
 
   resize(request: RestRequest, size: number): Promise<Change> {
-    return this.#asAdministrator('POST /v1/quorum', request, async (locked) => {
-      const decision = await sizeDecision(locked, size);
-      await withdrawChanges(locked, (change) => sizeOf(change) === size && !isFor(change, decision));
-      return decide(locked, decision);
+    return this.#asAdministrator('POST /v1/quorum', request, async (transaction) => {
+      const decision = await sizeDecision(transaction, size);
+      await withdrawChanges(transaction, (change) => sizeOf(change) === size && !isFor(change, decision));
+      return decide(transaction, decision);
     });
   }
 
@@ -151,24 +163,28 @@ export class Quorum {
     const method = RECOVERY;
     const users = this.#users;
     const state = await readState(this.#context.store, this.#context);
-    if (state.standing.kind === 'off') throw changeRefused('the administrator quorum is off', 'No recovery is needed.');
-    const recover = async (locked: Locked): Promise<Change> => {
-      const decision = recoveryDecision(locked, pin !== undefined);
-      const change = await openChange(locked, decision);
-      return change.isDue ? applyDecision(locked, change, decision) : change;
+    if (state.status.kind === 'off') throw changeRefused('the administrator quorum is off', 'No recovery is needed.');
+    const recover = async (transaction: QuorumTransaction): Promise<Change> => {
+      const decision = recoveryDecision(transaction, pin !== undefined);
+      const change = await openChange(transaction, decision);
+      return change.isDue ? applyDecision(transaction, change, decision) : change;
     };
     if (pin === undefined) {
-      if (state.standing.kind === 'unaccepted' && !isRecorded(state, request)) throw notAdministrator();
+      if (state.status.kind === 'unaccepted' && !isAcceptedAdministrator(state, request)) throw notAdministrator();
       return this.#asAdministrator(method, request, recover);
     }
     await users
       .withPin(requesterOf(method, request), () => users.requestHsm({ op: 'verify-pin', pin }))
       .catch(explainLogin);
-    return withState(this.#context, originOf(method, request, 'PIN'), recover);
+    return inQuorumTransaction(this.#context, originOf(method, request, 'PIN'), recover);
   }
 
   /** Verifies that the caller has an administrator's session or password, whatever their JWT claims, and runs `work`. */
-  async #asAdministrator<T>(method: string, request: RestRequest, work: (locked: Locked) => Promise<T>): Promise<T> {
+  async #asAdministrator<T>(
+    method: string,
+    request: RestRequest,
+    work: (transaction: QuorumTransaction) => Promise<T>,
+  ): Promise<T> {
     const users = this.#users;
     // A recovery accepts an editor's own JWTs, whose wrong passwords must not block the administrator's votes.
     const requester = { ...requesterOf(method, request), countsApart: method === RECOVERY };
@@ -181,12 +197,12 @@ export class Quorum {
     const isSession = proof.kind === 'session';
     const ids = isSession ? { sessions: [proof.session.id], users: [] } : { sessions: [], users: [proof.user.id] };
     const origin = originOf(method, request, isSession ? `session ${proof.session.id}` : 'password');
-    return withState(this.#context, origin, async (locked) => {
+    return inQuorumTransaction(this.#context, origin, async (transaction) => {
       // A vote with a proof that was just revoked would outlast the revocation.
-      const valid = await validGrants(locked.queries, ids, users.now());
+      const valid = await validGrants(transaction.queries, ids, users.now());
       if (isSession ? valid.sessions.size === 0 : valid.users.get(proof.user.id) !== proof.wrap!.salt)
         throw sessionInvalid();
-      return work(locked);
+      return work(transaction);
     });
   }
 }
@@ -202,36 +218,36 @@ function explainLogin(error: unknown): never {
 
 const sizeOf = ({ terms }: Change): number | undefined => JSON.parse(terms).size;
 
-async function useChange(locked: Locked, id: string, proposal: Proposal | undefined): Promise<void> {
-  const change = await findChange(locked, id);
-  if (locked.standing.kind === 'unaccepted') throw databaseNotAccepted();
+async function useChange(transaction: QuorumTransaction, id: string, proposal: Proposal | undefined): Promise<void> {
+  const change = await findChange(transaction, id);
+  if (transaction.status.kind === 'unaccepted') throw databaseNotAccepted();
   if (change.state !== 'pending') throw changeClosed(change.state);
   if (!isFor(change, proposal)) throw changeClosed('outdated');
-  if (!isConfirmed(locked, change)) throw unconfirmed(change);
-  await closeChange(locked, change, 'applied');
+  if (!isConfirmed(transaction, change)) throw unconfirmed(change);
+  await closeChange(transaction, change, 'applied');
 }
 
-async function confirm(locked: Locked, change: Change): Promise<Change> {
+async function confirm(transaction: QuorumTransaction, change: Change): Promise<Change> {
   if (!change.isWaiting) throw changeClosed(change.state);
   if (change.kind === 'recovery')
     throw changeRefused('a recovery takes no confirmations', 'Reject it, or let its waiting time pass.');
   const size = sizeOf(change);
-  if (size === undefined && !isDeclared(change)) return vote(locked, change);
-  if (change.signer !== locked.signer)
+  if (size === undefined && !isDeclared(change)) return vote(transaction, change);
+  if (change.signer !== transaction.signer)
     throw changeRefused(`the change belongs to HsmSigner ${change.signer}`, 'Confirm it at a gateway of that signer.');
-  const decision = await (size === undefined ? declaredDecision(locked) : sizeDecision(locked, size));
+  const decision = await (size === undefined ? declaredDecision(transaction) : sizeDecision(transaction, size));
   if (!isFor(change, decision)) throw changeClosed('outdated');
-  if (change.state === 'rejected') await expireChange(locked.queries, change.id);
-  return decide(locked, decision);
+  if (change.state === 'rejected') await expireChange(transaction.queries, change.id);
+  return decide(transaction, decision);
 }
 
-async function decide(locked: Locked, decision: Decision): Promise<Change> {
-  const change = await vote(locked, await openChange(locked, decision));
-  return isConfirmed(locked, change) ? applyDecision(locked, change, decision) : change;
+async function decide(transaction: QuorumTransaction, decision: Decision): Promise<Change> {
+  const change = await vote(transaction, await openChange(transaction, decision));
+  return isConfirmed(transaction, change) ? applyDecision(transaction, change, decision) : change;
 }
 
-async function applyDecision(locked: Locked, change: Change, decision: Decision): Promise<Change> {
-  const applied = await closeChange(locked, change, 'applied');
+async function applyDecision(transaction: QuorumTransaction, change: Change, decision: Decision): Promise<Change> {
+  const applied = await closeChange(transaction, change, 'applied');
   await decision.apply();
   return applied;
 }

@@ -13,7 +13,7 @@ import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import { notAdministrator, toRefusal, userDisabled } from '../users/refusals.ts';
 import { findUser } from '../users/rows.ts';
 import { changeView, findChange } from './changes.ts';
-import { isRecorded, type Quorum } from './quorum.ts';
+import { isAcceptedAdministrator, type Quorum } from './quorum.ts';
 import { type Change, readMembers, waitingChanges } from './rows.ts';
 import { type ChangeContext, readState, votersOf } from './state.ts';
 
@@ -22,7 +22,7 @@ export interface ChangeServices extends ChangeContext {
   readonly refresh: () => Promise<void>;
 }
 
-const READ = { method: 'GET', scope: ADMIN_SCOPE, verifiesUser: true, trust: 'votes' } as const;
+const READ = { method: 'GET', scope: ADMIN_SCOPE, verifiesUser: true, issuersFor: 'votes' } as const;
 const responses = { 200: { description: 'The change. It has taken effect if its state is `applied`.', body: change } };
 const WRITE = {
   ...READ,
@@ -45,7 +45,7 @@ function guarded(context: ChangeServices, route: RestRoute): RestRoute {
   const { store, organization } = context;
   const handle = async (request: RestRequest): Promise<RestResponse> => {
     const hasPin = (request.body as { pin?: string } | undefined)?.pin !== undefined;
-    if (!hasPin && !isRecorded(await readState(store, context), request)) {
+    if (!hasPin && !isAcceptedAdministrator(await readState(store, context), request)) {
       const found = await findUser(store, organization, request.caller.identity);
       if (found?.state === 'disabled') throw userDisabled();
       if (found?.state !== 'active' || found.user.role !== 'administrator') throw notAdministrator();
@@ -62,7 +62,7 @@ async function readList(context: ChangeServices): Promise<ChangeList> {
   const changes = [];
   for (const each of await waitingChanges(store, organization)) changes.push(await changeView(store, each));
   const administrators = voters.map(({ issuer, subject }) => ({ issuer, subject }));
-  return { required: state.standing.record.required, administrators, changes };
+  return { required: state.status.record.required, administrators, changes };
 }
 
 export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute[] {
@@ -109,7 +109,7 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
     }),
     route({
       ...WRITE,
-      trust: undefined,
+      issuersFor: undefined,
       path: '/v1/quorum',
       summary: 'Requests another size of the administrator quorum, and confirms that change for the caller.',
       body: z.strictObject({ required: quorumSize }),
@@ -117,7 +117,7 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
     }),
     route({
       ...WRITE,
-      trust: 'recovery',
+      issuersFor: 'recovery',
       path: '/v1/quorum/recovery',
       administrator: 'notRequired',
       summary: `Starts a recovery. Repeated after ${RECOVERY_HOURS} hours without a veto, it turns the administrator quorum off.`,

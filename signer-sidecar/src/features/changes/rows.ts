@@ -9,7 +9,7 @@ import { identityKey } from '../../base/identity.ts';
 import { type Configuration, NO_CONFIGURATION } from '../configuration/configuration.ts';
 import type { SignerName } from '../configuration/rows.ts';
 import { lockOrganization } from '../users/rows.ts';
-import type { StoredQuorum } from './standing.ts';
+import type { StoredQuorum } from './status.ts';
 
 const EXPIRY_DAYS = 7;
 /** An advisory lock, because a new database has no row to lock. See `LOCK` in migrate.ts. */
@@ -161,7 +161,7 @@ export async function expireChange(queries: Queries, id: string): Promise<void> 
 }
 
 /** Counts the waiting time of recoveries. A pause in which no gateway could alert or take a veto postpones them. */
-export async function serveRecoveries(queries: Queries, organization: string): Promise<void> {
+export async function advanceRecoveryTimers(queries: Queries, organization: string): Promise<void> {
   const pause = "CASE WHEN now() - served_at > interval '1 minute' THEN now() - served_at ELSE interval '0' END";
   await queries.query(
     `UPDATE changes SET served_at = now(), due_at = due_at + ${pause}, expires_at = expires_at + ${pause}

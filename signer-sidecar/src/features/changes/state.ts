@@ -19,7 +19,7 @@ import {
   readMembers,
   readQuorum,
 } from './rows.ts';
-import { type Standing, standingOf } from './standing.ts';
+import { type QuorumStatus, quorumStatusOf } from './status.ts';
 
 /** Limits of a description in an audit entry or an event. */
 const MAX_LINES = 50;
@@ -36,16 +36,16 @@ export interface ChangeContext extends AuditedStore, QuorumSource {
   readonly units: TokenUnits;
 }
 
-export type QuorumState = QuorumRows & { readonly standing: Standing };
+export type QuorumState = QuorumRows & { readonly status: QuorumStatus };
 
 export async function readState(queries: Queries, source: QuorumSource): Promise<QuorumState> {
   // First, because the operator's record follows the database, and must not seem to be ahead of it.
   const outside = source.outsideRecord();
   const rows = await readQuorum(queries, source);
-  return { ...rows, standing: standingOf(rows.stored ?? undefined, { ...rows, signer: source.signer }, outside) };
+  return { ...rows, status: quorumStatusOf(rows.stored ?? undefined, { ...rows, signer: source.signer }, outside) };
 }
 
-export interface Locked extends ChangeContext, QuorumState {
+export interface QuorumTransaction extends ChangeContext, QuorumState {
   readonly queries: Queries;
   readonly record: RecordEntry;
   /** The actor of the transaction's audit entries. */
@@ -54,12 +54,12 @@ export interface Locked extends ChangeContext, QuorumState {
   readonly voters: readonly Member[];
 }
 
-export async function lockState(
+export async function lockQuorum(
   context: ChangeContext,
   origin: Origin,
   queries: Queries,
   record: RecordEntry,
-): Promise<Locked> {
+): Promise<QuorumTransaction> {
   await lockAdministration(queries, context.organization);
   const state = await readState(queries, context);
   const administrators = await readMembers(queries, context.organization, 'administrator');
@@ -67,7 +67,7 @@ export async function lockState(
 }
 
 /** An older database may have administrators who were removed since, and passwords that were replaced. */
-export function votersOf({ standing: { kind, record } }: QuorumState, administrators: readonly Member[]): Member[] {
+export function votersOf({ status: { kind, record } }: QuorumState, administrators: readonly Member[]): Member[] {
   return administrators.filter(
     ({ credential }) => kind !== 'unaccepted' || record.administrators.some((known) => known.credential === credential),
   );
@@ -77,8 +77,12 @@ export const gatewayOrigin = ({ node }: ChangeContext): Origin =>
   ownOrigin(node, 'configuration', "the signer's resources");
 
 /** @throws RpcError */
-export function withState<T>(context: ChangeContext, origin: Origin, work: (locked: Locked) => Promise<T>): Promise<T> {
-  return auditedChange(context, async (queries, record) => work(await lockState(context, origin, queries, record)));
+export function inQuorumTransaction<T>(
+  context: ChangeContext,
+  origin: Origin,
+  work: (transaction: QuorumTransaction) => Promise<T>,
+): Promise<T> {
+  return auditedChange(context, async (queries, record) => work(await lockQuorum(context, origin, queries, record)));
 }
 
 export const recordedAdministrators = (members: readonly Member[]): QuorumRecord['administrators'] =>
@@ -86,21 +90,21 @@ export const recordedAdministrators = (members: readonly Member[]): QuorumRecord
 
 /** Stores the quorum for this database and signer, which accepts both. */
 export async function storeQuorum(
-  locked: Locked,
+  transaction: QuorumTransaction,
   confirmed: Configuration,
-  required = locked.standing.record.required,
+  required = transaction.status.record.required,
 ): Promise<void> {
-  const { queries, organization, database, stored, standing } = locked;
-  const administrators = required === 0 ? [] : recordedAdministrators(locked.voters);
-  const id = standing.record.id || randomUUID();
+  const { queries, organization, database, stored, status } = transaction;
+  const administrators = required === 0 ? [] : recordedAdministrators(transaction.voters);
+  const id = status.record.id || randomUUID();
   const record = {
     id,
     required,
-    revision: standing.record.revision + 1,
+    revision: status.record.revision + 1,
     version: versionOf(confirmed),
     administrators,
   };
-  const signers = [...new Set([...(stored?.database === database ? stored.signers : []), locked.signer])];
+  const signers = [...new Set([...(stored?.database === database ? stored.signers : []), transaction.signer])];
   await putQuorum(queries, organization, { record, database, signers }, confirmed);
 }
 
@@ -115,22 +119,22 @@ export function abridged(lines: readonly string[]): string[] {
 
 /** Writes the audit entry and the event for a change of the configuration that gateways enforce. */
 export async function announceConfiguration(
-  locked: Locked,
+  transaction: QuorumTransaction,
   before: Configuration,
   after: Configuration,
 ): Promise<void> {
   if (isSame(before, after)) return;
-  const { origin } = locked;
-  const description = abridged(await describeDifference(locked.units, before, after));
+  const { origin } = transaction;
+  const description = abridged(await describeDifference(transaction.units, before, after));
   const [previousPolicyVersion, policyVersion] = [before, after].map(
     ({ policies }) => policies && hash('sha256', policies),
   );
-  const account = locked.accounts.all()[0]!;
+  const account = transaction.accounts.all()[0]!;
   const purpose = { kind: 'configuration' as const, description, previousPolicyVersion };
-  await locked.record(
+  await transaction.record(
     auditEntry({ ...origin, verdict: { ...origin.verdict, policyVersion } }, account, NO_DIGEST, purpose),
   );
-  await insertEvents(locked.queries, [
+  await insertEvents(transaction.queries, [
     { type: 'configuration.changed', address: account.address, data: { description } },
   ]);
 }

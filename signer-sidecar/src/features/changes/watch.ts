@@ -9,16 +9,16 @@ import { putDeclared, readDeclared } from '../configuration/rows.ts';
 import { isFor, openChange, withdrawChanges } from './changes.ts';
 import { declaredDecision, readVersions } from './decisions.ts';
 import type { Enforcement } from './enforcement.ts';
-import { type Change, readMembers, serveRecoveries, waitingChanges } from './rows.ts';
+import { advanceRecoveryTimers, type Change, readMembers, waitingChanges } from './rows.ts';
 import {
   announceConfiguration,
   type ChangeContext,
   gatewayOrigin,
-  type Locked,
+  inQuorumTransaction,
   type QuorumState,
+  type QuorumTransaction,
   recordedAdministrators,
   storeQuorum,
-  withState,
 } from './state.ts';
 
 const POLL_MS = 1_000;
@@ -93,13 +93,13 @@ export class ChangeWatch {
       // The current parts are offered again, because the database may be another one, or may have lost a commit.
       for (const report of this.#loaded.values()) this.#unrecorded.add(report);
       for (const report of this.#unrecorded) {
-        await this.#locked((locked) => recordReport(locked, report));
+        await this.#inTransaction((transaction) => recordReport(transaction, report));
         this.#unrecorded.delete(report);
       }
       this.#reconciled = undefined;
       state = await this.#enforcement.read(store);
     }
-    const { kind, record } = state.standing;
+    const { kind, record } = state.status;
     const waiting = kind === 'off' ? [] : await this.#reconcile(state);
     this.#latest = {
       required: record.required,
@@ -113,47 +113,47 @@ export class ChangeWatch {
   async #reconcile(state: QuorumState): Promise<Change[]> {
     const { store, organization } = this.#context;
     const waiting = await waitingChanges(store, organization);
-    if (waiting.some(({ kind }) => kind === 'recovery')) await serveRecoveries(store, organization);
-    const members = await readMembers(store, organization, state.standing.kind === 'on' ? 'administrator' : undefined);
+    if (waiting.some(({ kind }) => kind === 'recovery')) await advanceRecoveryTimers(store, organization);
+    const members = await readMembers(store, organization, state.status.kind === 'on' ? 'administrator' : undefined);
     const inputs = [state, members, waiting.map(({ id }) => id)];
     if (isSame(inputs, this.#reconciled)) return waiting;
-    await this.#locked(reconcile);
+    await this.#inTransaction(reconcile);
     this.#reconciled = inputs;
     return waitingChanges(store, organization);
   }
 
-  #locked(work: (locked: Locked) => Promise<void>): Promise<void> {
-    return withState(this.#context, gatewayOrigin(this.#context), work);
+  #inTransaction(work: (transaction: QuorumTransaction) => Promise<void>): Promise<void> {
+    return inQuorumTransaction(this.#context, gatewayOrigin(this.#context), work);
   }
 }
 
-async function recordReport(locked: Locked, report: Report): Promise<void> {
-  const before = await readDeclared(locked.queries, locked);
+async function recordReport(transaction: QuorumTransaction, report: Report): Promise<void> {
+  const before = await readDeclared(transaction.queries, transaction);
   const after = withReport(before, report);
   if (isSame(before, after)) return;
-  await putDeclared(locked.queries, locked, after);
+  await putDeclared(transaction.queries, transaction, after);
   // The first report of a part is no change.
-  if (locked.standing.kind === 'off' && report.part in before.times)
-    await announceConfiguration(locked, before.configuration, after.configuration);
+  if (transaction.status.kind === 'off' && report.part in before.times)
+    await announceConfiguration(transaction, before.configuration, after.configuration);
 }
 
 /** Keeps the quorum's record current, and exactly one change open for what the resources propose. */
-async function reconcile(locked: Locked): Promise<void> {
-  const { standing } = locked;
-  if (standing.kind === 'on') {
-    const { confirmed, declared } = await readVersions(locked);
+async function reconcile(transaction: QuorumTransaction): Promise<void> {
+  const { status } = transaction;
+  if (status.kind === 'on') {
+    const { confirmed, declared } = await readVersions(transaction);
     const rotated = withRotatedKeys(confirmed, declared);
-    if (!isSame([confirmed, standing.record.administrators], [rotated, recordedAdministrators(locked.voters)]))
-      await storeQuorum(locked, rotated);
-    await announceConfiguration(locked, confirmed, rotated);
+    if (!isSame([confirmed, status.record.administrators], [rotated, recordedAdministrators(transaction.voters)]))
+      await storeQuorum(transaction, rotated);
+    await announceConfiguration(transaction, confirmed, rotated);
   }
-  const decision = await declaredDecision(locked);
-  const kind = standing.kind === 'on' ? 'configuration' : 'database';
+  const decision = await declaredDecision(transaction);
+  const kind = status.kind === 'on' ? 'configuration' : 'database';
   await withdrawChanges(
-    locked,
-    (change) => change.kind === kind && change.signer === locked.signer && !isFor(change, decision),
+    transaction,
+    (change) => change.kind === kind && change.signer === transaction.signer && !isFor(change, decision),
   );
-  if (decision !== undefined) await openChange(locked, decision);
+  if (decision !== undefined) await openChange(transaction, decision);
 }
 
 export function registerQuorumMetrics(registry: Registry, latest: () => QuorumObservation | undefined): void {

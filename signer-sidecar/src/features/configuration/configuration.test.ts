@@ -3,6 +3,7 @@ import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-fil
 import { COIN } from '@quorum-operator/common/ethereum/amounts.ts';
 import { canonicalPolicies } from '@quorum-operator/common/policies/document.ts';
 import { describe, expect, test } from 'vitest';
+import { acceptedIssuersAt } from './accepted-issuers.ts';
 import {
   type Configuration,
   hasAccount,
@@ -13,7 +14,6 @@ import {
   withReport,
 } from './configuration.ts';
 import { describeDifference } from './describe.ts';
-import { trustAt } from './trust.ts';
 
 const [TOKEN, PAYEE] = [`0x${'70'.repeat(20)}`, `0x${'ac'.repeat(20)}`];
 const provider = { keySource: { from: 'provider' } };
@@ -61,7 +61,7 @@ describe('with the quorum on', () => {
     ["a node's override", entry('a'), entry('ab', { node: 'one' }), 'a', true],
     ['a key that is confirmed for another node', entry('a', { node: 'two' }), entry('a', { node: 'one' }), '', true],
   ])('%s', (_, confirmed, declared, trusted, needsConfirmation) => {
-    expect(keysOf(trustAt('one', withIssuers(confirmed), [declared], true).all)).toBe(trusted);
+    expect(keysOf(acceptedIssuersAt('one', withIssuers(confirmed), [declared], true).all)).toBe(trusted);
     expect(versionOf(withIssuers(confirmed)) !== versionOf(withIssuers(declared))).toBe(needsConfirmation);
   });
 
@@ -71,7 +71,7 @@ describe('with the quorum on', () => {
       claims: { subject: 'nickname' },
       grants: [{ subjects: ['eve'], scopes: ['signer:admin'] }],
     });
-    const { all, votes } = trustAt('one', withIssuers(entry('a', source)), [edited], true);
+    const { all, votes } = acceptedIssuersAt('one', withIssuers(entry('a', source)), [edited], true);
     expect([...all, ...votes].filter(({ claims, grants }) => claims ?? grants)).toEqual([]);
     expect(keysOf(all)).toBe('a');
   });

@@ -9,7 +9,7 @@ import { activeAdministrators, findUser, isDeletedUser } from './rows.ts';
 
 type Directory = Pick<Organization, 'store' | 'name' | 'guarded'>;
 
-interface Standing {
+interface CallerStatus {
   readonly user: 'administrator' | 'enrolled' | 'unenrolled' | 'disabled' | 'deleted';
   readonly signerHasAdministrator: boolean;
 }
@@ -28,20 +28,20 @@ export function guardRoute(route: RestRoute, organization: Directory, disabled: 
     const isAdministrative = hasAdminScope && !isReader && (route.scope === ADMIN_SCOPE || query.get('all') === 'true');
     // Payments are read from the database anyway. Other routes must survive its outage, and use the cached list.
     const needsDatabase = isAdministrative || route.enrolledOnly || readerScope !== undefined;
-    const standing =
+    const status =
       needsDatabase || hasAdminScope
-        ? await standingOf(organization, identity).catch((error: unknown) => {
+        ? await readCallerStatus(organization, identity).catch((error: unknown) => {
             if (needsDatabase) throw error;
             return undefined;
           })
         : undefined;
-    if (standing === undefined) disabled.refuse(identity);
-    if (standing?.user === 'disabled') throw userDisabled();
-    const isBeforeInit = standing?.signerHasAdministrator === false && route.administrator === 'requiredIfAnyExists';
-    if (standing?.user === 'administrator' || isBeforeInit) return route.handle(request);
+    if (status === undefined) disabled.refuse(identity);
+    if (status?.user === 'disabled') throw userDisabled();
+    const isBeforeInit = status?.signerHasAdministrator === false && route.administrator === 'requiredIfAnyExists';
+    if (status?.user === 'administrator' || isBeforeInit) return route.handle(request);
     if (isAdministrative) throw notAdministrator();
-    if (standing?.user === 'deleted') throw userDeleted();
-    if (standing?.user === 'unenrolled' && route.enrolledOnly && !isReader) throw notEnrolled();
+    if (status?.user === 'deleted') throw userDeleted();
+    if (status?.user === 'unenrolled' && route.enrolledOnly && !isReader) throw notEnrolled();
     return route.handle(
       hasAdminScope ? { ...request, caller: { ...caller, identity: withoutAdminScope(identity) } } : request,
     );
@@ -49,9 +49,9 @@ export function guardRoute(route: RestRoute, organization: Directory, disabled: 
   return { ...route, handle };
 }
 
-function standingOf(organization: Directory, identity: Identity): Promise<Standing> {
+function readCallerStatus(organization: Directory, identity: Identity): Promise<CallerStatus> {
   const { store, name } = organization;
-  return organization.guarded(async (): Promise<Standing> => {
+  return organization.guarded(async (): Promise<CallerStatus> => {
     const [found, administrators] = await Promise.all([
       findUser(store, name, identity),
       identity.scopes.has(ADMIN_SCOPE) ? activeAdministrators(store, name) : undefined,

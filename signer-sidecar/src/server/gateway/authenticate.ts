@@ -53,7 +53,7 @@ interface PresentedCredentials {
   ticket: string | undefined;
   /** Whether the connection's certificate is used if there is no token or ticket. */
   byCertificate: boolean;
-  trust: RestRoute['trust'];
+  issuersFor: RestRoute['issuersFor'];
 }
 
 export class Authenticator {
@@ -96,12 +96,12 @@ export class Authenticator {
     request: IncomingMessage,
     address: string,
     byCertificate: boolean,
-    trust?: RestRoute['trust'],
+    issuersFor?: RestRoute['issuersFor'],
   ): Promise<Identity> {
     // Browsers cannot set WebSocket headers, so they offer the subprotocol `bearer.<JWT>` next to `quorum-rpc`.
     const token = bearer(request.headers.authorization) ?? offeredProtocol(request, 'bearer.');
     const ticket = token === undefined ? ticketOf(request) : undefined;
-    const presented: PresentedCredentials = { token, ticket, byCertificate, trust };
+    const presented: PresentedCredentials = { token, ticket, byCertificate, issuersFor };
     const known = this.#known(request, presented);
     if (known !== undefined) {
       this.bans.authenticated(address);
@@ -121,9 +121,9 @@ export class Authenticator {
 
   async #verified(
     request: IncomingMessage,
-    { token, ticket, byCertificate, trust }: PresentedCredentials,
+    { token, ticket, byCertificate, issuersFor }: PresentedCredentials,
   ): Promise<Identity> {
-    if (token !== undefined) return this.#tokens.verify(token, trust);
+    if (token !== undefined) return this.#tokens.verify(token, issuersFor);
     if (ticket === undefined && !byCertificate) throw missingToken();
     if (ticket === undefined) return this.#certificate(request);
     if (this.#tickets !== undefined) return this.#tickets.identify(ticket);

@@ -19,8 +19,8 @@ import { badToken, databaseNotAccepted, databaseUnavailable, keyPending } from '
 import type { Identity } from '../../base/identity.ts';
 import { Repeater } from '../../base/repeater.ts';
 import type { RestRoute } from '../../base/rest-route.ts';
+import type { AcceptedIssuers } from '../../features/configuration/accepted-issuers.ts';
 import { isSame } from '../../features/configuration/configuration.ts';
-import type { Trust } from '../../features/configuration/trust.ts';
 import { TokenVerifier } from './tokens.ts';
 
 export interface FollowOptions {
@@ -42,7 +42,7 @@ interface KeyName {
 export interface IssuerSupervisor {
   /** @param at Unix time, in milliseconds, at which the issuers reached the gateway */
   report(declared: readonly LoadedIssuer[], at: number): void;
-  trust(declared: readonly LoadedIssuer[]): Trust | undefined;
+  acceptedIssuers(declared: readonly LoadedIssuer[]): AcceptedIssuers | undefined;
 }
 
 export class FollowedIssuers extends TokenVerifier {
@@ -88,12 +88,14 @@ export class FollowedIssuers extends TokenVerifier {
   /** Applies the supervisor's current decision to the declared issuers. */
   review(): void {
     const { issuers = [], at } = this.#declared ?? {};
-    const trust = this.#supervisor ? this.#supervisor.trust(issuers) : { all: issuers, votes: [], recovery: [] };
-    this.#replace(trust?.all ?? []);
-    this.#wider = trust && {
-      ...trust,
-      votes: new TokenVerifier(trust.votes),
-      recovery: new TokenVerifier(trust.recovery),
+    const accepted = this.#supervisor
+      ? this.#supervisor.acceptedIssuers(issuers)
+      : { all: issuers, votes: [], recovery: [] };
+    this.#replace(accepted?.all ?? []);
+    this.#wider = accepted && {
+      ...accepted,
+      votes: new TokenVerifier(accepted.votes),
+      recovery: new TokenVerifier(accepted.recovery),
     };
     if (at !== undefined) this.#supervisor?.report(issuers, at);
   }
@@ -131,9 +133,9 @@ export class FollowedIssuers extends TokenVerifier {
     }
   }
 
-  override async verify(token: string, trust?: RestRoute['trust']): Promise<Identity> {
+  override async verify(token: string, issuersFor?: RestRoute['issuersFor']): Promise<Identity> {
     if (this.#wider === undefined) throw databaseUnavailable(new Error('the confirmed issuers have not been read'));
-    const identity = trust && (await this.#wider[trust].verify(token).catch(() => undefined));
+    const identity = issuersFor && (await this.#wider[issuersFor].verify(token).catch(() => undefined));
     if (identity !== undefined) return identity;
     const key = this.#fetchableKey(token);
     if (key !== undefined) await this.#waitFor(key);

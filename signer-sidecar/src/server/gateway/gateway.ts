@@ -181,7 +181,7 @@ export class Gateway {
         request,
         client.address,
         acceptsCertificate(config, request, client),
-        target?.route.trust,
+        target?.route.issuersFor,
       );
       if (target !== undefined && identity.tenant !== undefined) throw badCertificate('a tenant may use only JSON-RPC');
       release = this.#connections.hold(socket, identityKey(identity));

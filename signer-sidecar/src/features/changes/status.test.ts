@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { standingOf } from './standing.ts';
+import { quorumStatusOf } from './status.ts';
 
 const record = (required: number, revision: number, id = 'own') => ({
   id,
@@ -25,6 +25,6 @@ test.each([
   ["another signer's database", record(2, 4), undefined, { signers: ['first'] }, 'unaccepted 2'],
 ])('decides for %s', (_, inside, outside, place, expected) => {
   const stored = inside && { record: inside, database: 'one', signers: ['signer'], ...place };
-  const standing = standingOf(stored, { database: 'one', signer: 'signer' }, outside);
-  expect(`${standing.kind} ${standing.record.required}`).toBe(expected);
+  const status = quorumStatusOf(stored, { database: 'one', signer: 'signer' }, outside);
+  expect(`${status.kind} ${status.record.required}`).toBe(expected);
 });

@@ -9,7 +9,7 @@ export interface StoredQuorum {
   readonly signers: readonly string[];
 }
 
-export interface Standing {
+export interface QuorumStatus {
   /** `unaccepted`: the quorum is on, and nothing is signed until it accepts this database for this signer. */
   readonly kind: 'off' | 'on' | 'unaccepted';
   /** The record in force, with the highest revision that is known. */
@@ -18,11 +18,11 @@ export interface Standing {
 
 const NEVER_ON: QuorumRecord = { id: '', required: 0, revision: 0, version: '', administrators: [] };
 
-export function standingOf(
+export function quorumStatusOf(
   stored: StoredQuorum | undefined,
   here: { readonly database: string; readonly signer: string },
   outside: QuorumRecord = NEVER_ON,
-): Standing {
+): QuorumStatus {
   const inside = stored?.record ?? NEVER_ON;
   const isLatest = outside === NEVER_ON || (inside.id === outside.id && inside.revision >= outside.revision);
   if (isLatest && stored?.database === here.database && stored.signers.includes(here.signer))

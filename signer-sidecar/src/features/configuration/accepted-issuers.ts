@@ -2,7 +2,7 @@ import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-fil
 import { type Configuration, hasSameSource, isSame, issuerName } from './configuration.ts';
 
 /** The issuers whose tokens a gateway accepts while the administrator quorum is on, by purpose. */
-export interface Trust {
+export interface AcceptedIssuers {
   /** For every request: the confirmed entries, with those of their keys that are still declared. */
   readonly all: readonly LoadedIssuer[];
   /** Includes removed keys, so that an editor cannot keep the administrators from confirming or vetoing. */
@@ -14,12 +14,12 @@ export interface Trust {
 }
 
 /** @param isAccepted false for another database, whose confirmed keys may be outdated or missing */
-export function trustAt(
+export function acceptedIssuersAt(
   node: string,
   confirmed: Configuration,
   declared: readonly LoadedIssuer[],
   isAccepted: boolean,
-): Trust {
+): AcceptedIssuers {
   const own = Object.values(confirmed.issuers).filter((entry) =>
     entry.node === undefined ? !confirmed.issuers[issuerName({ ...entry, node })] : entry.node === node,
   );
