@@ -369,7 +369,10 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
           ...stored,
           ...(warnings && { warnings: warnings.map(({ reason }) => ({ reason })) }),
         }));
-        expect((await as('bob', '/v1/approvals')).approvals).toMatchObject(approvals);
+        const added = ['rejected_before', 'approval_revoked'];
+        const listed: { warnings: { reason: string }[] }[] = (await as('bob', '/v1/approvals')).approvals;
+        for (const each of listed) each.warnings = each.warnings.filter(({ reason }) => !added.includes(reason));
+        expect(listed).toMatchObject(approvals);
       });
 
       test.each([
@@ -508,7 +511,9 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
             const { id } = users.find(({ subject }: { subject: string }) => subject === 'alice');
             const rename = (name: string) => administer('adele', `/v1/users/${id}/rename`, { name });
             expect(await rename('Carol Müller')).toMatchObject({ reason: 'name_taken' });
-            expect(await rename('Alice')).toMatchObject({ name: 'Alice' });
+            const { changeId } = await rename('Alice');
+            await administer('boris', `/v1/changes/${changeId}/confirm`, '');
+            expect((await read('/v1/users')).body.users).toContainEqual(expect.objectContaining({ id, name: 'Alice' }));
           });
 
           test('the waiting transfer of the coin is signed with its value', async () => {

@@ -21,7 +21,7 @@ export function queryOf(parameters: Readonly<Record<string, string | undefined>>
 /** Reads the pages of `/v1/<list>` before anything is printed, so that a failure leaves no partial list. */
 export async function readPages<Item>(
   gateway: GatewayClient,
-  list: 'transactions' | 'approvals',
+  list: 'transactions' | 'approvals' | 'changes',
   filters: Readonly<Record<string, string | undefined>>,
   limit: number,
 ): Promise<Item[]> {

@@ -17,6 +17,7 @@ interface Account {
     readonly by: User;
     readonly reason?: string;
     readonly missingTransactions?: number;
+    readonly later?: readonly { readonly since: string; readonly by: User; readonly reason?: string }[];
   };
 }
 
@@ -122,12 +123,13 @@ export function renderMissing({ count, pending, transactions }: Missing): string
 }
 
 function renderAccount({ name, address, frozen }: Account): string {
-  const reason = frozen?.reason === undefined ? '' : ` Reason: ${frozen.reason}`;
-  const state =
-    frozen === undefined
-      ? 'is unfrozen, and can sign again.'
-      : `was frozen by ${personText(frozen.by)} at ${frozen.since}.${reason}`;
-  return `${printable(`Account ${name} (${address}) ${state}`)}\n${missingHint({ name, frozen })}`;
+  const account = `Account ${name} (${address})`;
+  if (frozen === undefined) return `${printable(`${account} is unfrozen, and can sign again.`)}\n`;
+  const lines = [frozen, ...(frozen.later ?? []).toReversed()].map(
+    ({ by, since, reason }, at) =>
+      `${at === 0 ? `${account} was frozen` : 'It was frozen again'} by ${personText(by)} at ${since}.${reason === undefined ? '' : ` Reason: ${reason}`}`,
+  );
+  return `${lines.map(printable).join('\n')}\n${missingHint({ name, frozen })}`;
 }
 
 /** Returns a line for a frozen account whose transactions a restored database lacks, or nothing. */

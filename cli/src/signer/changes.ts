@@ -1,9 +1,11 @@
 /** The actions of `signer` for the administrator quorum. */
 import { type ChangeList, type ChangeView, change as changeSchema } from '@quorum-operator/common/contracts/changes.ts';
+import { groupsOf } from '@quorum-operator/common/formats/change-groups.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import { printable } from '../base/printable.ts';
 import { readSecret } from '../base/secrets.ts';
 import { explainMissingRoute } from '../gateway/client.ts';
+import { limitOf, readPages } from '../gateway/pages.ts';
 import { withProof, withProofIfNeeded } from '../gateway/proof.ts';
 import { confirm as ask } from '../payments/confirm.ts';
 import { type Run, sourceOf } from './options.ts';
@@ -26,33 +28,50 @@ function pathOf({ rest: [id] }: Run): string {
 
 const stateLine = ({ id, state, nextStep = '' }: ChangeView): string => `Change ${id} is ${state}. ${nextStep}`.trim();
 
-function linesOf(change: ChangeView): string[] {
-  const { state, user, requestedAt, description, confirmations, closedBy, reason } = change;
+const requesterText = ({ user }: ChangeView): string => (user ? personText(user) : "an edit of the signer's resources");
+
+/** Cuts long groups unless `--all` is set, so that they push no warning off the screen. */
+function linesOf({ values }: Run, change: ChangeView): string[] {
+  const { id, state, summary, warnings = [], requestedAt, confirmations, closedBy, reason } = change;
+  const groups = groupsOf(change).flatMap(({ title, isWarning, lines, firstLines }) => {
+    const shown = values.all ? lines : firstLines;
+    const more = `    ${lines.length - shown.length} more lines. To see them, run kubectl quorum signer changes ${id} --all`;
+    return [
+      `  ${isWarning ? 'Warning: ' : ''}${title}`,
+      ...shown.map((line) => `    ${line}`),
+      ...(shown.length < lines.length ? [more] : []),
+    ];
+  });
+  const closing = state === 'rejected' ? 'Rejected' : state === 'withdrawn' && 'Withdrawn';
   return [
     stateLine(change),
-    ...description.map((line) => `  ${line}`),
-    `Requested at ${requestedAt} by ${user ? personText(user) : "an edit of the signer's resources"}.`,
+    ...(summary ? [summary] : []),
+    ...groups,
+    ...(warnings.length > 0 ? [`Warnings above: ${warnings.length}. The worst is: ${change.groups[0]!.title}.`] : []),
+    `Requested at ${requestedAt} by ${requesterText(change)}.`,
     ...confirmations.map((each) => `Confirmed by ${personText(each)}.`),
-    ...(state === 'rejected'
-      ? [`Rejected by ${personText(closedBy!)}${reason ? `: ${JSON.stringify(reason)}` : '.'}`]
-      : []),
+    ...(closing ? [`${closing} by ${personText(closedBy!)}${reason ? `: ${JSON.stringify(reason)}` : '.'}`] : []),
   ];
 }
 
-const show = ({ print }: Run, change: ChangeView): void => print(change, ...linesOf(change));
+const show = (run: Run, change: ChangeView): void => run.print(change, ...linesOf(run, change));
 
 async function quorum(run: Run): Promise<void> {
   const [count = ''] = run.rest;
   if (!/^(off|[1-9]\d?)$/.test(count))
     throw new Error('usage: kubectl quorum signer quorum COUNT|off. To see the current quorum, run signer changes');
-  const body = { required: count === 'off' ? 0 : Number(count) };
+  const body = {
+    required: count === 'off' ? 0 : Number(count),
+    acceptKnownPin: run.values['accept-known-pin'] || undefined,
+  };
   show(run, await withProof(run.values, (proof) => call(run, 'POST', '/v1/quorum', body, proof)));
 }
 
 async function changes(run: Run): Promise<void> {
   if (run.rest.length > 0) return show(run, await call(run, 'GET', pathOf(run)));
+  if (run.values.decided) return decided(run);
   const list = await call<ChangeList>(run, 'GET', '/v1/changes');
-  const lines = list.changes.flatMap((change) => ['', ...linesOf(change)]);
+  const lines = list.changes.flatMap((change) => ['', ...linesOf(run, change)]);
   run.print(
     list,
     `The administrator quorum is ${list.required || 'off'}. Administrators: ${list.administrators.map(personText).join(', ') || 'none'}.`,
@@ -60,12 +79,26 @@ async function changes(run: Run): Promise<void> {
   );
 }
 
+async function decided({ gateway, values, print }: Run): Promise<void> {
+  const found = await readPages<ChangeView>(gateway, 'changes', { state: 'decided' }, limitOf(values.limit));
+  // An older gateway ignores the query, and returns the waiting changes.
+  if (found.some(({ nextStep }) => nextStep !== undefined))
+    throw new Error('this gateway cannot list decided changes. Upgrade it');
+  const rows = found.map(
+    (change) =>
+      `${change.id}  ${change.requestedAt}  ${change.state.padEnd(9)}  ${change.summary} Requested by ${requesterText(change)}.`,
+  );
+  print({ changes: found }, ...(rows.length > 0 ? rows : ['No change has been decided.']));
+}
+
 async function confirm(run: Run): Promise<void> {
   const path = pathOf(run);
   const shown = await call(run, 'GET', path);
-  process.stderr.write(`${linesOf(shown).map(printable).join('\n')}\n`);
+  process.stderr.write(`${linesOf(run, shown).map(printable).join('\n')}\n`);
   if (!run.values.yes && shown.nextStep) await ask('confirm this change', 'the change was not confirmed');
-  const change = await withProof(run.values, (proof) => call(run, 'POST', `${path}/confirm`, undefined, proof));
+  // An older gateway, whose changes have no groups, refuses a body.
+  const body = shown.groups && { state: shown.state };
+  const change = await withProof(run.values, (proof) => call(run, 'POST', `${path}/confirm`, body, proof));
   run.print(change, stateLine(change));
 }
 

@@ -81,7 +81,8 @@ Permissions: access to the gateway (docs/gateway-access.md). init also needs get
     'delete SUBJECT|ID': 'Delete a user. They can no longer sign, send or read private data.',
     'quorum COUNT|off':
       'Request that COUNT administrators must confirm changes of policies, payees, issuers and users.',
-    'changes [ID]': 'Show the administrator quorum and the changes that wait for it, or one change.',
+    'changes [ID]':
+      'Show the administrator quorum and the changes that wait for it, or one change. The scope audit:read also allows this.',
     'confirm ID': 'Show a change, and confirm it.',
     'reject ID': 'Veto a change or a recovery.',
     recover: 'Start to recover from a quorum that cannot be reached. Repeat it after 72 hours to turn the quorum off.',

@@ -23,7 +23,10 @@ export const signerOptions = {
   '--seconds <DURATION>': `For invite and session: lifetime of the invitation or session, ${IN_SECONDS}`,
   '--yes': 'For confirm: do not ask before confirming',
   '--reason <TEXT>': 'For reject: a note for the audit log',
-  '--all': 'For sessions: list the sessions of all users',
+  '--all': 'For sessions: list the sessions of all users. For changes and confirm: show every line of long groups',
+  '--decided': 'For changes: list the changes that no longer wait, newest first',
+  '--limit <N>': 'For changes --decided: list only the newest N. Default: no limit',
+  '--accept-known-pin': 'For quorum: turn it on although people know the PIN, because the HSM has refused pin rotate',
   '--force':
     'For disable and delete: allow removing the last administrator. The organization must then run init again with the PIN',
   '--timeout <DURATION>': [`For check: how long to wait for the report, ${IN_SECONDS}`, '600'],

@@ -30,10 +30,20 @@ export const change = z
     id: z.uuid(),
     kind: z.enum([
       ...['configuration', 'database', 'quorum', 'recovery'],
-      ...['invite', 'enable', 'disable', 'delete', 'pin', 'unfreeze', 'settle'],
+      ...['invite', 'rename', 'enable', 'disable', 'delete', 'pin', 'unfreeze', 'settle'],
     ] as const),
     state: z.enum(['pending', 'applied', 'rejected', 'withdrawn', 'expired']),
+    summary: z.string().meta({ description: 'One line for a list of changes.' }),
+    warnings: z
+      .array(z.strictObject({ reason: z.string(), message: z.string() }))
+      .meta({ description: 'All that speaks against the change, worst first. They also begin `description`.' }),
     description: z.array(z.string()).meta({ description: 'All that the change does, for people. It never changes.' }),
+    groups: z
+      .array(z.strictObject({ title: z.string(), count: z.int() }))
+      .meta({ description: 'Divides `description` into consecutive groups of lines.' }),
+    descriptionSha256: z
+      .string()
+      .meta({ description: "SHA-256 of `description` as JSON without spaces. The change's audit entries have it." }),
     user: actor.optional().meta({ description: 'The requester. Absent if the change comes from the resources.' }),
     requestedAt: z.iso.datetime(),
     expiresAt: z.iso.datetime(),
@@ -41,6 +51,7 @@ export const change = z
     required: z.int(),
     confirmations: z.array(actor),
     closedBy: actor.optional(),
+    closedAt: z.iso.datetime().optional(),
     reason: z.string().optional(),
     nextStep: z.string().optional().meta({ description: 'Set while the change waits.' }),
   })
@@ -51,7 +62,8 @@ export type ChangeKind = ChangeView['kind'];
 export const changeList = z.strictObject({
   required: quorumSize,
   administrators: z.array(actor).meta({ description: 'The users who can confirm.' }),
-  changes: z.array(change).meta({ description: 'The changes that wait, oldest first.' }),
+  changes: z.array(change).meta({ description: 'The changes that wait, oldest first. Decided ones are newest first.' }),
+  next: z.uuid().optional().meta({ description: 'Set if more decided changes follow. Pass it as `before`.' }),
 });
 export type ChangeList = z.output<typeof changeList>;
 
@@ -62,5 +74,7 @@ export interface QuorumObservation {
   readonly accepted: boolean;
   /** Absent for a database that is not accepted, or has never had a quorum. */
   readonly record?: QuorumRecord | undefined;
+  /** Set unless the account token's PIN is random. Says who knows the PIN. */
+  readonly knownPin?: string | undefined;
   readonly waiting: readonly Pick<ChangeView, 'id' | 'kind' | 'dueAt'>[];
 }

@@ -4,7 +4,7 @@ import type { PolicyToken } from '../api/policy-tokens.ts';
 import { selectorOf } from './compile.ts';
 
 /** Typed data that authorizes a transfer: EIP-2612 and Permit2, EIP-3009, and meta-transactions (EIP-2771). */
-const MOVES_TOKENS = /Permit|WithAuthorization|ForwardRequest|MetaTransaction/;
+export const MOVES_TOKENS = /Permit|WithAuthorization|ForwardRequest|MetaTransaction/;
 
 const PAYMENT_SELECTORS = ['transfer(address,uint256)', 'mint(address,uint256)'].map(selectorOf);
 
@@ -24,6 +24,14 @@ export interface Bypass {
   readonly through: string;
   /** The payments that an approval rule fails to cover. */
   readonly payments?: string;
+}
+
+/**
+ * Runs the checks of the condition `PoliciesEffective`.
+ * @param policies with addresses in place of payees' names
+ */
+export function allBypasses(policies: readonly Policy[], gasHasPrice: boolean): Bypass[] {
+  return [...findBypasses(policies), ...(gasHasPrice ? findUnlimitedGas(policies) : []), ...findSplitting(policies)];
 }
 
 export function findBypasses(policies: readonly Policy[]): Bypass[] {

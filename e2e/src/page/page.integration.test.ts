@@ -504,5 +504,24 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
       await second.press(name);
     await second.sees('was rejected');
     expect((await bank.rest('adele', '/v1/accounts')).accounts[0].frozen).toBeDefined();
+
+    const moved = addressOf('moved');
+    const added = Array.from({ length: 500 }, (_, n) => ({ name: `Supplier ${n}`, address: addressOf(`new ${n}`) }));
+    writeFileSync(bank.pki.file(PAYEES_FILE), JSON.stringify([...added, { name: ACME, address: moved }]));
+    bank.declare({ name: 'ops', roles: ['ops'], receivers: [bank.token] });
+    await second.press('Changes');
+    await second.sees('500 payees');
+    await second.audit('changes-with-warnings');
+    await second.press('Rules, payees or sign-in');
+    await second.sees(moved);
+    const reject = second.page.getByRole('button', { name: 'Reject' });
+    expect((await reject.boundingBox())!.y).toBeLessThan(PHONE.height);
+    await second.audit('change-with-warnings');
+    await second.press('Show all 500 lines');
+    await second.sees('Supplier 499');
+    await first.press('Changes');
+    await first.page.getByLabel('Show').selectOption('decided');
+    await first.sees('Turn on an administrator quorum of 2');
+    await first.audit('changes-decided');
   });
 });

@@ -1,4 +1,7 @@
 /** The administrators of a treasury: adele, and those whom she invites. */
+import { randomUUID } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { quorum as plugin } from '@quorum-operator/cli/test/payments/treasury.ts';
 import type { ChangeKind, ChangeView } from '@quorum-operator/common/contracts/changes.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import {
@@ -39,6 +42,16 @@ export class Administrators {
     return post(treasury.port(gateway), treasury.pki, body ?? '', { method, path, token, headers });
   }
 
+  /** Runs `kubectl quorum signer`. */
+  async signer(user: string, ...args: string[]): ReturnType<typeof plugin> {
+    const treasury = this.#treasury;
+    const [jwt, password] = [treasury.pki.file('own.jwt'), treasury.pki.file('own.password')];
+    writeFileSync(jwt, await treasury.issuer.token(user, 'signer:admin rpc://eth_*'));
+    writeFileSync(password, PASSWORD);
+    const gateway = (await treasury.login('adele')).slice(0, 4);
+    return plugin('signer', ...args, ...gateway, '--token-file', jwt, '--password-file', password);
+  }
+
   invite(subject: string, role = 'user', by = 'adele'): Promise<Reply> {
     return this.call(by, '/v1/users', { issuer: ISSUER, subject, role });
   }
@@ -59,14 +72,25 @@ export class Administrators {
     await this.openSession(user);
   }
 
+  async rename(by: string, user: string, name: string): Promise<Reply> {
+    return this.call(by, `${await this.#pathOf(user)}/rename`, { name });
+  }
+
+  async users(): Promise<{ id: string; subject: string; name?: string; role: string; state: string }[]> {
+    return (await this.call('boris', '/v1/users')).body.users ?? (await this.call('adele', '/v1/users')).body.users;
+  }
+
+  async #pathOf(user: string): Promise<string> {
+    return `/v1/users/${(await this.users()).find(({ subject }) => subject === user)?.id ?? randomUUID()}`;
+  }
+
   async changeUser(
     by: string,
     action: 'enable' | 'disable' | 'delete',
     user: string,
     options?: Options,
   ): Promise<Reply> {
-    const { users } = (await this.call(by, '/v1/users')).body;
-    const path = `/v1/users/${users.find(({ subject }: { subject: string }) => subject === user).id}`;
+    const path = await this.#pathOf(user);
     if (action === 'delete') return this.call(by, `${path}?force=true`, '', { ...options, method: 'DELETE' });
     return this.call(by, `${path}/${action}`, '', options);
   }
@@ -83,6 +107,14 @@ export class Administrators {
       return found !== undefined;
     });
     return found!;
+  }
+
+  async read(id: string, user = 'boris'): Promise<ChangeView> {
+    return (await this.call(user, `/v1/changes/${id}`)).body;
+  }
+
+  reject(user: string, id: string, reason?: string, options?: Options): Promise<Reply> {
+    return this.call(user, `/v1/changes/${id}/reject`, { reason }, options);
   }
 
   confirm(user: string, id: string, options?: Options): Promise<Reply> {

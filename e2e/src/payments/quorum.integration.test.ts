@@ -1,6 +1,5 @@
 /** One person tries to change who can be paid. The chain shows what moved. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { quorum as plugin } from '@quorum-operator/cli/test/payments/treasury.ts';
+import { readFileSync } from 'node:fs';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
@@ -44,7 +43,7 @@ const approve = (user: string, { body }: Reply, options = {}) =>
 const reads = (issuer: typeof editor, gateway = 0) =>
   reasonOf(admins.call('adele', '/v1/accounts', undefined, { issuer, gateway }));
 const resize = (user: string, required: number) => admins.call(user, '/v1/quorum', { required });
-const reject = (user: string, id: string, options = {}) => admins.call(user, `/v1/changes/${id}/reject`, {}, options);
+const reject = (user: string, id: string, options = {}) => admins.reject(user, id, undefined, options);
 const observed = async () => (await treasury.status(0)).quorum;
 
 let seen = 0;
@@ -66,13 +65,7 @@ async function audited(kind: string): Promise<Reply['body'][]> {
 const events = async (types: string): Promise<Reply['body'][]> =>
   (await admins.call('adele', `/v1/events?types=${types}`)).body.events;
 
-async function signer(user: string, ...args: string[]) {
-  const [jwt, password] = [treasury.pki.file('own.jwt'), treasury.pki.file('own.password')];
-  writeFileSync(jwt, await treasury.issuer.token(user, 'signer:admin rpc://eth_*'));
-  writeFileSync(password, PASSWORD);
-  const gateway = (await treasury.login('adele')).slice(0, 4);
-  return plugin('signer', ...args, ...gateway, '--token-file', jwt, '--password-file', password);
-}
+const signer = admins.signer.bind(admins);
 
 async function asBackup(method: string, path: string, body = ''): Promise<string> {
   const client = await treasury.pki.issue(treasury.pki.organization, nodeUri('backup'));
@@ -447,6 +440,7 @@ describe.skipIf(postgresBinaries() === undefined)(
         await unaccepted();
         const { id } = await admins.waiting('database');
         expect(await reasonOf(admins.confirm('shadow', id))).toBe('change_refused');
+        expect(await reasonOf(reject('shadow', id))).toBe('change_refused');
         expect(await reasonOf(recover('shadow'))).toBe('administrator_required');
         await admins.confirm('adele', id);
         expect(await reasonOf(pay(2))).toBe('database_not_accepted');

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
-import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import { invalidRequest } from './errors.ts';
 import type { Identity } from './identity.ts';
+import type { Checkable } from './quorum-check.ts';
 import type { Turn } from './turns.ts';
 
 /** A secret that unlocks the account token's credential. It must never be logged, stored or put in an error. */
@@ -17,16 +17,7 @@ export interface ApprovalHold {
   release(): void;
 }
 
-/**
- * Applies the administrator quorum to a request. Await it in the transaction that makes the change, before any write.
- * @throws RpcError unless the quorum is off, is not needed, or has confirmed this request
- */
-export type QuorumCheck = (
-  queries: { query<Row extends object>(sql: string, parameters?: unknown[]): Promise<Row[]> },
-  record: (entry: AuditEntry) => Promise<void>,
-) => Promise<void>;
-
-export interface Caller {
+export interface Caller extends Checkable {
   identity: Identity;
   /** The rules that have allowed the call so far, for the audit log, such as `scope rpc://eth_sendTransaction`. */
   rules: readonly string[];
@@ -37,8 +28,6 @@ export interface Caller {
   approver?: Caller | undefined;
   /** Set while an approved file is signed, instead of `access` and `approver`. */
   hold?: ApprovalHold | undefined;
-  /** Set for the routes in features/changes/actions.ts. */
-  checkQuorum?: QuorumCheck | undefined;
   /** The request's position among the transactions of one batch or WebSocket. */
   turn?: Turn | undefined;
   /** The client's address, taken from the socket. */

@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import type { Caller } from './caller.ts';
+import type { QuorumAction } from './quorum-check.ts';
 import type { Stream } from './streamed-response.ts';
 
 export type RestMethod = 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -29,8 +30,14 @@ export interface RestResponse {
   headers?: Record<string, string>;
 }
 
-export interface RestRoute<Body = unknown> {
-  method: RestMethod;
+/** A route that writes must declare its `quorum`: the action whose rule applies, or `vote` for the quorum's own decisions. */
+export type RestRoute<Body = unknown> = RouteFields<Body> &
+  (
+    | { method: 'GET'; quorum?: undefined }
+    | { method: Exclude<RestMethod, 'GET'>; quorum: QuorumAction | 'vote' | 'notNeeded' }
+  );
+
+interface RouteFields<Body> {
   /** e.g. `/v1/transactions/{id}` */
   path: string;
   /** The scope that a token must have, e.g. `rpc://eth_sendTransaction` or `signer:admin`. */

@@ -2,6 +2,7 @@
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { PolicyFileStatus, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { Logger } from 'pino';
+import type { Queries } from '../adapters/store/store.ts';
 import type { Metrics } from '../base/metrics.ts';
 import { Enforcement } from '../features/changes/enforcement.ts';
 import type { ChangeServices } from '../features/changes/routes.ts';
@@ -47,7 +48,16 @@ export class GatewayConfiguration {
     configuredAt: number = Date.now(),
   ): ChangeServices {
     const { enforcement } = this;
-    const context = { ...enforcement.source, store, audit, node, accounts, units };
+    const context = {
+      ...enforcement.source,
+      store,
+      audit,
+      node,
+      accounts,
+      units,
+      gasHasPrice: () => this.#file?.snapshot()?.minGasPrice !== undefined,
+      formerPayees: async (queries: Queries) => (await policies?.history.payees.declarations(queries)) ?? [],
+    };
     const watch = new ChangeWatch(context, enforcement, log);
     const keys = accounts.all().map(({ name, address, succeeds, retired }) => ({ name, address, succeeds, retired }));
     watch.report({ part: 'accounts', value: keys, at: configuredAt });

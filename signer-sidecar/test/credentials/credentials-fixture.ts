@@ -9,6 +9,7 @@ import type { Store } from '../../src/adapters/store/store.ts';
 import type { Identity } from '../../src/base/identity.ts';
 import { Scopes } from '../../src/base/scopes.ts';
 import { AuditLog } from '../../src/features/audit/log.ts';
+import { skipQuorum } from '../../src/features/changes/guard.ts';
 import { Access } from '../../src/features/users/access.ts';
 import { Organization, type Requester } from '../../src/features/users/organization.ts';
 import { Sessions } from '../../src/features/users/sessions.ts';
@@ -48,6 +49,7 @@ export const requester = (subject: string, method = 'test'): Requester => ({
   rules: [],
   method,
   remoteAddress: '192.0.2.1',
+  checkQuorum: skipQuorum,
 });
 
 interface SidecarOptions {

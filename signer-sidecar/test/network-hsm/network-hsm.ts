@@ -55,6 +55,8 @@ export interface NetworkHsmControl {
   readonly throttle_every?: number;
   /** 1: like a CloudHSM cluster with one HSM left, refuses to generate or use a stored key, and logs why to stderr. */
   readonly lone_hsm?: number;
+  /** 1: C_SetPIN is not supported. */
+  readonly fixed_pin?: number;
 }
 
 /** The flags of a key in module.c. */

@@ -88,13 +88,22 @@ export type Purpose =
       reason: string;
     }
   /** No signature: gateways enforce other policies, payees, accounts or issuers. `verdict` names the new policies. */
-  | { kind: 'configuration'; description: string[]; previousPolicyVersion?: string | undefined }
+  | {
+      kind: 'configuration';
+      description: string[];
+      /** Set if `description` is cut: the change that has all of it, and the hash of that change's description. */
+      changeId?: string;
+      descriptionSha256?: string;
+      previousPolicyVersion?: string | undefined;
+    }
   /** No signature: a step of a change that needs the administrator quorum. */
   | {
       kind: 'change';
       action: 'requested' | 'confirmed' | 'applied' | 'rejected' | 'withdrawn';
       changeId: string;
       description: string[];
+      /** Covers the whole description, which the entry may cut. Absent in entries of older gateways. */
+      descriptionSha256?: string;
       confirmations: AuditActor[];
       reason?: string | undefined;
     }

@@ -197,6 +197,10 @@ it('hsm.trust fails while the service PIN can sign for an account, and is pendin
 
 it.each([
   [{ required: 2, accepted: true, waiting: [] }, 'on, 2'],
+  [
+    { required: 2, accepted: true, waiting: [], knownPin: 'adele' },
+    'on, 2 must confirm; the account PIN is known to adele',
+  ],
   [{ required: 0, accepted: true, waiting: [] }, 'off'],
   [undefined, 'off'],
   [null, 'unknown'],

@@ -1,11 +1,6 @@
 /** Conditions that exist only while an account is frozen or stuck, or a policy can be bypassed. None affects `Ready`. */
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
-import {
-  describeBypass,
-  findBypasses,
-  findSplitting,
-  findUnlimitedGas,
-} from '@quorum-operator/common/policies/bypasses.ts';
+import { allBypasses, describeBypass } from '@quorum-operator/common/policies/bypasses.ts';
 import { withAddresses } from '@quorum-operator/common/policies/payees.ts';
 import { reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { NewCondition } from '../../runtime/conditions.ts';
@@ -72,11 +67,7 @@ function stuckWarning({ metadata }: HsmSigner, gateways: readonly GatewayPolicie
 }
 
 function bypassWarning({ policies, payees }: HsmSigner['spec'], gasHasPrice: boolean): Warning[] {
-  const bypasses = [
-    ...findBypasses(policies),
-    ...(gasHasPrice ? findUnlimitedGas(policies) : []),
-    ...findSplitting(withAddresses(policies, payees)),
-  ];
+  const bypasses = allBypasses(withAddresses(policies, payees), gasHasPrice);
   if (bypasses.length === 0) return [];
   const more = bypasses.length > MAX_LISTED ? [`There are ${bypasses.length - MAX_LISTED} more.`] : [];
   const message = [...bypasses.slice(0, MAX_LISTED).map(describeBypass), ...more].join(' ');

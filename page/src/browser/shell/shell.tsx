@@ -10,7 +10,8 @@ import { Text } from '../ui/text.tsx';
 import { Accounts } from '../views/accounts.tsx';
 import { Approval } from '../views/approval.tsx';
 import { Approvals } from '../views/approvals.tsx';
-import { Change, Changes, WaitingChanges } from '../views/changes.tsx';
+import { Change } from '../views/change.tsx';
+import { Changes, WaitingChanges } from '../views/changes.tsx';
 import { PayFile } from '../views/file.tsx';
 import { Invitation, OwnId } from '../views/invitation.tsx';
 import { Pay } from '../views/pay.tsx';
@@ -151,7 +152,7 @@ function Content({ app, section, id }: { app: App; section: Section | undefined;
           <OwnId subject={me.subject} />
         </Notice>
       )}
-      {can.changes && View !== Changes && <WaitingChanges />}
+      {me.scopes.includes('signer:admin') && View !== Changes && <WaitingChanges />}
       {View !== Pay && openAttempt(me).read() && (
         <Notice tone="warn">
           The outcome of your last payment is unknown. <a href="#/pay">Check it</a>

@@ -18,7 +18,7 @@ export function permissionsOf({ scopes, enrolled }: Schemas['Caller'], readOnly 
     payments: isReader || has('rpc://eth_getTransactionByHash'),
     approvals: isReader || (enrolled && has('rpc://eth_getTransactionByHash')),
     readAll: isReader || has('signer:admin'),
-    changes: has('signer:admin'),
+    changes: has('signer:admin') || has('audit:read'),
     freeze: !readOnly && has('signer:admin'),
     enrol: !readOnly && has('rpc://eth_accounts'),
   };

@@ -59,6 +59,11 @@ function AccountCard({ account, reload }: Props): VNode {
         <Notice tone="bad" title="This account is frozen">
           <Text of={personText(frozen.by)} /> stopped new payments on <Time of={frozen.since} />.{' '}
           <Text of={frozen.reason} />
+          {frozen.later?.map(({ by, since, reason }) => (
+            <p key={since}>
+              <Text of={personText(by)} /> froze it again on <Time of={since} />. <Text of={reason} />
+            </p>
+          ))}
           {Boolean(frozen.missingTransactions) && (
             <p>
               The database lacks {counted(frozen.missingTransactions!, 'transaction')}. An administrator must review

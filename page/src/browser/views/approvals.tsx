@@ -64,6 +64,9 @@ const COLUMNS: Columns<Schemas['Approval']> = {
   Status: (request) => (
     <>
       <ApprovalBadge {...request} />
+      {request.warnings?.some(({ reason }) => reason === 'rejected_before') && (
+        <small>A similar request was rejected</small>
+      )}
       {request.warnings?.some(({ reason }) => reason === 'payee_changed') && (
         <small>A payee's address has changed</small>
       )}

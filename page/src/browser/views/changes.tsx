@@ -2,21 +2,22 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
-import { Button, type Fields, Form, Input } from '../ui/form.tsx';
-import { useAction, useLoad } from '../ui/hooks.ts';
-import { Dialog, Facts, Failure, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
-import { replaceView } from '../ui/navigation.ts';
-import { Person, Text, Time, timeText } from '../ui/text.tsx';
+import { Select } from '../ui/form.tsx';
+import { useLoad } from '../ui/hooks.ts';
+import { Badge, Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { type Columns, PagedTable, Table } from '../ui/table.tsx';
+import { counted, Person, Text, Time } from '../ui/text.tsx';
 import { plainAmounts } from '../ui/wording.ts';
 
-type ChangeView = Schemas['Change'];
+export type ChangeView = Schemas['Change'];
 
-const TITLES: Record<ChangeView['kind'], string> = {
+export const TITLES: Record<ChangeView['kind'], string> = {
   configuration: 'Rules, payees or sign-in',
   database: 'Another database',
   quorum: 'Number of confirmations',
   recovery: 'Recovery by one person',
   invite: 'Invitation',
+  rename: 'Rename a user',
   enable: 'Enable a user',
   disable: 'Disable an administrator',
   delete: 'Delete an administrator',
@@ -25,148 +26,111 @@ const TITLES: Record<ChangeView['kind'], string> = {
   settle: 'Record as not paid',
 };
 
-const STATES: Record<ChangeView['state'], [Tone, string]> = {
-  pending: ['note', 'Not in effect yet'],
-  applied: ['good', 'This change was applied'],
-  rejected: ['bad', 'This change was rejected'],
-  withdrawn: ['warn', 'This change was replaced or undone'],
-  expired: ['warn', 'This change has expired'],
-};
+const CLOSED = {
+  applied: ['good', 'Applied'],
+  rejected: ['bad', 'Rejected'],
+  withdrawn: ['plain', 'Withdrawn'],
+  expired: ['plain', 'Expired'],
+} as const;
 
 /** Names and reasons are in quotation marks, and stay as they are. */
-const withPlainAmounts = (line: string): string =>
+export const withPlainAmounts = (line: string): string =>
   line.replace(/"(?:[^"\\]|\\.)*"|[^"]+/g, (part) => (part.startsWith('"') ? part : plainAmounts(part)));
 
-export function Changes(): VNode {
+export const Requester = ({ user }: ChangeView): VNode =>
+  user ? <Person of={user} /> : <>An edit of the configuration</>;
+
+function StateBadge({ kind, state, confirmations, required }: ChangeView): VNode {
+  if (state !== 'pending') return <Badge tone={CLOSED[state][0]}>{CLOSED[state][1]}</Badge>;
+  if (kind === 'recovery') return <Badge tone="bad">Reject it, or it takes effect</Badge>;
+  return (
+    <Badge tone="note">
+      {confirmations.length} of {required} confirmed
+    </Badge>
+  );
+}
+
+/** An older gateway sends no summary and no warnings. */
+const COLUMNS: Columns<ChangeView> = {
+  Change: ({ id, kind, summary = '' }) => (
+    <>
+      <a href={`#/changes/${id}`}>{TITLES[kind]}</a>
+      <small>
+        <Text of={withPlainAmounts(summary)} />
+      </small>
+    </>
+  ),
+  Requested: (change) => (
+    <>
+      <Requester {...change} />
+      <small>
+        <Time of={change.requestedAt} />
+      </small>
+    </>
+  ),
+  Status: (change) => (
+    <>
+      <StateBadge {...change} />
+      {change.warnings?.length > 0 && (
+        <small>
+          {counted(change.warnings.length, 'warning')}. {change.groups[0]!.title}
+        </small>
+      )}
+    </>
+  ),
+};
+
+/** One administrator's many requests must not push a recovery or a removal out of sight. */
+const URGENT: readonly ChangeView['kind'][] = ['disable', 'delete', 'recovery'];
+
+function Waiting(): VNode {
   const { api } = useApp();
   const list = useLoad(
     () => api.call('get', '/v1/changes'),
     () => 5,
   );
   return (
-    <div class="stack narrow">
-      <Heading title="Changes" />
-      <Loaded from={list} what="the changes">
-        {({ required, changes }) => (
-          <>
-            <p>
-              {required === 0
-                ? 'Changes of rules, payees and users take effect without a confirmation.'
-                : `${required} administrators must confirm each change of rules, payees and users.`}
-            </p>
-            {changes.length === 0 && <p class="empty">No change waits.</p>}
-            {changes.map(({ id, kind, state, requestedAt }) => (
-              <Notice key={id} tone={kind === 'recovery' ? 'bad' : 'plain'}>
-                <a href={`#/changes/${id}`}>{TITLES[kind]}</a>, <Time of={requestedAt} />
-                {state === 'rejected' && ' (rejected)'}
-              </Notice>
-            ))}
-          </>
-        )}
-      </Loaded>
-    </div>
+    <Loaded from={list} what="the changes">
+      {({ required, changes }) => (
+        <>
+          <p>
+            {required === 0
+              ? 'Changes of rules, payees and users take effect without a confirmation.'
+              : `${required} administrators must confirm each change of rules, payees and users.`}
+          </p>
+          <Table
+            what="waiting changes"
+            columns={COLUMNS}
+            rows={changes.toSorted((one, other) => URGENT.indexOf(other.kind) - URGENT.indexOf(one.kind))}
+          />
+        </>
+      )}
+    </Loaded>
   );
 }
 
-/** A later edit gets another address, so what an administrator has read cannot change under the button. */
-export function Change({ id }: { id: string }): VNode {
+export function Changes(): VNode {
   const { api } = useApp();
-  const found = useLoad(
-    () => api.call('get', '/v1/changes/{id}', { params: { id } }),
-    ({ state }) => state === 'pending' && 5,
-  );
-  return (
-    <div class="stack narrow">
-      <Heading key={found.value?.state} title={found.value ? TITLES[found.value.kind] : 'Change'} />
-      <Loaded from={found} what="the change">
-        {(change) => (
-          <>
-            <Details {...change} />
-            <Decision change={change} reload={found.reload} />
-          </>
-        )}
-      </Loaded>
-    </div>
-  );
-}
-
-function Details({
-  state,
-  nextStep,
-  dueAt,
-  description,
-  user,
-  requestedAt,
-  confirmations,
-  closedBy,
-  reason,
-}: ChangeView): VNode {
-  const [tone, title] = STATES[state];
-  return (
-    <>
-      <Notice tone={tone} title={title}>
-        {dueAt ? nextStep?.replace(dueAt, timeText) : nextStep}
-      </Notice>
-      <ul class="stack" aria-label="What changes">
-        {description.map((line) => (
-          <li key={line}>
-            <Text of={withPlainAmounts(line)} />
-          </li>
-        ))}
-      </ul>
-      <Facts
-        of={{
-          'Requested by': user ? <Person of={user} /> : 'An edit of the configuration',
-          'Requested at': <Time of={requestedAt} />,
-          'Confirmed by':
-            confirmations.length > 0 &&
-            confirmations.map((each) => (
-              <p key={each.subject}>
-                <Person of={each} />
-              </p>
-            )),
-          'Rejected by': state === 'rejected' && closedBy && <Person of={closedBy} />,
-          Reason: reason && <Text of={reason} />,
-        }}
-      />
-    </>
-  );
-}
-
-function Decision({ change, reload }: { change: ChangeView; reload(): void }): VNode {
-  const { api, me, can } = useApp();
-  const { id, kind, state, nextStep, confirmations, required } = change;
-  const { busy, error, run } = useAction();
-  const [isRejecting, setRejecting] = useState(false);
-  const input = { params: { id }, signs: kind !== 'recovery' };
-  const confirm = async (): Promise<void> => {
-    const confirmed = await api.call('post', '/v1/changes/{id}/confirm', input).finally(reload);
-    if (confirmed.id !== id) replaceView(`changes/${confirmed.id}`);
+  const [shown, setShown] = useState('waiting');
+  const read = async (before: string | undefined) => {
+    const { changes, next } = await api.call('get', '/v1/changes', { query: { state: 'decided', before } });
+    return { rows: changes, next };
   };
-  const reject = ({ reason }: Fields): Promise<unknown> =>
-    api.call('post', '/v1/changes/{id}/reject', { ...input, body: { reason } }).finally(reload);
-  const hasConfirmed = confirmations.some(({ issuer, subject }) => issuer === me.issuer && subject === me.subject);
-  const mayRetry = confirmations.length >= required && kind !== 'invite' && kind !== 'pin';
   return (
     <>
-      <Failure error={error} />
-      {can.freeze && nextStep && (
-        <div class="actions">
-          {kind !== 'recovery' && (state === 'rejected' || !hasConfirmed || mayRetry) && (
-            <Button kind={state === 'pending' ? 'primary' : undefined} busy={busy} onClick={() => run(confirm)}>
-              Confirm
-            </Button>
-          )}
-          {state === 'pending' && <Button onClick={() => setRejecting(true)}>Reject</Button>}
-        </div>
-      )}
-      {isRejecting && state === 'pending' && (
-        <Dialog title="Reject this change?" onClose={() => setRejecting(false)}>
-          <Form submit="Reject change" kind="danger" onSubmit={reject} onCancel={() => setRejecting(false)}>
-            <Input label="Reason (optional)" name="reason" />
-          </Form>
-        </Dialog>
-      )}
+      <Heading title="Changes" />
+      <div class="inline">
+        <Select
+          label="Show"
+          value={shown}
+          onChange={setShown}
+          options={[
+            ['waiting', 'Waiting changes'],
+            ['decided', 'Decided changes'],
+          ]}
+        />
+      </div>
+      {shown === 'waiting' ? <Waiting /> : <PagedTable what="decided changes" columns={COLUMNS} read={read} />}
     </>
   );
 }

@@ -46,9 +46,12 @@ export const tooFewAdministrators = (required: number, count: number): RpcError 
     'First invite another administrator and let them enroll, or choose a smaller quorum.',
   );
 
-export const pinNotRandom = (): RpcError =>
+/** @param isFixed whether the token has refused to replace the PIN with a random one */
+export const pinNotRandom = (isFixed = false): RpcError =>
   conflict(
     'pin_not_random',
     "a person may know the account token's PIN, and could sign without the quorum",
-    'Run kubectl quorum signer pin rotate without --pin-file, then repeat the request.',
+    isFixed
+      ? 'The HSM does not let the signer change the PIN. To accept a known PIN, repeat the request with --accept-known-pin (acceptKnownPin).'
+      : 'Run kubectl quorum signer pin rotate without --pin-file. Then repeat the request, also if the HSM refused the rotation.',
   );

@@ -3,14 +3,14 @@ import { type RestRoute, route } from '../../base/rest-route.ts';
 import { userSchema } from '../../base/rest-shared.ts';
 import type { Accounts } from './accounts.ts';
 
+const freeze = z.strictObject({ since: z.iso.datetime(), by: userSchema, reason: z.string().optional() });
+
 export const accountSchema = z.strictObject({
   name: z.string(),
   address: z.string(),
-  frozen: z
-    .strictObject({
-      since: z.iso.datetime(),
-      by: userSchema,
-      reason: z.string().optional(),
+  frozen: freeze
+    .extend({
+      later: z.array(freeze).optional().meta({ description: 'Further freezes since the first one, newest first.' }),
       missingTransactions: z
         .int()
         .optional()

@@ -8,6 +8,7 @@ import type { Sent } from '../payments/response.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
 import type { ApprovalContext } from './context.ts';
+import { recordRejection } from './objections.ts';
 import { nextStepOf } from './progress.ts';
 import { approvalEntry, participantOf } from './request.ts';
 import {
@@ -143,6 +144,7 @@ export async function close(
     if (locked.state !== 'pending') throw approvalClosed(id, locked.state);
     await setRequirement(queries, id, found.required);
     await closeApproval(queries, id, state, caller.identity, reason);
+    if (state === 'rejected') await recordRejection(queries, id);
     await record(
       approvalEntry(context, action, found, account, caller, verdictOf(context, 'allowed', caller.rules), reason),
     );

@@ -114,6 +114,7 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
     route({
       method: 'POST',
       path: '/v1/approvals/{id}/approve',
+      quorum: 'notNeeded',
       scope: WRITE_SCOPE,
       enrolledOnly: true,
       summary: "Approves another user's transfer. The last approval signs and sends it.",
@@ -141,6 +142,7 @@ function closeRoute(context: ApprovalContext, action: 'reject' | 'withdraw', sum
   return route({
     method: 'POST',
     path: `/v1/approvals/{id}/${action}`,
+    quorum: 'notNeeded',
     scope: WRITE_SCOPE,
     enrolledOnly: true,
     summary,

@@ -269,13 +269,12 @@ export async function setRequirement(queries: Queries, id: string, required: Req
 export async function closeApproval(
   queries: Queries,
   id: string,
-  state: 'rejected' | 'withdrawn' | 'applied',
+  state: 'rejected' | 'withdrawn',
   { issuer, subject }: AuditActor,
   reason: string | undefined,
-  table: 'approvals' | 'changes' = 'approvals',
 ): Promise<void> {
   await queries.query(
-    `UPDATE ${table} SET closed = $2, closed_by_issuer = $3, closed_by_subject = $4, reason = $5 WHERE id = $1`,
+    'UPDATE approvals SET closed = $2, closed_by_issuer = $3, closed_by_subject = $4, reason = $5 WHERE id = $1',
     [id, state, issuer, subject, reason ?? null],
   );
 }

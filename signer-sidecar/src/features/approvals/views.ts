@@ -22,6 +22,7 @@ import { NATIVE } from '../upgrades/older-rows.ts';
 import type { ApprovalContext } from './context.ts';
 import { fileOutcomeOf, readFileOutcome } from './file-outcome.ts';
 import { inReadingTurn, unsignedRecipients, unsignedTotals, withRows } from './file-rows.ts';
+import { objectionsTo } from './objections.ts';
 import { fileNextStep, obstacleOf, progressOf, progressSchema } from './progress.ts';
 import { APPROVAL_STATES, type Approval } from './rows.ts';
 import {
@@ -113,10 +114,11 @@ async function reviewed(
   readFile: (context: ApprovalContext, approval: Approval) => Promise<Partial<RequestedFile> | undefined>,
 ): Promise<ApprovalView> {
   const { id, file, token, unit } = approval;
+  const objections = await objectionsTo(context, approval).catch(throwDatabaseError);
   if (file === undefined) {
     const { warnings, ...readable } = await review(context, { ...view, token, unit });
     const more = await pendingWarnings(context, approval).catch(throwDatabaseError);
-    return { ...view, ...readable, warnings: [...warnings, ...more] };
+    return { ...view, ...readable, warnings: [...objections, ...warnings, ...more] };
   }
   const totals = await totalViews(context, file.totals);
   const details = await readFile(context, approval);
@@ -129,7 +131,7 @@ async function reviewed(
     transactionId: undefined,
     // A client that knows no files shows only this text.
     amountText: totals.map((total) => total.amountText).join(' + '),
-    warnings: details?.warnings ? [] : await firstChangedPayee(context, approval),
+    warnings: [...objections, ...(details?.warnings ? [] : await firstChangedPayee(context, approval))],
     nextStep: fileNextStep(approval, details?.progress, view.nextStep),
     file: { name: file.name, count, signed, totals, ...details },
   };

@@ -1,6 +1,7 @@
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import { CommitUnknownError, type Store, type Transaction } from '../../adapters/store/store.ts';
 import { databaseError, databaseUnavailable } from '../../base/errors.ts';
+import { type Checkable, type CheckedQueries, quorumCheckOf } from '../../base/quorum-check.ts';
 import type { Appended, AuditLog } from './log.ts';
 
 /** The audit chain for approvals and freezes. */
@@ -31,4 +32,15 @@ export async function auditedChange<T>(
   } catch (error) {
     throw error instanceof CommitUnknownError ? databaseUnavailable(error) : databaseError(error);
   }
+}
+
+/** Like `auditedChange`, for a write that must pass the administrator quorum. */
+export function checkedChange<T>(
+  context: AuditedStore,
+  caller: Checkable,
+  write: (queries: CheckedQueries, record: RecordEntry) => Promise<T>,
+): Promise<T> {
+  return auditedChange(context, (queries, record) =>
+    quorumCheckOf(caller)(queries, record, (checked) => write(checked, record)),
+  );
 }

@@ -1,15 +1,26 @@
 /** Opens, confirms and closes changes. Their votes are stored and revoked as those of approval requests are. */
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
-import type { ChangeKind, ChangeView } from '@quorum-operator/common/contracts/changes.ts';
-import type { Purpose } from '@quorum-operator/common/formats/audit/entry.ts';
-import type { Queries } from '../../adapters/store/store.ts';
-import { changeRefused, databaseNotAccepted, noSuchRecord } from '../../base/errors.ts';
+import type { ChangeKind } from '@quorum-operator/common/contracts/changes.ts';
+import { changeRefused, databaseNotAccepted } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
-import { closeApproval, putVote } from '../approvals/rows.ts';
-import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
-import { insertEvents } from '../events/rows.ts';
-import { type Change, changeById, descriptionOf, expireChange, insertChange, waitingChanges } from './rows.ts';
-import { abridged, gatewayOrigin, type QuorumTransaction } from './state.ts';
+import type { RestRequest } from '../../base/rest-route.ts';
+import { putVote } from '../approvals/rows.ts';
+import type { Description, Line } from '../configuration/lines.ts';
+import { namedText, reasonText, timeText } from '../users/people.ts';
+import { announce } from './records.ts';
+import {
+  type Change,
+  contentOf,
+  expireChange,
+  insertChange,
+  markClosed,
+  renewChange,
+  vetoesOf,
+  waitingChanges,
+  waitingWithContentOf,
+} from './rows.ts';
+import { gatewayOrigin, type QuorumTransaction } from './state.ts';
+import { hasObjection } from './views.ts';
 
 const MAX_WAITING_PER_USER = 100;
 
@@ -17,21 +28,52 @@ export interface Proposal {
   readonly kind: ChangeKind;
   /** All that the confirmations cover. Other terms are another change. */
   readonly terms: object;
+  /** Accepts a waiting change of this kind although its terms differ. */
+  matches?(change: Change): boolean;
   /** Defaults to the quorum. */
   readonly required?: number;
-  describe(): Promise<string[]> | string[];
+  /** Set if one administrator may do this alone. A change that already waits for it stays valid. */
+  readonly isOptional?: boolean;
+  describe(): Promise<Description> | Description;
 }
 
-type Step = Extract<Purpose, { kind: 'change' }>['action'];
+/** `params` and `body` are those of the request that the last confirmation makes. `state` is what that request expects to find. */
+export interface ActionTerms {
+  readonly params?: Record<string, string>;
+  readonly body?: object;
+  readonly state?: unknown;
+}
 
-/** Whether the change comes from the signer's resources, and so has no requester. */
-export const isDeclared = ({ kind }: Pick<Change, 'kind'>): boolean => kind === 'configuration' || kind === 'database';
+/** Returns undefined if the request gives no power or changes nothing. Throws RpcError if no confirmation would allow it. */
+export type Rule<Body = never> = (
+  transaction: QuorumTransaction,
+  request: Pick<RestRequest<Body>, 'params' | 'body'>,
+) => Promise<(Proposal & { terms: ActionTerms }) | undefined>;
 
-/** An invitation's code and a PIN are never stored, so their request must be repeated once it is confirmed. */
-export const needsRepeating = ({ kind }: Change): boolean => kind === 'invite' || kind === 'pin';
+/**
+ * Describes a change that one sentence sums up.
+ * @param content the key that a veto of the change stays with
+ */
+export function sentence(
+  summary: string,
+  content: string,
+  more: readonly Line[],
+  details: readonly (string | false)[] = [],
+): Description {
+  const lines = details.flatMap((text): Line[] => (text ? [{ group: 'action', text }] : []));
+  return { summary, lines: [{ group: 'action', text: summary, content: [content] }, ...lines, ...more] };
+}
 
 export const isFor = (change: Change, proposal: Proposal | undefined): proposal is Proposal =>
-  change.kind === proposal?.kind && change.terms === sortedJson(proposal.terms);
+  change.kind === proposal?.kind && (change.terms === sortedJson(proposal.terms) || !!proposal.matches?.(change));
+
+/** Returns the ID of the user whom the change disables or deletes. */
+export const removedBy = ({ kind, terms }: Change): string | undefined =>
+  kind === 'disable' || kind === 'delete' ? (JSON.parse(terms) as ActionTerms).params!.id : undefined;
+
+/** An administrator who vetoes another database can still be removed. All other changes wait until it is accepted. */
+export const mayDecide = ({ status }: QuorumTransaction, change: Change): boolean =>
+  status.kind !== 'unaccepted' || change.kind === 'database' || removedBy(change) !== undefined;
 
 export function isConfirmed({ voters }: QuorumTransaction, { state, votes, required }: Change): boolean {
   return (
@@ -39,17 +81,7 @@ export function isConfirmed({ voters }: QuorumTransaction, { state, votes, requi
   );
 }
 
-export async function findChange(
-  { queries, organization }: Pick<QuorumTransaction, 'queries' | 'organization'>,
-  id: string,
-): Promise<Change> {
-  const change = await changeById(queries, organization, id);
-  if (change === undefined)
-    throw noSuchRecord('this change', 'Use an id from GET /v1/changes (kubectl quorum signer changes).');
-  return change;
-}
-
-/** Returns the waiting change with the proposal's terms, or opens one. */
+/** Returns the waiting change with the proposal's terms, or opens one that shows the earlier vetoes of its content. */
 export async function openChange(transaction: QuorumTransaction, proposal: Proposal): Promise<Change> {
   const { queries, organization, status } = transaction;
   const waiting = await waitingChanges(queries, organization);
@@ -59,28 +91,45 @@ export async function openChange(transaction: QuorumTransaction, proposal: Propo
   if (waiting.filter((change) => isSameUser(change.requester, requester)).length >= MAX_WAITING_PER_USER)
     throw changeRefused(`${MAX_WAITING_PER_USER} of your changes are waiting`, 'Have them confirmed, or reject some.');
   const { kind, terms, required = status.record.required } = proposal;
-  const description = await proposal.describe();
-  return announce(
-    transaction,
-    'requested',
-    await insertChange(queries, transaction, { kind, terms, required, requester, description }),
+  const { summary, lines } = await proposal.describe();
+  const vetoes: Line[] = [];
+  for (const { id, closedBy, closedAt, reason } of await vetoesOf(queries, organization, proposal, contentOf(lines))) {
+    const when = closedAt ? ` ${timeText(closedAt.toISOString())}` : '';
+    const text = `Administrator ${await namedText(transaction, closedBy!)} rejected this, or a part of it,${when} (change ${id}).${reasonText(reason)}`;
+    vetoes.push({ group: 'vetoed', text });
+  }
+  const description = { summary, lines: [...vetoes, ...lines] };
+  const id = await insertChange(queries, transaction, { kind, terms, required, requester }, description);
+  return announce(transaction, 'requested', id);
+}
+
+/** @throws RpcError unless the transaction's actor can vote */
+export function voterOf({ voters, origin }: QuorumTransaction): QuorumTransaction['voters'][number] {
+  const voter = voters.find((each) => isSameUser(each, origin.who));
+  if (voter !== undefined) return voter;
+  throw changeRefused(
+    'you are no longer an administrator, or this database does not have your latest password',
+    'Ask other administrators, restore a newer backup, or run kubectl quorum signer recover.',
   );
 }
 
 /** Records the confirmation of the transaction's actor, whose session or password has been verified. */
 export async function vote(transaction: QuorumTransaction, change: Change): Promise<Change> {
-  const voter = transaction.voters.find((each) => isSameUser(each, transaction.origin.who));
-  if (transaction.status.kind === 'unaccepted' && change.kind !== 'database') throw databaseNotAccepted();
-  if (voter === undefined) {
-    const problem = 'you are no longer an administrator, or this database does not have your latest password';
-    throw changeRefused(
-      problem,
-      'Ask other administrators, restore a newer backup, or run kubectl quorum signer recover.',
-    );
-  }
+  if (!mayDecide(transaction, change)) throw databaseNotAccepted();
+  const voter = voterOf(transaction);
   if (change.votes.some((earlier) => isSameUser(earlier, voter))) return change;
   await putVote(transaction.queries, transaction.organization, change.id, { ...voter, roles: [] });
+  // An administrator who requests their own removal in advance must not decide when the others' votes expire.
+  const requester = transaction.voters.find((each) => isSameUser(each, change.requester));
+  if (requester && requester.id === removedBy(change)) await renewChange(transaction.queries, change.id);
   return announce(transaction, 'confirmed', change.id);
+}
+
+/** Counts a request as its sender's confirmation, unless that would complete another person's change past an objection unread. */
+export async function requestChange(transaction: QuorumTransaction, proposal: Proposal): Promise<Change> {
+  const change = await openChange(transaction, proposal);
+  const mustRead = hasObjection(change) && !isSameUser(change.requester, transaction.origin.who);
+  return mustRead ? change : vote(transaction, change);
 }
 
 export async function closeChange(
@@ -89,67 +138,44 @@ export async function closeChange(
   state: 'applied' | 'rejected' | 'withdrawn',
   reason?: string,
 ): Promise<Change> {
-  await closeApproval(transaction.queries, id, state, transaction.origin.who, reason, 'changes');
+  await markClosed(transaction.queries, id, state, transaction.origin.who, reason);
   return announce(transaction, state, id);
 }
 
-/** Ends the waiting changes that can no longer be applied. */
+/** A description never changes, so other waiting changes with the same content end too. They show the veto when they are opened again. */
+export async function veto(
+  transaction: QuorumTransaction,
+  change: Change,
+  reason: string | undefined,
+): Promise<Change> {
+  const rejected = await closeChange(transaction, change, 'rejected', reason);
+  for (const other of await waitingWithContentOf(transaction.queries, transaction.organization, change.id))
+    await closeChange(
+      transaction,
+      other,
+      'withdrawn',
+      `Change ${change.id} has some of the same content, and was rejected.`,
+    );
+  return rejected;
+}
+
+/** Ends waiting changes that can no longer be applied, in the gateway's name. */
 export async function withdrawChanges(
   transaction: QuorumTransaction,
-  isOutdated: (change: Change) => boolean,
+  changes: readonly Change[],
+  reason = 'The users or the configuration have changed since the request.',
 ): Promise<void> {
-  for (const change of (await waitingChanges(transaction.queries, transaction.organization)).filter(isOutdated)) {
+  for (const change of changes) {
     if (change.state === 'rejected') await expireChange(transaction.queries, change.id);
-    else await closeChange({ ...transaction, origin: gatewayOrigin(transaction) }, change, 'withdrawn');
+    else await closeChange({ ...transaction, origin: gatewayOrigin(transaction) }, change, 'withdrawn', reason);
   }
 }
 
-async function announce(transaction: QuorumTransaction, action: Step, changeId: string): Promise<Change> {
-  const { queries, origin } = transaction;
-  const change = await findChange(transaction, changeId);
-  const facts = {
-    changeId,
-    description: abridged(await descriptionOf(queries, changeId)),
-    reason: change.reason ?? undefined,
-  };
-  const account = transaction.accounts.all()[0]!;
-  const entry = auditEntry(origin, account, NO_DIGEST, {
-    kind: 'change',
-    action,
-    ...facts,
-    confirmations: [...change.votes],
-  });
-  await transaction.record(entry);
-  await insertEvents(queries, [
-    { type: `change.${action}`, address: account.address, data: { ...facts, by: entry.who } },
-  ]);
-  return change;
-}
-
-export async function changeView(queries: Queries, change: Change): Promise<ChangeView> {
-  const { id, kind, state, required } = change;
-  return {
-    ...{ id, kind, state, required },
-    description: await descriptionOf(queries, id),
-    user: isDeclared(change) ? undefined : change.requester,
-    requestedAt: change.requestedAt.toISOString(),
-    expiresAt: change.expiresAt.toISOString(),
-    dueAt: change.dueAt?.toISOString(),
-    confirmations: [...change.votes],
-    closedBy: change.closedBy ?? undefined,
-    reason: change.reason ?? undefined,
-    nextStep: change.isWaiting ? nextStepOf(change) : undefined,
-  };
-}
-
-export function nextStepOf(change: Change): string {
-  const { state, dueAt, required, votes } = change;
-  if (state === 'rejected')
-    return 'Have the edit reverted. To accept it after all, confirm it, which starts a new vote.';
-  if (dueAt !== null)
-    return `Unless an administrator rejects the recovery, its requester can complete it by repeating the request after ${dueAt.toISOString()}.`;
-  const missing = required - votes.length;
-  const repeat = needsRepeating(change) && 'To complete it, its requester repeats the same request.';
-  if (missing <= 0) return repeat || 'It is confirmed, but was not applied. Confirm it again to retry, or reject it.';
-  return `${missing} more ${missing === 1 ? 'administrator' : 'administrators'} must confirm it.${repeat ? ` ${repeat}` : ''}`;
+export async function withdrawWhere(
+  transaction: QuorumTransaction,
+  isOutdated: (change: Change) => boolean,
+  reason?: string,
+): Promise<void> {
+  const waiting = await waitingChanges(transaction.queries, transaction.organization);
+  await withdrawChanges(transaction, waiting.filter(isOutdated), reason);
 }

@@ -1,23 +1,26 @@
 /** The changes that write the quorum's own state: a configuration, a database, the setting, and a recovery. */
 import { hash } from 'node:crypto';
-import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
-import { personText } from '@quorum-operator/common/formats/person.ts';
+import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { changeRefused, databaseNotAccepted, pinNotRandom, tooFewAdministrators } from '../../base/errors.ts';
-import { isSameUser } from '../../base/identity.ts';
+import { identityKey, isSameUser } from '../../base/identity.ts';
+import type { CheckedQueries } from '../../base/quorum-check.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { type Configuration, NO_CONFIGURATION, versionOf } from '../configuration/configuration.ts';
-import { describeDifference, quoted } from '../configuration/describe.ts';
+import { contentKey, type Line } from '../configuration/lines.ts';
 import { readDeclared } from '../configuration/rows.ts';
 import { insertUserEvent } from '../events/users.ts';
 import { requireUpgraded } from '../upgrades/older-gateways.ts';
+import { namedText, pinHoldersText, userText } from '../users/people.ts';
 import { credentialRows, setUser } from '../users/rows.ts';
 import { deleteSessions } from '../users/session-rows.ts';
-import { type Proposal, withdrawChanges } from './changes.ts';
-import { deleteInvitations, type Member, readConfirmed, readMembers } from './rows.ts';
-import { announceConfiguration, type QuorumTransaction, storeQuorum } from './state.ts';
+import { type Proposal, sentence, withdrawWhere } from './changes.ts';
+import { deleteInvitations, type Member, readAllUsers, readMembers } from './member-rows.ts';
+import { announceConfiguration, describeEdit } from './records.ts';
+import { type Change, readConfirmed } from './rows.ts';
+import { type QuorumTransaction, storeQuorum } from './state.ts';
 
 export interface Decision extends Proposal {
-  apply(): Promise<void>;
+  apply(queries: CheckedQueries, changeId: string): Promise<void>;
 }
 
 interface Versions {
@@ -25,17 +28,55 @@ interface Versions {
   readonly declared: Configuration;
 }
 
-export const userText = ({ issuer, subject, name }: AuditActor & { name?: string | undefined }): string =>
-  `${personText({ subject: quoted(subject), name: name && JSON.stringify(name) })} of ${quoted(issuer)}`;
+const NO_QUORUM = 'Without the quorum, one administrator or one editor of the resources could move all funds.';
 
-const memberText = (member: Member): string =>
-  `${member.role === 'user' ? 'User' : 'Administrator'}: ${userText(member)}.`;
-const membersHash = (members: readonly Member[]): string =>
-  hash('sha256', members.map((each) => each.credential).join());
+/** Whether an older gateway opened the change with these terms. */
+const hasOlderTerms = (change: Change, terms: object): boolean =>
+  change.outline === null && change.terms === sortedJson(terms);
 
 export async function readVersions(transaction: QuorumTransaction): Promise<Versions> {
   const { configuration: declared } = await readDeclared(transaction.queries, transaction);
   return { declared, confirmed: await readConfirmed(transaction.queries, transaction.organization) };
+}
+
+/**
+ * Lists all users, because a disabled or invited user keeps a name that nobody has confirmed yet. The terms cover no
+ * password, which any user could change to end the vote.
+ * @param outdated the administrators whom the change disables
+ */
+async function withUsers(
+  { queries, organization }: QuorumTransaction,
+  terms: object,
+  outdated: readonly Member[] = [],
+): Promise<Pick<Proposal, 'terms' | 'matches'> & { lines: Line[] }> {
+  const users = await readAllUsers(queries, organization);
+  const credentials = (await readMembers(queries, organization)).map(({ credential }) => credential);
+  const removed = outdated.map(({ id }) => id);
+  return {
+    terms: { ...terms, users: hash('sha256', sortedJson([users, removed])) },
+    matches: (change) => hasOlderTerms(change, { ...terms, members: hash('sha256', credentials.join()) }),
+    lines: users
+      .filter(({ id }) => !removed.includes(id))
+      .map((user) => ({
+        group: 'users',
+        text: `${user.role === 'user' ? 'User' : 'Administrator'}${user.state === 'active' ? '' : `, ${user.state}`}: ${userText(user)}.`,
+      })),
+  };
+}
+
+function pinWarning({ pinKnownBy }: QuorumTransaction): Line[] {
+  if (pinKnownBy === null) return [];
+  const text = `The account token's PIN is known to ${pinHoldersText(pinKnownBy)}. Each of them can sign at the HSM without any policy or quorum.`;
+  return [{ group: 'known_pin', text }];
+}
+
+function lockedOut({ voters }: QuorumTransaction, { issuers }: Configuration): Line[] {
+  return voters
+    .filter((voter) => !Object.values(issuers).some(({ issuer }) => issuer === voter.issuer))
+    .map((voter) => ({
+      group: 'locked_out',
+      text: `Administrator ${userText(voter)} will have no issuer to sign in with.`,
+    }));
 }
 
 /** Returns what the signer's resources propose: another database, another configuration, or nothing. */
@@ -45,87 +86,140 @@ export async function declaredDecision(transaction: QuorumTransaction): Promise<
   const versions = await readVersions(transaction);
   if (status.kind === 'unaccepted') return databaseDecision(transaction, versions);
   const { confirmed, declared } = versions;
-  const issuers = new Set(Object.values(declared.issuers).map(({ issuer }) => issuer));
-  const lockedOut = transaction.voters.filter(({ issuer }) => !issuers.has(issuer));
   return {
     kind: 'configuration',
     terms: { signer, version, replaces: status.record.version },
-    describe: async () => [
-      ...lockedOut.map((voter) => `Warning: administrator ${userText(voter)} will have no issuer to sign in with.`),
-      ...(await describeDifference(transaction.units, confirmed, declared)),
-    ],
-    async apply() {
+    async describe() {
+      const { summary, lines } = await describeEdit(transaction, confirmed, declared);
+      return { summary, lines: [...lockedOut(transaction, declared), ...lines] };
+    },
+    async apply(_, changeId) {
       await storeQuorum(transaction, declared);
-      await announceConfiguration(transaction, confirmed, declared);
+      await announceConfiguration(transaction, confirmed, declared, changeId);
     },
   };
 }
 
 async function databaseDecision(transaction: QuorumTransaction, versions: Versions): Promise<Decision> {
-  const { queries, organization, signer, database, status } = transaction;
-  const members = await readMembers(queries, organization);
+  const { organization, signer, database, status } = transaction;
   const outdated = transaction.administrators.filter((each) => !transaction.voters.includes(each));
+  const { lines: users, ...terms } = await withUsers(
+    transaction,
+    { signer, version: transaction.declaredVersion },
+    outdated,
+  );
   // A comparison with an older database's own version would hide an edit that returns to that version.
   const base = Object.values(versions).find((each) => versionOf(each) === status.record.version);
+  const confirmed = base ?? NO_CONFIGURATION;
+  const risk =
+    'An older database lacks later freezes, vetoes, removals of users and daily totals. Check that every listed user still belongs here.';
+  const unknown = 'The configuration is not the one that was last confirmed. All of it follows.';
   return {
     kind: 'database',
-    terms: { signer, version: transaction.declaredVersion, members: membersHash(members) },
-    describe: async () => [
-      `Let HsmSigner ${signer} sign with database ${database}, which is not the one that was last accepted.`,
-      'An older database lacks later freezes, removals of users and daily totals. Its open invitations are revoked.',
-      ...members.filter(({ id }) => !outdated.some((each) => each.id === id)).map(memberText),
-      ...outdated.map(
-        (each) => `Disable administrator ${userText(each)}, who has since been removed or has a new password.`,
+    ...terms,
+    describe: async () =>
+      sentence(
+        `Let HsmSigner ${signer} sign with database ${database}, which is not the one that was last accepted.`,
+        contentKey('database', signer, database),
+        [
+          { group: 'other_database', text: risk },
+          ...(base ? [] : [{ group: 'unconfirmed_edit' as const, text: unknown }]),
+          ...pinWarning(transaction),
+          ...lockedOut(transaction, versions.declared),
+          ...users,
+          ...(await describeEdit(transaction, confirmed, versions.declared)).lines,
+        ],
+        [
+          'Open invitations are revoked, and other waiting changes are withdrawn.',
+          ...outdated.map(
+            (each) => `Disable administrator ${userText(each)}, who has since been removed or has a new password.`,
+          ),
+        ],
       ),
-      ...(base ? [] : ['Warning: the configuration is not the one that was last confirmed. All of it follows.']),
-      ...(await describeDifference(transaction.units, base ?? NO_CONFIGURATION, versions.declared)),
-    ],
-    async apply() {
-      await disable(transaction, outdated);
+    async apply(queries, changeId) {
+      await disable(transaction, queries, outdated);
       await deleteInvitations(queries, organization);
-      await replaceQuorum(transaction, { ...versions, confirmed: base ?? NO_CONFIGURATION }, status.record.required);
+      await replaceQuorum(transaction, { ...versions, confirmed }, status.record.required, changeId);
     },
   };
 }
 
+export interface SizeRequest {
+  readonly size: number;
+  readonly acceptKnownPin?: boolean | undefined;
+}
+
 /** @throws RpcError if the quorum cannot have this size now */
-export async function sizeDecision(transaction: QuorumTransaction, size: number): Promise<Decision> {
+export async function sizeDecision(transaction: QuorumTransaction, request: SizeRequest): Promise<Decision> {
   const { status, voters } = transaction;
   const { required } = status.record;
+  const { size } = request;
   if (status.kind === 'unaccepted') throw databaseNotAccepted();
   if (size === required)
     throw changeRefused(`the administrator quorum is already ${size || 'off'}`, 'Nothing needs to be done.');
   if (voters.length < size) throw tooFewAdministrators(size, voters.length);
   const versions = await readVersions(transaction);
-  if (status.kind === 'off') return turningOn(transaction, size, versions.declared);
-  const off =
-    'Turn off the administrator quorum. Edits of the resources then take effect at once, including any that wait.';
+  if (status.kind === 'off') return turningOn(transaction, request, versions.declared);
+  if (size === 0) return turningOff(transaction, versions);
+  const smaller = `${size} administrators could then change who is paid, without the others.`;
   return {
     kind: 'quorum',
     terms: { size },
     // A larger quorum must show that it can be reached.
     required: Math.max(size, required),
-    describe: () => [size === 0 ? off : `Change the administrator quorum from ${required} to ${size}.`],
-    apply: () =>
-      replaceQuorum(transaction, size === 0 ? versions : { ...versions, declared: versions.confirmed }, size),
+    describe: () =>
+      sentence(
+        `Change the administrator quorum from ${required} to ${size}.`,
+        contentKey('quorum', size),
+        [
+          ...(size < required ? [{ group: 'smaller_quorum' as const, text: smaller }] : []),
+          ...noSpare(transaction, size),
+        ],
+        ['Other waiting changes are withdrawn. A waiting edit gets a new vote.'],
+      ),
+    apply: () => replaceQuorum(transaction, { ...versions, declared: versions.confirmed }, size),
   };
 }
 
+function noSpare({ voters }: QuorumTransaction, size: number): Line[] {
+  const text = `All ${size} administrators are needed for the quorum. None of them can be removed, and if one loses their password, only a recovery helps.`;
+  return voters.length > size ? [] : [{ group: 'no_spare_administrator', text }];
+}
+
 /** One person may have set up everything so far, so the administrators confirm the users and the whole configuration. */
-async function turningOn(transaction: QuorumTransaction, size: number, declared: Configuration): Promise<Decision> {
+async function turningOn(
+  transaction: QuorumTransaction,
+  { size, acceptKnownPin }: SizeRequest,
+  declared: Configuration,
+): Promise<Decision> {
   const { queries, organization } = transaction;
   await requireUpgraded({ kind: transaction.store.kind, query: queries.query.bind(queries) }, 'quorum');
-  if (!(await credentialRows(queries, organization)).every(({ random }) => random)) throw pinNotRandom();
-  const members = await readMembers(queries, organization);
+  const known = (await credentialRows(queries, organization)).filter(({ random }) => !random);
+  const isFixed = known.every((credential) => credential.isFixed);
+  if (known.length > 0 && !(isFixed && acceptKnownPin)) throw pinNotRandom(isFixed);
+  const pin = known.length === 0 ? {} : { acceptKnownPin, pinVersion: known[0]!.version };
+  const { lines: users, ...terms } = await withUsers(transaction, {
+    size,
+    version: transaction.declaredVersion,
+    ...pin,
+  });
   return {
     kind: 'quorum',
-    terms: { size, version: transaction.declaredVersion, members: membersHash(members) },
+    ...terms,
     required: size,
-    describe: async () => [
-      `Turn on an administrator quorum of ${size}, with the following users and configuration. Open invitations are revoked.`,
-      ...members.map(memberText),
-      ...(await describeDifference(transaction.units, NO_CONFIGURATION, declared)),
-    ],
+    describe: async () =>
+      sentence(
+        `Turn on an administrator quorum of ${size}${known.length > 0 ? ', and accept a PIN that people know' : ''}.`,
+        contentKey('quorum', size),
+        [
+          ...pinWarning(transaction),
+          ...noSpare(transaction, size),
+          ...lockedOut(transaction, declared),
+          ...users,
+          ...(await describeEdit(transaction, NO_CONFIGURATION, declared)).lines,
+        ],
+        ['This confirms the following users and configuration. Open invitations are revoked.'],
+      ),
     async apply() {
       await deleteInvitations(queries, organization);
       await replaceQuorum(transaction, { confirmed: declared, declared }, size);
@@ -133,39 +227,73 @@ async function turningOn(transaction: QuorumTransaction, size: number, declared:
   };
 }
 
+/** A waiting edit takes effect with this change, so it is part of the terms. */
+function turningOff(transaction: QuorumTransaction, versions: Versions): Decision {
+  const { declaredVersion: version, status } = transaction;
+  const hasEdit = version !== status.record.version;
+  const text = 'An edit that the administrators have not confirmed takes effect at once. All of it follows.';
+  return {
+    kind: 'quorum',
+    terms: hasEdit ? { size: 0, version } : { size: 0 },
+    matches: (change) => hasOlderTerms(change, { size: 0 }),
+    describe: async () =>
+      sentence('Turn off the administrator quorum.', contentKey('quorum', 0), [
+        { group: 'no_quorum', text: NO_QUORUM },
+        ...(hasEdit ? [{ group: 'unconfirmed_edit' as const, text }] : []),
+        ...(hasEdit ? (await describeEdit(transaction, versions.confirmed, versions.declared)).lines : []),
+      ]),
+    apply: (_, changeId) => replaceQuorum(transaction, versions, 0, hasEdit ? changeId : undefined),
+  };
+}
+
 export function recoveryDecision(transaction: QuorumTransaction, withPin: boolean): Decision {
   const { origin, status, signer, administrators, voters } = transaction;
   const { issuer, subject } = origin.who;
   const removed = administrators.filter((each) => withPin || !(voters.includes(each) || isSameUser(each, origin.who)));
+  const edits = 'Any edit that waits at that time takes effect, also one that was rejected.';
+  const replaced = withPin
+    ? "The requester has the account token's PIN, and replaces all administrators."
+    : status.kind === 'unaccepted' &&
+      'The current database is accepted. Its administrators who have since been removed or have a new password are disabled.';
   return {
     kind: 'recovery',
     terms: { issuer, subject, withPin, signer, standing: status.kind },
     required: 0,
-    describe: () => [
-      `Turn off the administrator quorum without its consent, at the request of ${userText({ issuer, subject })}.`,
-      ...(withPin ? ["The requester has the account token's PIN, and replaces all administrators."] : []),
-      'That person alone could then move all funds.',
-    ],
-    async apply() {
-      await disable(transaction, removed);
+    describe: async () =>
+      sentence(
+        `Turn off the administrator quorum without its consent, at the request of ${await namedText(transaction, origin.who)}.`,
+        contentKey('recovery', identityKey(origin.who)),
+        [
+          { group: 'no_quorum', text: 'The requester alone could then move all funds.' },
+          { group: 'unconfirmed_edit', text: edits },
+          ...(replaced ? [{ group: 'locked_out' as const, text: replaced }] : []),
+        ],
+      ),
+    async apply(queries) {
+      await disable(transaction, queries, removed);
       await replaceQuorum(transaction, await readVersions(transaction), 0);
     },
   };
 }
 
-/** Enforces the declared configuration with a quorum of `size`. No earlier vote counts under it. */
+/**
+ * Enforces the declared configuration with a quorum of `size`. No earlier vote counts under it.
+ * @param shownIn the change whose description has the edit
+ */
 async function replaceQuorum(
   transaction: QuorumTransaction,
   { confirmed, declared }: Versions,
   size: number,
+  shownIn?: string,
 ): Promise<void> {
   await storeQuorum(transaction, declared, size);
-  await announceConfiguration(transaction, confirmed, declared);
-  await withdrawChanges(transaction, () => true);
+  await announceConfiguration(transaction, confirmed, declared, shownIn);
+  await withdrawWhere(transaction, () => true, 'The quorum or its database has changed.');
 }
 
 async function disable(
-  { queries, record, origin, accounts }: QuorumTransaction,
+  { record, origin, accounts }: QuorumTransaction,
+  queries: CheckedQueries,
   members: readonly Member[],
 ): Promise<void> {
   const account = accounts.all()[0]!;

@@ -1,12 +1,11 @@
 /** Selects the configuration in force: the gateway's own files, or with the administrator quorum, the confirmed one. */
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
-import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
-import { PoliciesInvalidError, parsePolicies } from '@quorum-operator/common/policies/document.ts';
+import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { accountNotConfirmed, databaseNotAccepted } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { type AcceptedIssuers, acceptedIssuersAt } from '../configuration/accepted-issuers.ts';
-import { type Configuration, hasAccount, isSame, policiesIn } from '../configuration/configuration.ts';
+import { type Configuration, compiledPolicies, hasAccount, isSame } from '../configuration/configuration.ts';
 import type { LoadedPolicies } from '../policies/engine.ts';
 import { readConfirmed } from './rows.ts';
 import { type QuorumSource, type QuorumState, readState } from './state.ts';
@@ -37,7 +36,7 @@ export class Enforcement {
     if (isSame(state, this.#latest?.state)) return state;
     const confirmed = state.status.kind === 'off' ? undefined : await readConfirmed(queries, this.source.organization);
     if (number < (this.#latest?.number ?? 0)) return state;
-    this.#latest = { number, state, confirmed, policies: confirmed && compiled(confirmed) };
+    this.#latest = { number, state, confirmed, policies: confirmed && compiledPolicies(confirmed) };
     this.onChange?.();
     return state;
   }
@@ -63,18 +62,5 @@ export class Enforcement {
     const { state, confirmed } = this.#latest ?? {};
     if (state?.status.kind === 'unaccepted') throw databaseNotAccepted();
     if (confirmed && account && !hasAccount(confirmed, account)) throw accountNotConfirmed(account.name);
-  }
-}
-
-/** Returns undefined, so that nothing is signed, if a newer gateway has recorded a rule that this one does not know. */
-function compiled(configuration: Configuration): PolicySnapshot | undefined {
-  if (configuration.policies === undefined) return undefined;
-  try {
-    const { payees, ...document } = policiesIn(configuration);
-    const { policies, settings } = parsePolicies(JSON.stringify({ version: 1, ...document }));
-    return compilePolicies(policies, { ...settings, payees });
-  } catch (error) {
-    if (error instanceof PoliciesInvalidError) return undefined;
-    throw error;
   }
 }

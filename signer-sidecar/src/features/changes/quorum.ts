@@ -1,39 +1,37 @@
-/** Handles confirmations, vetoes and recoveries. See docs/adr/0074-git-proposes-and-administrators-confirm.md. */
+/** Handles requests that need the quorum, confirmations, vetoes and recoveries. See docs/adr/0074-git-proposes-and-administrators-confirm.md. */
 
 import { CredentialError } from '../../adapters/sealing/types.ts';
-import type { QuorumCheck } from '../../base/caller.ts';
-import { changeClosed, changeRefused, confirmationRequired, databaseNotAccepted, RpcError } from '../../base/errors.ts';
-import { isSameUser } from '../../base/identity.ts';
+import { changeClosed, changeRefused, RpcError } from '../../base/errors.ts';
 import type { RestRequest, RestResponse, RestRoute } from '../../base/rest-route.ts';
 import type { Origin } from '../audit/entry.ts';
 import type { Organization } from '../users/organization.ts';
 import { notAdministrator, sessionInvalid } from '../users/refusals.ts';
 import { requesterOf } from '../users/route-shared.ts';
 import { validGrants } from '../users/session-rows.ts';
-import { ACTIONS, type ActionTerms } from './actions.ts';
+import { ACTIONS } from './actions.ts';
 import {
-  closeChange,
-  findChange,
-  isConfirmed,
-  isDeclared,
+  type ActionTerms,
   isFor,
-  needsRepeating,
-  nextStepOf,
   openChange,
-  type Proposal,
+  removedBy,
+  requestChange,
+  veto,
   vote,
-  withdrawChanges,
+  voterOf,
+  withdrawWhere,
 } from './changes.ts';
-import { type Decision, declaredDecision, recoveryDecision, sizeDecision } from './decisions.ts';
-import { type Change, expireChange, identityHash } from './rows.ts';
+import { declaredDecision, recoveryDecision, type SizeRequest, sizeDecision } from './decisions.ts';
+import { applyIfDecided, isAction, QuorumNeeded, quorumCheck, withCheck } from './guard.ts';
+import { identityHash } from './member-rows.ts';
+import { type Change, expireChange, isDeclared, needsRepeating } from './rows.ts';
 import {
   type ChangeContext,
   inQuorumTransaction,
-  lockQuorum,
   type QuorumState,
   type QuorumTransaction,
   readState,
 } from './state.ts';
+import { findChange, unconfirmed } from './views.ts';
 
 const RECOVERY = 'POST /v1/quorum/recovery';
 
@@ -51,77 +49,67 @@ export class Quorum {
   readonly #context: ChangeContext;
   readonly #users: Organization;
   /** Runs a confirmed request, by the kind of its change. */
-  readonly #actions = new Map<string, (request: RestRequest, change: Change) => Promise<RestResponse>>();
+  readonly #actions = new Map<string, (request: RestRequest, changeId: string) => Promise<RestResponse>>();
 
   constructor(context: ChangeContext, users: Organization) {
     this.#context = context;
     this.#users = users;
   }
 
-  /** Wraps a route of `ACTIONS`, so that a request that needs the quorum counts as its sender's confirmation. */
+  /** Wraps a route that declares an action, so that a request that needs the quorum counts as its sender's confirmation. */
   protect(route: RestRoute): RestRoute {
+    const { quorum: action } = route;
+    if (!isAction(action)) return route;
+    if (this.#actions.has(action)) throw new Error(`two routes declare the quorum's action ${action}`);
     const method = `${route.method} ${route.path}`;
-    const [kind, action] = Object.entries(ACTIONS).find(([, each]) => each.route === method) ?? [];
-    if (kind === undefined || action === undefined) return route;
-    const run = (
-      request: RestRequest,
-      check: (transaction: QuorumTransaction, proposal?: Proposal) => Promise<void>,
-    ): Promise<RestResponse> => {
-      const checkQuorum: QuorumCheck = async (queries, record) => {
-        const transaction = await lockQuorum(this.#context, originOf(method, request), queries, record);
-        await check(
-          transaction,
-          transaction.status.kind === 'off' ? undefined : await action.rule(transaction, request as never),
-        );
-      };
-      return route.handle({ ...request, caller: { ...request.caller, checkQuorum } });
+    const run = (request: RestRequest, changeId?: string): Promise<RestResponse> => {
+      const check = quorumCheck(this.#context, { action, request, origin: originOf(method, request), changeId });
+      return route.handle(withCheck(request, check));
     };
-    const apply = (request: RestRequest, { id }: Change): Promise<RestResponse> =>
-      run(request, (transaction, proposal) => useChange(transaction, id, proposal));
-    this.#actions.set(kind, apply);
+    this.#actions.set(action, run);
 
     const handle = async (request: RestRequest): Promise<RestResponse> => {
       // 1. The route validates the request, and completes it unless it needs the quorum.
-      let isNeeded = false;
       try {
-        return await run(request, async (_, proposal) => {
-          isNeeded = proposal !== undefined;
-          if (isNeeded) throw changeClosed('outdated');
-        });
+        return await run(request);
       } catch (error) {
-        if (!isNeeded) throw error;
+        if (!(error instanceof QuorumNeeded)) throw error;
       }
       // 2. The sender's confirmation is committed, whatever follows.
       const change = await this.#asAdministrator(method, request, async (transaction) => {
-        const proposal = transaction.status.kind !== 'off' && (await action.rule(transaction, request as never));
+        const proposal =
+          transaction.status.kind !== 'off' && (await ACTIONS[action].rule(transaction, request as never));
         if (!proposal) throw changeClosed('outdated');
-        return vote(transaction, await openChange(transaction, proposal));
+        return requestChange(transaction, proposal);
       });
       // 3. The route runs again, and uses up the change in its own transaction.
       if (change.votes.length < change.required) throw unconfirmed(change);
-      return apply(request, change);
+      return run(request, change.id);
     };
     return { ...route, handle };
   }
 
-  /** The last confirmation applies the change. Safe to repeat. */
-  async confirm(request: RestRequest, id: string): Promise<Change> {
+  /**
+   * The last confirmation applies the change. Safe to repeat.
+   * @param shownState the state in which the caller read the change
+   */
+  async confirm(request: RestRequest, id: string, shownState?: string): Promise<Change> {
     const method = 'POST /v1/changes/{id}/confirm';
     try {
       const change = await this.#asAdministrator(method, request, async (transaction) =>
-        confirm(transaction, await findChange(transaction, id)),
+        confirm(transaction, await findChange(transaction, id), shownState),
       );
       const apply = this.#actions.get(change.kind);
       if (!apply || needsRepeating(change) || change.state !== 'pending' || change.votes.length < change.required)
         return change;
       const { params = {}, body }: ActionTerms = JSON.parse(change.terms);
-      await apply({ ...request, params, body }, change);
+      await apply({ ...request, params, body }, id);
     } catch (error) {
       const state = error instanceof RpcError && error.data.reason === 'change_closed' && error.data.state;
       const isOutdated = (change: Change): boolean => change.id === id && !isDeclared(change);
       if (state === 'outdated')
         await inQuorumTransaction(this.#context, originOf(method, request), (transaction) =>
-          withdrawChanges(transaction, isOutdated),
+          withdrawWhere(transaction, isOutdated),
         );
       if (state !== 'applied') throw error;
     }
@@ -136,12 +124,8 @@ export class Quorum {
       const change = await findChange(transaction, id);
       if (change.state === 'rejected') return change;
       if (change.state !== 'pending') throw changeClosed(change.state);
-      const target = transaction.administrators.find(
-        (each) => each.id === (JSON.parse(change.terms) as ActionTerms).params?.id,
-      );
-      if (target && isSameUser(target, transaction.origin.who))
-        throw changeRefused('you cannot veto your own removal', 'Ask another administrator to reject it.');
-      return closeChange(transaction, change, 'rejected', reason);
+      assertMayVeto(transaction, change, request);
+      return veto(transaction, change, reason);
     };
     // The requester of a recovery could choose a database without the others' passwords, or get their address blocked.
     const { kind } = await findChange({ queries: store, organization }, id);
@@ -150,11 +134,14 @@ export class Quorum {
       : this.#asAdministrator(method, request, reject);
   }
 
-  resize(request: RestRequest, size: number): Promise<Change> {
+  resize(request: RestRequest, wanted: SizeRequest): Promise<Change> {
     return this.#asAdministrator('POST /v1/quorum', request, async (transaction) => {
-      const decision = await sizeDecision(transaction, size);
-      await withdrawChanges(transaction, (change) => sizeOf(change) === size && !isFor(change, decision));
-      return decide(transaction, decision);
+      const decision = await sizeDecision(transaction, wanted);
+      await withdrawWhere(
+        transaction,
+        (change) => sizeRequestOf(change)?.size === wanted.size && !isFor(change, decision),
+      );
+      return applyIfDecided(transaction, await requestChange(transaction, decision), decision);
     });
   }
 
@@ -166,8 +153,7 @@ export class Quorum {
     if (state.status.kind === 'off') throw changeRefused('the administrator quorum is off', 'No recovery is needed.');
     const recover = async (transaction: QuorumTransaction): Promise<Change> => {
       const decision = recoveryDecision(transaction, pin !== undefined);
-      const change = await openChange(transaction, decision);
-      return change.isDue ? applyDecision(transaction, change, decision) : change;
+      return applyIfDecided(transaction, await openChange(transaction, decision), decision);
     };
     if (pin === undefined) {
       if (state.status.kind === 'unaccepted' && !isAcceptedAdministrator(state, request)) throw notAdministrator();
@@ -207,8 +193,6 @@ export class Quorum {
   }
 }
 
-const unconfirmed = (change: Change): RpcError => confirmationRequired({ id: change.id, nextStep: nextStepOf(change) });
-
 function explainLogin(error: unknown): never {
   if (error instanceof RpcError && error.cause instanceof CredentialError && error.cause.code === 'PIN_MISMATCH')
     error.data.action =
@@ -216,38 +200,36 @@ function explainLogin(error: unknown): never {
   throw error;
 }
 
-const sizeOf = ({ terms }: Change): number | undefined => JSON.parse(terms).size;
+const sizeRequestOf = ({ kind, terms }: Change): SizeRequest | undefined =>
+  kind === 'quorum' ? JSON.parse(terms) : undefined;
 
-async function useChange(transaction: QuorumTransaction, id: string, proposal: Proposal | undefined): Promise<void> {
-  const change = await findChange(transaction, id);
-  if (transaction.status.kind === 'unaccepted') throw databaseNotAccepted();
-  if (change.state !== 'pending') throw changeClosed(change.state);
-  if (!isFor(change, proposal)) throw changeClosed('outdated');
-  if (!isConfirmed(transaction, change)) throw unconfirmed(change);
-  await closeChange(transaction, change, 'applied');
-}
-
-async function confirm(transaction: QuorumTransaction, change: Change): Promise<Change> {
-  if (!change.isWaiting) throw changeClosed(change.state);
+async function confirm(
+  transaction: QuorumTransaction,
+  change: Change,
+  shownState: string | undefined,
+): Promise<Change> {
+  // Otherwise a confirmation that crosses a veto would start a new vote, although its sender has not seen the veto.
+  if (!change.isWaiting || (shownState ?? change.state) !== change.state) throw changeClosed(change.state);
   if (change.kind === 'recovery')
     throw changeRefused('a recovery takes no confirmations', 'Reject it, or let its waiting time pass.');
-  const size = sizeOf(change);
+  const size = sizeRequestOf(change);
   if (size === undefined && !isDeclared(change)) return vote(transaction, change);
   if (change.signer !== transaction.signer)
     throw changeRefused(`the change belongs to HsmSigner ${change.signer}`, 'Confirm it at a gateway of that signer.');
   const decision = await (size === undefined ? declaredDecision(transaction) : sizeDecision(transaction, size));
   if (!isFor(change, decision)) throw changeClosed('outdated');
   if (change.state === 'rejected') await expireChange(transaction.queries, change.id);
-  return decide(transaction, decision);
+  return applyIfDecided(transaction, await vote(transaction, await openChange(transaction, decision)), decision);
 }
 
-async function decide(transaction: QuorumTransaction, decision: Decision): Promise<Change> {
-  const change = await vote(transaction, await openChange(transaction, decision));
-  return isConfirmed(transaction, change) ? applyDecision(transaction, change, decision) : change;
-}
-
-async function applyDecision(transaction: QuorumTransaction, change: Change, decision: Decision): Promise<Change> {
-  const applied = await closeChange(transaction, change, 'applied');
-  await decision.apply();
-  return applied;
+/** @throws RpcError if the transaction's actor may not veto the change */
+function assertMayVeto(transaction: QuorumTransaction, change: Change, request: RestRequest): void {
+  // An older database has administrators who were removed since.
+  if (change.kind === 'recovery') {
+    if (transaction.status.kind === 'unaccepted' && !isAcceptedAdministrator(transaction, request))
+      throw notAdministrator();
+    return;
+  }
+  if (voterOf(transaction).id === removedBy(change))
+    throw changeRefused('you cannot veto your own removal', 'Ask another administrator to reject it.');
 }

@@ -7,32 +7,52 @@ import {
 } from '@quorum-operator/common/contracts/changes.ts';
 import { z } from 'zod';
 import { invalidParams } from '../../base/errors.ts';
+import { parseQuery } from '../../base/rest-input.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
-import { reasonBody } from '../../base/rest-shared.ts';
-import { ADMIN_SCOPE } from '../../base/scopes.ts';
-import { notAdministrator, toRefusal, userDisabled } from '../users/refusals.ts';
-import { findUser } from '../users/rows.ts';
-import { changeView, findChange } from './changes.ts';
+import { pageQuery, reasonBody, unknownCursor } from '../../base/rest-shared.ts';
+import { ADMIN_SCOPE, AUDIT_SCOPE } from '../../base/scopes.ts';
+import { notAdministrator, toRefusal, userDeleted, userDisabled } from '../users/refusals.ts';
+import { findUser, isDeletedUser } from '../users/rows.ts';
+import { readMembers } from './member-rows.ts';
 import { isAcceptedAdministrator, type Quorum } from './quorum.ts';
-import { type Change, readMembers, waitingChanges } from './rows.ts';
+import { type Change, changeById, decidedChanges, waitingChanges } from './rows.ts';
 import { type ChangeContext, readState, votersOf } from './state.ts';
+import { changeView, findChange } from './views.ts';
 
 export interface ChangeServices extends ChangeContext {
   /** Brings the database and this gateway up to date with each other. Never rejects. */
   readonly refresh: () => Promise<void>;
 }
 
-const READ = { method: 'GET', scope: ADMIN_SCOPE, verifiesUser: true, issuersFor: 'votes' } as const;
+/** A page of decided changes ends early once their descriptions have this many characters. */
+const MAX_PAGE_LENGTH = 1_000_000;
+
+const ACCESS = { scope: ADMIN_SCOPE, verifiesUser: true, issuersFor: 'votes' } as const;
+const READ = { ...ACCESS, method: 'GET', readerScope: AUDIT_SCOPE } as const;
 const responses = { 200: { description: 'The change. It has taken effect if its state is `applied`.', body: change } };
 const WRITE = {
-  ...READ,
+  ...ACCESS,
   method: 'POST',
+  quorum: 'vote',
   note: "Also requires the administrator's session or password.",
   credentials: ['session', 'password'],
   responses,
 } as const;
 
 const params = z.object({ id: z.uuid().meta({ description: 'An id from GET /v1/changes.' }) });
+
+const listQuery = z.object({
+  state: z.enum(['waiting', 'decided']).default('waiting').meta({ description: 'Only decided changes come in pages.' }),
+  ...pageQuery('changes'),
+});
+
+const confirmBody = z
+  .strictObject({
+    state: change.shape.state.optional().meta({
+      description: 'The state in which you read the change. With it, a veto in the meantime stops your confirmation.',
+    }),
+  })
+  .prefault({});
 
 function idOf(request: RestRequest): string {
   const { data } = params.safeParse(request.params);
@@ -48,21 +68,35 @@ function guarded(context: ChangeServices, route: RestRoute): RestRoute {
     if (!hasPin && !isAcceptedAdministrator(await readState(store, context), request)) {
       const found = await findUser(store, organization, request.caller.identity);
       if (found?.state === 'disabled') throw userDisabled();
-      if (found?.state !== 'active' || found.user.role !== 'administrator') throw notAdministrator();
+      const isReader = route.readerScope !== undefined && request.caller.identity.scopes.has(route.readerScope);
+      if (!isReader && (found?.state !== 'active' || found.user.role !== 'administrator')) throw notAdministrator();
+      if (isReader && (await isDeletedUser(store, organization, request.caller.identity))) throw userDeleted();
     }
     return route.handle(request);
   };
   return { ...route, handle: (request) => handle(request).catch((error) => Promise.reject(toRefusal(error))) };
 }
 
-async function readList(context: ChangeServices): Promise<ChangeList> {
+async function readList(context: ChangeServices, query: z.output<typeof listQuery>): Promise<ChangeList> {
   const { store, organization } = context;
   const state = await readState(store, context);
   const voters = votersOf(state, await readMembers(store, organization, 'administrator'));
-  const changes = [];
-  for (const each of await waitingChanges(store, organization)) changes.push(await changeView(store, each));
   const administrators = voters.map(({ issuer, subject }) => ({ issuer, subject }));
-  return { required: state.status.record.required, administrators, changes };
+  const list: ChangeList = { required: state.status.record.required, administrators, changes: [] };
+  if (query.state === 'waiting') {
+    for (const each of await waitingChanges(store, organization)) list.changes.push(await changeView(store, each));
+    return list;
+  }
+  const { before, limit } = query;
+  if (before !== undefined && !(await changeById(store, organization, before))) throw unknownCursor();
+  let length = 0;
+  for (const each of await decidedChanges(store, organization, { before, limit: limit + 1 })) {
+    if (list.changes.length === limit || length > MAX_PAGE_LENGTH) return { ...list, next: list.changes.at(-1)!.id };
+    const view = await changeView(store, each);
+    list.changes.push(view);
+    length += view.description.join().length;
+  }
+  return list;
 }
 
 export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute[] {
@@ -75,9 +109,10 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
     route({
       ...READ,
       path: '/v1/changes',
-      summary: 'Returns the administrator quorum, and the changes that wait for it.',
+      summary: 'Returns the administrator quorum, and the changes that wait for it or are decided.',
+      query: listQuery,
       responses: { 200: { description: 'The quorum and the changes.', body: changeList } },
-      handle: async () => ({ status: 200, body: await readList(context) }),
+      handle: async ({ query }) => ({ status: 200, body: await readList(context, parseQuery(listQuery, query)) }),
     }),
     route({
       ...READ,
@@ -95,7 +130,8 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
       path: '/v1/changes/{id}/confirm',
       summary: 'Confirms a change. The last confirmation applies it, unless it is an invitation or a PIN.',
       params,
-      handle: (request) => quorum.confirm(request, idOf(request)).then(respond),
+      body: confirmBody,
+      handle: (request) => quorum.confirm(request, idOf(request), request.body.state).then(respond),
     }),
     route({
       ...WRITE,
@@ -112,8 +148,15 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
       issuersFor: undefined,
       path: '/v1/quorum',
       summary: 'Requests another size of the administrator quorum, and confirms that change for the caller.',
-      body: z.strictObject({ required: quorumSize }),
-      handle: (request) => quorum.resize(request, request.body.required).then(respond),
+      body: z.strictObject({ required: quorumSize, acceptKnownPin: z.boolean().optional() }),
+      fields: {
+        acceptKnownPin:
+          "Turns the quorum on although people know the account token's PIN. Allowed only after the HSM has refused a random PIN.",
+      },
+      handle(request) {
+        const { required: size, acceptKnownPin } = request.body;
+        return quorum.resize(request, { size, acceptKnownPin }).then(respond);
+      },
     }),
     route({
       ...WRITE,

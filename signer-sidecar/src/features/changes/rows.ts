@@ -1,17 +1,17 @@
-import { hash, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { type ChangeKind, type ChangeView, RECOVERY_HOURS } from '@quorum-operator/common/contracts/changes.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
-import type { UserRole } from '../../adapters/sealing/types.ts';
 import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { identityKey } from '../../base/identity.ts';
 import { type Configuration, NO_CONFIGURATION } from '../configuration/configuration.ts';
+import { arranged, type Description, type Group, type Line } from '../configuration/lines.ts';
 import type { SignerName } from '../configuration/rows.ts';
 import { lockOrganization } from '../users/rows.ts';
 import type { StoredQuorum } from './status.ts';
 
 const EXPIRY_DAYS = 7;
+const MAX_VETOES_PER_USER = 5;
 /** An advisory lock, because a new database has no row to lock. See `LOCK` in migrate.ts. */
 const LOCK = 7_202_639;
 
@@ -26,6 +26,8 @@ export interface QuorumRows {
   readonly database: string;
   readonly stored: StoredQuorum | null;
   readonly declaredVersion: string | null;
+  /** The user who supplied each stored PIN that is not random, if recorded. Null if there is no such PIN. */
+  readonly pinKnownBy: readonly (AuditActor | null)[] | null;
 }
 
 export async function readQuorum(queries: Queries, { organization, signer }: SignerName): Promise<QuorumRows> {
@@ -33,7 +35,8 @@ export async function readQuorum(queries: Queries, { organization, signer }: Sig
     `SELECT id AS database,
        (SELECT json_build_object('record', record, 'database', database, 'signers', signers)
         FROM administrator_quorums WHERE organization = $1) AS stored,
-       (SELECT version FROM declared_configurations WHERE organization = $1 AND signer = $2) AS "declaredVersion"
+       (SELECT version FROM declared_configurations WHERE organization = $1 AND signer = $2) AS "declaredVersion",
+       (SELECT json_agg(known_by ORDER BY version) FROM credentials WHERE organization = $1 AND random IS NOT TRUE) AS "pinKnownBy"
      FROM database_identity`,
     [organization, signer],
     'quorum-read',
@@ -60,32 +63,10 @@ export async function putQuorum(
   );
 }
 
-/** A user who can unlock the account. */
-export interface Member extends AuditActor {
-  readonly id: string;
-  readonly name: string | undefined;
-  readonly role: UserRole;
-  /** Changes with every enrolment and password. */
-  readonly credential: string;
-}
-
-const fingerprint = (text: string): string => hash('sha256', text).slice(0, 32);
-export const identityHash = (user: AuditActor): string => fingerprint(identityKey(user));
-
-export async function readMembers(queries: Queries, organization: string, role?: UserRole): Promise<Member[]> {
-  const rows = await queries.query<Member>(
-    `SELECT u.id, issuer, subject, n.name, role, w.sealed AS credential
-     FROM users u JOIN wrapped_keys w ON w.user_id = u.id LEFT JOIN user_names n USING (organization, issuer, subject)
-     WHERE organization = $1 AND state = 'active' AND role = coalesce($2, role) ORDER BY role, subject, issuer`,
-    [organization, role ?? null],
-  );
-  return rows.map((row) => ({ ...row, name: row.name ?? undefined, credential: fingerprint(row.credential) }));
-}
-
-export async function deleteInvitations(queries: Queries, organization: string): Promise<void> {
-  await queries.query('DELETE FROM invitations USING users u WHERE u.id = user_id AND u.organization = $1', [
-    organization,
-  ]);
+export interface Outline {
+  readonly summary: string;
+  /** The number of the description's lines in each group, in order. */
+  readonly groups: readonly (readonly [Group, number])[];
 }
 
 export interface Change {
@@ -94,6 +75,8 @@ export interface Change {
   readonly kind: ChangeKind;
   /** Sorted JSON of all that the confirmations cover. */
   readonly terms: string;
+  /** Null if an older gateway opened the change. */
+  readonly outline: Outline | null;
   readonly state: ChangeView['state'];
   /** A rejected change of the resources also waits: for them to be reverted. */
   readonly isWaiting: boolean;
@@ -106,15 +89,23 @@ export interface Change {
   readonly dueAt: Date | null;
   readonly isDue: boolean | null;
   readonly closedBy: AuditActor | null;
+  /** Null also if an older gateway closed the change. */
+  readonly closedAt: Date | null;
   readonly reason: string | null;
 }
+
+/** Whether the change comes from the signer's resources, and so has no requester. */
+export const isDeclared = ({ kind }: Pick<Change, 'kind'>): boolean => kind === 'configuration' || kind === 'database';
+
+/** An invitation's code and a PIN are never stored, so their request must be repeated once it is confirmed. */
+export const needsRepeating = ({ kind }: Change): boolean => kind === 'invite' || kind === 'pin';
 
 /** A change in a loaded backup may have been applied or rejected since, so it counts as expired. */
 const IS_CURRENT = '(expires_at > now() AND database = (SELECT id FROM database_identity))';
 const IS_WAITING = `(${IS_CURRENT} AND (closed IS NULL OR (closed = 'rejected' AND kind IN ('configuration', 'database'))))`;
 const actor = (prefix: string): string => `json_build_object('issuer', ${prefix}issuer, 'subject', ${prefix}subject)`;
 
-const SELECT = `SELECT id, signer, kind, terms, ${actor('')} AS requester, required_count AS required, reason,
+const SELECT = `SELECT id, signer, kind, terms, outline::json, closed_at AS "closedAt", ${actor('')} AS requester, required_count AS required, reason,
     coalesce(closed, CASE WHEN ${IS_CURRENT} THEN 'pending' ELSE 'expired' END) AS state, ${IS_WAITING} AS "isWaiting",
     created_at AS "requestedAt", expires_at AS "expiresAt", due_at AS "dueAt", due_at <= served_at AS "isDue",
     CASE WHEN closed IS NOT NULL THEN ${actor('closed_by_')} END AS "closedBy",
@@ -124,6 +115,48 @@ const SELECT = `SELECT id, signer, kind, terms, ${actor('')} AS requester, requi
 
 export function waitingChanges(queries: Queries, organization: string): Promise<Change[]> {
   return queries.query(`${SELECT} AND ${IS_WAITING} ORDER BY created_at`, [organization]);
+}
+
+/** Returns the changes that no longer wait, newest first. */
+export function decidedChanges(
+  queries: Queries,
+  organization: string,
+  { before, limit }: { before?: string | undefined; limit: number },
+): Promise<Change[]> {
+  return queries.query(
+    `${SELECT} AND NOT ${IS_WAITING}
+       AND ($2::uuid IS NULL OR (created_at, id) < (SELECT created_at, id FROM changes WHERE id = $2))
+     ORDER BY created_at DESC, id DESC LIMIT $3`,
+    [organization, before ?? null, limit],
+  );
+}
+
+/** SQL: change `c` has a part of this content. The operator && would compare every pair of elements. */
+const shares = (content: string): string => `EXISTS (SELECT unnest(c.content) INTERSECT SELECT unnest(${content}))`;
+
+export const contentOf = (lines: readonly Line[]): string[] => [
+  ...new Set(lines.flatMap(({ content = [] }) => content)),
+];
+
+/** Returns each administrator's latest vetoes of these terms or a part of this content. One administrator cannot displace another's. */
+export function vetoesOf(
+  queries: Queries,
+  organization: string,
+  { kind, terms }: { kind: ChangeKind; terms: object },
+  content: readonly string[],
+): Promise<Change[]> {
+  return queries.query(
+    `${SELECT} AND id IN (SELECT id FROM (
+       SELECT id, row_number() OVER (PARTITION BY closed_by_issuer, closed_by_subject ORDER BY created_at DESC) AS n
+       FROM changes c WHERE organization = $1 AND closed = 'rejected' AND ((kind = $2 AND terms = $3) OR ${shares('$4::text[]')})
+     ) AS vetoes WHERE n <= ${MAX_VETOES_PER_USER}) ORDER BY created_at`,
+    [organization, kind, sortedJson(terms), content],
+  );
+}
+
+export function waitingWithContentOf(queries: Queries, organization: string, id: string): Promise<Change[]> {
+  const content = '(SELECT other.content FROM changes other WHERE other.id = $2)';
+  return queries.query(`${SELECT} AND ${IS_CURRENT} AND closed IS NULL AND ${shares(content)}`, [organization, id]);
 }
 
 export async function changeById(queries: Queries, organization: string, id: string): Promise<Change | undefined> {
@@ -139,21 +172,40 @@ export async function descriptionOf(queries: Queries, id: string): Promise<strin
 export async function insertChange(
   queries: Queries,
   { organization, signer }: SignerName,
-  change: Pick<Change, 'kind' | 'requester' | 'required'> & { terms: object; description: readonly string[] },
+  change: Pick<Change, 'kind' | 'requester' | 'required'> & { terms: object },
+  { summary, lines }: Description,
 ): Promise<string> {
-  const { kind, terms, description, requester, required } = change;
+  const { kind, terms, requester, required } = change;
+  const { description, groups } = arranged(lines);
   const id = randomUUID();
   await queries.query(
     `INSERT INTO changes (id, organization, signer, kind, terms, description, issuer, subject, required_count, database,
-       expires_at, due_at)
+       expires_at, due_at, outline, content)
      VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, (SELECT id FROM database_identity), now() + interval '${EXPIRY_DAYS} days',
-       CASE WHEN $4 = 'recovery' THEN now() + interval '${RECOVERY_HOURS} hours' END)`,
+       CASE WHEN $4 = 'recovery' THEN now() + interval '${RECOVERY_HOURS} hours' END, $10, $11)`,
     [
       ...[id, organization, signer, kind, sortedJson(terms), JSON.stringify(description)],
-      ...[requester.issuer, requester.subject, required],
+      ...[requester.issuer, requester.subject, required, JSON.stringify({ summary, groups }), contentOf(lines)],
     ],
   );
   return id;
+}
+
+export async function markClosed(
+  queries: Queries,
+  id: string,
+  state: 'applied' | 'rejected' | 'withdrawn',
+  { issuer, subject }: AuditActor,
+  reason?: string,
+): Promise<void> {
+  await queries.query(
+    `UPDATE changes SET closed = $2, closed_by_issuer = $3, closed_by_subject = $4, reason = $5, closed_at = now() WHERE id = $1`,
+    [id, state, issuer, subject, reason ?? null],
+  );
+}
+
+export async function renewChange(queries: Queries, id: string): Promise<void> {
+  await queries.query(`UPDATE changes SET expires_at = now() + interval '${EXPIRY_DAYS} days' WHERE id = $1`, [id]);
 }
 
 export async function expireChange(queries: Queries, id: string): Promise<void> {

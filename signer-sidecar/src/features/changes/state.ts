@@ -1,29 +1,17 @@
 /** Reads and writes the quorum's state within a transaction. */
-import { hash, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
+import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import type { QuorumRecord } from '@quorum-operator/common/contracts/changes.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { type AuditedStore, auditedChange, type RecordEntry } from '../audit/audited-change.ts';
-import { auditEntry, NO_DIGEST, type Origin, ownOrigin } from '../audit/entry.ts';
-import { type Configuration, isSame, versionOf } from '../configuration/configuration.ts';
-import { describeDifference } from '../configuration/describe.ts';
+import { type Origin, ownOrigin } from '../audit/entry.ts';
+import { type Configuration, versionOf } from '../configuration/configuration.ts';
 import type { SignerName } from '../configuration/rows.ts';
-import { insertEvents } from '../events/rows.ts';
-import {
-  identityHash,
-  lockAdministration,
-  type Member,
-  putQuorum,
-  type QuorumRows,
-  readMembers,
-  readQuorum,
-} from './rows.ts';
+import { identityHash, type Member, readMembers } from './member-rows.ts';
+import { lockAdministration, putQuorum, type QuorumRows, readQuorum } from './rows.ts';
 import { type QuorumStatus, quorumStatusOf } from './status.ts';
-
-/** Limits of a description in an audit entry or an event. */
-const MAX_LINES = 50;
-const MAX_LINE_LENGTH = 1_000;
 
 export interface QuorumSource extends SignerName {
   /** Returns the record in database.json. */
@@ -34,6 +22,9 @@ export interface ChangeContext extends AuditedStore, QuorumSource {
   readonly node: string;
   readonly accounts: Accounts;
   readonly units: TokenUnits;
+  readonly gasHasPrice: () => boolean;
+  /** Returns the payees of all versions that gateways have enforced. */
+  readonly formerPayees: (queries: Queries) => Promise<readonly Payee[]>;
 }
 
 export type QuorumState = QuorumRows & { readonly status: QuorumStatus };
@@ -106,35 +97,4 @@ export async function storeQuorum(
   };
   const signers = [...new Set([...(stored?.database === database ? stored.signers : []), transaction.signer])];
   await putQuorum(queries, organization, { record, database, signers }, confirmed);
-}
-
-export function abridged(lines: readonly string[]): string[] {
-  const kept = lines
-    .slice(0, MAX_LINES)
-    .map((line) => (line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line));
-  // Postgres refuses a NUL and half of a surrogate pair in JSON.
-  const safe = kept.map((line) => line.replace(/[\p{Cc}\p{Cs}]/gu, '\ufffd'));
-  return lines.length > MAX_LINES ? [...safe, `${lines.length - MAX_LINES} more lines are not shown.`] : safe;
-}
-
-/** Writes the audit entry and the event for a change of the configuration that gateways enforce. */
-export async function announceConfiguration(
-  transaction: QuorumTransaction,
-  before: Configuration,
-  after: Configuration,
-): Promise<void> {
-  if (isSame(before, after)) return;
-  const { origin } = transaction;
-  const description = abridged(await describeDifference(transaction.units, before, after));
-  const [previousPolicyVersion, policyVersion] = [before, after].map(
-    ({ policies }) => policies && hash('sha256', policies),
-  );
-  const account = transaction.accounts.all()[0]!;
-  const purpose = { kind: 'configuration' as const, description, previousPolicyVersion };
-  await transaction.record(
-    auditEntry({ ...origin, verdict: { ...origin.verdict, policyVersion } }, account, NO_DIGEST, purpose),
-  );
-  await insertEvents(transaction.queries, [
-    { type: 'configuration.changed', address: account.address, data: { description } },
-  ]);
 }

@@ -6,12 +6,14 @@ import { Repeater } from '../../base/repeater.ts';
 import { scrapedGauge } from '../../base/scraped-gauge.ts';
 import { isSame, type Report, withReport, withRotatedKeys } from '../configuration/configuration.ts';
 import { putDeclared, readDeclared } from '../configuration/rows.ts';
-import { isFor, openChange, withdrawChanges } from './changes.ts';
+import { pinHoldersText } from '../users/people.ts';
+import { isFor, openChange, withdrawWhere } from './changes.ts';
 import { declaredDecision, readVersions } from './decisions.ts';
 import type { Enforcement } from './enforcement.ts';
-import { advanceRecoveryTimers, type Change, readMembers, waitingChanges } from './rows.ts';
+import { readAllUsers, readMembers } from './member-rows.ts';
+import { announceConfiguration } from './records.ts';
+import { advanceRecoveryTimers, type Change, waitingChanges } from './rows.ts';
 import {
-  announceConfiguration,
   type ChangeContext,
   gatewayOrigin,
   inQuorumTransaction,
@@ -105,6 +107,7 @@ export class ChangeWatch {
       required: record.required,
       accepted: kind !== 'unaccepted',
       record: kind === 'unaccepted' ? undefined : state.stored?.record,
+      knownPin: kind !== 'off' && state.pinKnownBy ? pinHoldersText(state.pinKnownBy) : undefined,
       waiting: waiting.map(({ id, kind, dueAt }) => ({ id, kind, dueAt: dueAt?.toISOString() })),
     };
     this.#lastError = undefined;
@@ -114,8 +117,9 @@ export class ChangeWatch {
     const { store, organization } = this.#context;
     const waiting = await waitingChanges(store, organization);
     if (waiting.some(({ kind }) => kind === 'recovery')) await advanceRecoveryTimers(store, organization);
-    const members = await readMembers(store, organization, state.status.kind === 'on' ? 'administrator' : undefined);
-    const inputs = [state, members, waiting.map(({ id }) => id)];
+    const members = await readMembers(store, organization, 'administrator');
+    const users = state.status.kind === 'on' ? [] : await readAllUsers(store, organization);
+    const inputs = [state, members, users, waiting.map(({ id }) => id)];
     if (isSame(inputs, this.#reconciled)) return waiting;
     await this.#inTransaction(reconcile);
     this.#reconciled = inputs;
@@ -149,9 +153,10 @@ async function reconcile(transaction: QuorumTransaction): Promise<void> {
   }
   const decision = await declaredDecision(transaction);
   const kind = status.kind === 'on' ? 'configuration' : 'database';
-  await withdrawChanges(
+  await withdrawWhere(
     transaction,
     (change) => change.kind === kind && change.signer === transaction.signer && !isFor(change, decision),
+    kind === 'configuration' ? 'The resources were edited again.' : undefined,
   );
   if (decision !== undefined) await openChange(transaction, decision);
 }

@@ -1,7 +1,4 @@
-import { policy } from '@quorum-operator/common/api/policies.ts';
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
-import { COIN } from '@quorum-operator/common/ethereum/amounts.ts';
-import { canonicalPolicies } from '@quorum-operator/common/policies/document.ts';
 import { describe, expect, test } from 'vitest';
 import { acceptedIssuersAt } from './accepted-issuers.ts';
 import {
@@ -13,7 +10,6 @@ import {
   versionOf,
   withReport,
 } from './configuration.ts';
-import { describeDifference } from './describe.ts';
 
 const [TOKEN, PAYEE] = [`0x${'70'.repeat(20)}`, `0x${'ac'.repeat(20)}`];
 const provider = { keySource: { from: 'provider' } };
@@ -88,65 +84,5 @@ describe('with the quorum on', () => {
     expect(hasAccount({ issuers: {}, accounts: [{ ...account, ...confirmed }] }, { ...account, ...declared })).toBe(
       result,
     );
-  });
-});
-
-describe('the description of a change', () => {
-  const units = { read: async (token?: string) => (token ? { symbol: 'EURT', decimals: 2 } : COIN) };
-  const approval = { above: '100000', count: 1, roles: ['approver'] };
-  const pay = (token = {}, more = {}) => ({
-    name: 'pay',
-    roles: ['payer'],
-    tokens: [{ address: TOKEN, approval, ...token }],
-    ...more,
-  });
-  const configured = (list: object[], settings = {}, issuer = entry('a')): Configuration => ({
-    ...withIssuers(issuer),
-    accounts: [{ name: 'default', address: PAYEE }],
-    policies: canonicalPolicies(
-      list.map((each) => policy.parse(each)),
-      settings,
-    ),
-  });
-
-  test.each<[string, Configuration, RegExp]>([
-    [
-      'a threshold',
-      configured([pay({ approval: { ...approval, above: '5000000' } })]),
-      /1,000.00 EURT to 50,000.00 EURT/,
-    ],
-    ['a removed rule', configured([pay({ approval: undefined })]), /approval: removed.*1,000.00 EURT/],
-    ['a mint without limits', configured([pay({ mint: {} })]), /mint: added.*approval none/],
-    [
-      'a policy that loses its token rules',
-      configured([pay({}, { tokens: undefined })]),
-      /to "without limits or approval/,
-    ],
-    ['a limit of the coin', configured([pay({}, { maxValuePerDay: '7' })]), /max value per day: added.* 7 wei/],
-    ['a role', configured([pay({}, { roles: ['payer', 'a, b'] })]), /roles: adds "a, b"/],
-    ['the default', configured([pay()], { policyDefault: 'Deny' }), /Allow to Deny/],
-    ['an account that loses its last policy', configured([]), /Account default.*sign anything/],
-    ['a payee', configured([pay()], { payees: [{ name: 'A "B"', address: PAYEE }] }), /"A \\"B\\"": added.*0xacac/],
-    ['another key with the same kid', configured([pay()], {}, entry('b')), /keys: adds .* removes/],
-    [
-      'a grant',
-      configured([pay()], {}, entry('a', { grants: [{ subjects: ['eve'], scopes: ['signer:admin'] }] })),
-      /eve.*signer:admin/,
-    ],
-  ])('names %s', async (_, after, line) => {
-    expect(await describeDifference(units, configured([pay()]), after)).toContainEqual(expect.stringMatching(line));
-  });
-
-  test('says that a removed list of recipients allows all', async () => {
-    const lines = await describeDifference(units, configured([pay({ recipients: [PAYEE] })]), configured([pay()]));
-    expect(lines).toEqual([expect.stringContaining('recipients: no longer restricted')]);
-  });
-
-  test('names a new order of policies, and nothing if they are the same', async () => {
-    const list = [pay(), pay({}, { name: 'other' })];
-    expect(await describeDifference(units, configured(list), configured(list))).toEqual([]);
-    expect(await describeDifference(units, configured(list), configured(list.toReversed()))).toEqual([
-      expect.stringContaining('"other, pay"'),
-    ]);
   });
 });

@@ -3,7 +3,8 @@ import { hash } from 'node:crypto';
 import type { Policy } from '@quorum-operator/common/api/policies.ts';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
-import type { PolicySettings } from '@quorum-operator/common/policies/document.ts';
+import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
+import { PoliciesInvalidError, type PolicySettings, parsePolicies } from '@quorum-operator/common/policies/document.ts';
 import type { Account } from '../accounts/accounts.ts';
 
 export type DeclaredAccount = Pick<Account, 'name' | 'address' | 'succeeds' | 'retired'>;
@@ -97,6 +98,19 @@ export function withRotatedKeys(confirmed: Configuration, declared: Configuratio
 export function policiesIn({ policies = '[]' }: Configuration): PolicySettings & { policies: Policy[] } {
   const parsed = JSON.parse(policies);
   return Array.isArray(parsed) ? { policies: parsed } : parsed;
+}
+
+/** Returns undefined, so that nothing is signed, if a newer gateway has recorded a rule that this one does not know. */
+export function compiledPolicies(configuration: Configuration): PolicySnapshot | undefined {
+  if (configuration.policies === undefined) return undefined;
+  try {
+    const { payees, ...document } = policiesIn(configuration);
+    const { policies, settings } = parsePolicies(JSON.stringify({ version: 1, ...document }));
+    return compilePolicies(policies, { ...settings, payees });
+  } catch (error) {
+    if (error instanceof PoliciesInvalidError) return undefined;
+    throw error;
+  }
 }
 
 /** Retiring a key or removing its `succeeds` only stops payments, so neither waits for a confirmation. */

@@ -1,136 +1,104 @@
-/** Puts the difference between two configurations into words. It walks every field, so that a new field cannot go unmentioned. */
-import { hash } from 'node:crypto';
-import type { Policy } from '@quorum-operator/common/api/policies.ts';
-import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
-import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
-import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
-import { type Configuration, isSame, issuerName, policiesIn } from './configuration.ts';
+/** Describes an edit of the configuration: its effects, its warnings and each changed field. */
+import type { Payee } from '@quorum-operator/common/api/payees.ts';
+import { type Configuration, hasSameSource, isSame, NO_CONFIGURATION, policiesIn } from './configuration.ts';
+import { type Difference, findDifferences, payeeKeyOf, sentence } from './differences.ts';
+import { describeEffects, type Units } from './effects.ts';
+import { contentKey, type Description, type Group, type Line } from './lines.ts';
+import { payeeWarnings } from './payee-warnings.ts';
 
-type Tree = Record<string, unknown>;
-
-interface Difference {
-  readonly path: readonly string[];
-  readonly before: unknown;
-  readonly after: unknown;
+export interface DescriptionSources {
+  readonly units: Units;
+  gasHasPrice(): boolean;
+  /** Returns the payees of all versions that gateways have enforced. */
+  formerPayees(): Promise<readonly Payee[]>;
 }
 
-interface Units {
-  /** @param token undefined for the coin */
-  read(token: string | undefined): Promise<Unit | undefined>;
-}
+/** The group of an entry's lines, and its name in a summary, by the first word of its key. */
+const ENTRIES: Record<string, readonly [Group, string, string]> = {
+  Issuer: ['issuers', 'issuer', 'issuers'],
+  Account: ['accounts', 'account', 'accounts'],
+  Setting: ['settings', 'setting', 'settings'],
+  Order: ['policies', 'order of policies', ''],
+  Policy: ['policies', 'policy', 'policies'],
+  Payee: ['payees', 'payee', 'payees'],
+};
 
-const TOKEN = 'token ';
-const AMOUNT_FIELD = /^(above$|max(Value)?Per)/;
-/** Lists without which everything is allowed. */
-const ALLOW_LIST = /^(recipients|receivers|selectors|verifyingContracts|primaryTypes|hours|privateFor)$/;
+const entryOf = ({ path }: Difference): (typeof ENTRIES)[string] => ENTRIES[path[0]!.split(' ')[0]!]!;
 
-/** Quotes text that could pass for a part of the sentence. */
-export const quoted = (text: string): string => (/^[\w@:/.*+=-]+$/.test(text) ? text : JSON.stringify(text));
-
-/** Writes a field's name as words. Other keys contain a space, and stay as they are. */
-const inWords = (key: string): string => (key.includes(' ') ? key : key.replace(/[A-Z]/g, ' $&').toLowerCase());
-
-export async function describeDifference(units: Units, before: Configuration, after: Configuration): Promise<string[]> {
-  const found = [...differences([], treeOf(before), treeOf(after)), ...orderDifference(before, after)];
-  const lines = await Promise.all(found.map((difference) => sentence(units, difference)));
-  return lines.length > 0 || isSame(before, after) ? lines : ['Only the order or the spelling of entries changes.'];
-}
-
-function treeOf(configuration: Configuration): Tree {
-  const { policies, payees = [], policyDefault = 'Allow', ...settings } = policiesIn(configuration);
-  const isOpen = (name: string): boolean =>
-    policyDefault === 'Allow' && !policies.some(({ accounts }) => accounts.includes('*') || accounts.includes(name));
-  return Object.fromEntries([
-    ...Object.values(configuration.issuers).map((entry) => [`Issuer ${issuerName(entry)}`, issuerTree(entry)]),
-    ...(configuration.accounts ?? []).map(({ name, ...account }) => [
-      `Account ${name}`,
-      { ...account, access: isOpen(name) ? 'every user can sign anything' : 'limited by policies' },
-    ]),
-    ...Object.entries({ policyDefault, ...settings }).map(([name, value]) => [`Setting ${inWords(name)}`, value]),
-    ...policies.map((policy) => [`Policy ${policy.name}`, policyTree(policy)]),
-    ...payees.map(({ name, ...payee }) => [`Payee ${JSON.stringify(name)}`, payee]),
-  ]);
-}
-
-/** Removing the last token rule reads like a restriction, but lifts them all. */
-function policyTree({ name: _name, tokens, roles, users, everyone, ...rules }: Policy): Tree {
-  const otherwise =
-    rules.receivers || rules.selectors ? 'limited only by receivers and selectors' : 'without limits or approval';
-  return {
-    ...{ roles, users, everyone },
-    tokenPayments: tokens ? 'only listed tokens' : otherwise,
-    ...Object.fromEntries((tokens ?? []).map(({ address, ...own }) => [TOKEN + address.toLowerCase(), own])),
-    ...rules,
-  };
-}
-
-/** A key's `kid` is only a label, so its hash is shown too. */
-function issuerTree({
-  issuer: _issuer,
-  node: _node,
-  fetched: _fetched,
-  jwks,
-  keySource,
-  ...rules
-}: LoadedIssuer): Tree {
-  return {
-    ...rules,
-    'source of keys': keySource && { from: keySource.from, 'hash of URL and CA': keySource.sha256 },
-    keys: jwks.keys.map((key) => ({ kid: key.kid, sha256: hash('sha256', sortedJson(key)).slice(0, 32) })),
-  };
-}
-
-/** The order decides which policy's daily limit a payment uses first. */
-function orderDifference(one: Configuration, other: Configuration): Difference[] {
-  const [earlier = [], later = []] = [one, other].map((each) => policiesIn(each).policies.map(({ name }) => name));
-  const before = earlier.filter((name) => later.includes(name)).join(', ');
-  const after = later.filter((name) => earlier.includes(name)).join(', ');
-  return differences(['Order of policies'], before, after);
-}
-
-const isTree = (value: unknown): value is Tree => typeof value === 'object' && value !== null && !Array.isArray(value);
-
-function differences(path: readonly string[], before: unknown, after: unknown): Difference[] {
-  if (isSame(before, after)) return [];
-  if (isTree(before) && isTree(after))
-    return Object.keys({ ...after, ...before }).flatMap((key) => differences([...path, key], before[key], after[key]));
-  if (!Array.isArray(before) || !Array.isArray(after)) return [{ path, before, after }];
-  const [removed, added] = [without(before, after), without(after, before)];
-  return removed.length + added.length === 0 ? [] : [{ path, before: removed, after: added }];
-}
-
-function without(list: readonly unknown[], others: readonly unknown[]): unknown[] {
-  const known = new Set(others.map(sortedJson));
-  return list.filter((item) => !known.has(sortedJson(item)));
-}
-
-async function sentence(units: Units, { path, before, after }: Difference): Promise<string> {
-  const subject = path.map(inWords).join(', ');
-  const [earlier, later] = await Promise.all([before, after].map((value) => textOf(units, path, value)));
-  if (before === undefined) return `${subject}: added${later && `, with ${later}`}.`;
-  const removed = ALLOW_LIST.test(path.at(-1)!) ? 'no longer restricted' : 'removed';
-  if (after === undefined) return `${subject}: ${removed}${earlier && `. It had ${earlier}`}.`;
-  if (!Array.isArray(before)) return `${subject}: changes from ${earlier} to ${later}.`;
-  return `${subject}: ${[later && `adds ${later}`, earlier && `removes ${earlier}`].filter(Boolean).join(', and ')}.`;
-}
-
-async function textOf(units: Units, path: readonly string[], value: unknown): Promise<string> {
-  const nested = async (inner: readonly string[], item: unknown): Promise<string> => {
-    const text = await textOf(units, inner, item);
-    return isTree(item) ? `(${text || 'no rules'})` : text || 'none';
-  };
-  if (Array.isArray(value)) return (await Promise.all(value.map((item) => nested(path, item)))).join(', ');
-  if (isTree(value)) {
-    const hasPayments = path.at(-1) === 'mint' || path.at(-1)!.startsWith(TOKEN);
-    const fields = Object.entries({ ...(hasPayments && { approval: 'none' }), ...value }).filter(
-      ([, field]) => field !== undefined,
-    );
-    return (
-      await Promise.all(fields.map(async ([key, field]) => `${inWords(key)} ${await nested([...path, key], field)}`))
-    ).join('; ');
+/** @param before `NO_CONFIGURATION` to describe all of `after` */
+export async function describeDifference(
+  sources: DescriptionSources,
+  before: Configuration,
+  after: Configuration,
+): Promise<Description> {
+  const found = findDifferences(before, after);
+  if (found.length === 0) {
+    const summary = 'Only the order or the spelling of entries changes.';
+    return { summary, lines: isSame(before, after) ? [] : [{ group: 'action', text: summary }] };
   }
-  if (typeof value === 'boolean') return value ? 'yes' : 'no';
-  if (typeof value !== 'string') return String(value ?? '');
-  if (!AMOUNT_FIELD.test(path.at(-1)!)) return quoted(value);
-  return formatAmount(BigInt(value), await units.read(path.find((key) => key.startsWith(TOKEN))?.slice(TOKEN.length)));
+  const [earlier = [], later = []] = [before, after].map((each) => policiesIn(each).payees);
+  const hasNewPayee = found.some((each) => entryOf(each)[0] === 'payees' && each.before === undefined);
+  const payees = payeeWarnings(earlier, later, hasNewPayee ? await sources.formerPayees() : []);
+  const remarks = new Map([...payees].map(([name, text]) => [payeeKeyOf(name), text]));
+  const known = new Set(addressesIn(before));
+  const lines = await Promise.all(
+    found.map(async (difference): Promise<Line> => {
+      const remark = remarks.get(difference.path[0]!);
+      const [group, advice] = remark ? ['payee_changed' as const, remark] : classify(difference, before, after);
+      const text = [await sentence(sources.units, difference), advice].filter(Boolean).join(' ');
+      return { group, text, content: contentOf(difference, known) };
+    }),
+  );
+  return { summary: summaryOf(found), lines: [...(await describeEffects(sources, before, after)), ...lines] };
+}
+
+/** Returns the group of a difference that is not a warning about a payee, and the reason for a warning. */
+function classify(difference: Difference, before: Configuration, after: Configuration): [Group, string?] {
+  const [group] = entryOf(difference);
+  const [key, field] = difference.path as [string, string?];
+  if (before === NO_CONFIGURATION || (field === undefined && difference.after === undefined)) return [group];
+  if (group === 'accounts' && (field === 'address' || field === 'succeeds'))
+    return ['account_changed', 'Another key then pays under this account.'];
+  if (group !== 'issuers') return [group];
+  if (field !== undefined && field !== 'keys' && field !== 'source of keys')
+    return ['issuer_changed', 'This decides who can sign in, as which user, and with which roles and scopes.'];
+  const [old, current] = [before, after].map(({ issuers }) => issuers[key.slice('Issuer '.length)]);
+  // A confirmed provider rotates its own keys, and the removal of a key gives nothing.
+  const isHarmless = field === 'keys' && (hasSameSource(old!, current) || isSame(difference.after, []));
+  return isHarmless ? [group] : ['issuer_changed', "The holder of an issuer's key can sign in as any of its users."];
+}
+
+const addressesIn = (value: unknown): string[] =>
+  (JSON.stringify(value) ?? '').toLowerCase().match(/0x[0-9a-f]{40}/g) ?? [];
+
+/** A new address or key is content by itself, so that another name or place for it keeps the veto. */
+function contentOf({ path, before, after }: Difference, knownAddresses: ReadonlySet<string>): string[] {
+  const parts = Array.isArray(after)
+    ? [...after, ...(Array.isArray(before) ? before.map((item) => ['removed', item]) : [])]
+    : [after ?? null];
+  const addresses = addressesIn(after).filter((address) => !knownAddresses.has(address));
+  const keys = JSON.stringify(after)?.match(/"sha256":"\w+"/g) ?? [];
+  return [...parts.map((part) => contentKey(path, part)), ...[...addresses, ...keys].map((each) => contentKey(each))];
+}
+
+/** Returns text such as "Changes 1 payee, adds 500 payees." */
+function summaryOf(found: readonly Difference[]): string {
+  const verbOf = ({ path, before, after }: Difference): string =>
+    path.length > 1 || (before !== undefined && after !== undefined)
+      ? 'changes'
+      : after === undefined
+        ? 'removes'
+        : 'adds';
+  const parts = ['changes', 'adds', 'removes'].flatMap((verb) => {
+    const entries = Map.groupBy(
+      found.filter((each) => verbOf(each) === verb),
+      entryOf,
+    );
+    const counts = [...entries].map(([[, one, many], same]) => {
+      const { size } = new Set(same.map(({ path }) => path[0]));
+      return many === '' ? `the ${one}` : `${size} ${size === 1 ? one : many}`;
+    });
+    return counts.length === 0 ? [] : `${verb} ${counts.join(' and ')}`;
+  });
+  return `${parts.join(', ').replace(/^./, (first) => first.toUpperCase())}.`;
 }

@@ -1,13 +1,14 @@
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import { databaseError } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
-import { type AuditedStore, auditedChange } from '../audit/audited-change.ts';
+import { type AuditedStore, auditedChange, checkedChange, type RecordEntry } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import type { Freezes } from './freezes.ts';
-import { deleteFreeze, type Freeze, insertFreeze, readFreezes } from './rows.ts';
+import { deleteFreeze, type Freeze, insertFreeze, insertLaterFreeze, readFreezes, withLaterFreezes } from './rows.ts';
 
 export interface FreezeContext extends AuditedStore {
   readonly accounts: Accounts;
@@ -17,6 +18,7 @@ export interface FreezeContext extends AuditedStore {
 
 /**
  * Returns when no gateway signs for a user any more. Needs neither the HSM nor a node, and is safe to repeat.
+ * Another user or another reason makes a new freeze, which is recorded although the account is already frozen.
  * @throws RpcError
  */
 export async function freezeAccount(
@@ -27,11 +29,25 @@ export async function freezeAccount(
 ): Promise<Freeze> {
   try {
     await requireUpgraded(context.store, 'freeze');
-    const freeze = await auditedChange(context, async (queries, record) => {
-      const isNew = await insertFreeze(queries, account.address, caller.identity, reason);
-      if (isNew) await record(freezeEntry('freeze', account, caller, reason));
-      return (await readFreezes(queries)).get(account.address)!;
-    });
+    const { address } = account;
+    const entry = freezeEntry('freeze', account, caller, reason);
+    const freezeFirst = async (queries: Queries, record: RecordEntry): Promise<Freeze | undefined> => {
+      if (!(await insertFreeze(queries, address, caller.identity, reason))) return undefined;
+      await record(entry);
+      return (await readFreezes(queries)).get(address);
+    };
+    const freezeAgain = async (queries: Queries, record: RecordEntry): Promise<Freeze> => {
+      if (await insertLaterFreeze(queries, address, caller.identity, reason)) await record(entry);
+      return (await withLaterFreezes(queries)).get(address)!;
+    };
+    // The first freeze does not wait for the quorum's lock. A later one needs it to end a waiting unfreeze.
+    const freeze =
+      (await auditedChange(context, freezeFirst)) ??
+      (await checkedChange(
+        context,
+        caller,
+        async (...write) => (await freezeFirst(...write)) ?? freezeAgain(...write),
+      ));
     await context.freezes.settle(account);
     return freeze;
   } catch (error) {
@@ -50,8 +66,7 @@ export async function unfreezeAccount(
     kind: 'message',
     method: methodOf('unfreeze'),
   });
-  await auditedChange(context, async (queries, record) => {
-    await caller.checkQuorum?.(queries, record);
+  await checkedChange(context, caller, async (queries, record) => {
     const wasFrozen = await deleteFreeze(queries, account.address);
     if (wasFrozen) await record(freezeEntry('unfreeze', account, { ...caller, rules }, reason));
   });

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { accountFrozen, throwDatabaseError } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { awaitAccountLock, type Freeze, readFreezes } from './rows.ts';
+import { awaitAccountLock, type Freeze, readFreezes, withLaterFreezes } from './rows.ts';
 
 const LEASE_MS = 250;
 
@@ -43,7 +43,7 @@ export class Freezes {
 
   /** Returns the freezes by address, or undefined if the database is unavailable. */
   async list(): Promise<Map<string, Freeze> | undefined> {
-    return this.#store.ready() ? readFreezes(this.#store).catch(() => undefined) : undefined;
+    return this.#store.ready() ? withLaterFreezes(this.#store).catch(() => undefined) : undefined;
   }
 
   #hasLease(address: string): boolean {

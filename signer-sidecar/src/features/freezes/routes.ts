@@ -10,6 +10,7 @@ export function freezeRoutes(context: FreezeContext): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/accounts/{account}/freeze',
+      quorum: 'freeze',
       scope: ADMIN_SCOPE,
       summary: 'Stops all signing for users with an account. Returns when every gateway has stopped.',
       params: accountParams,
@@ -24,6 +25,7 @@ export function freezeRoutes(context: FreezeContext): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/accounts/{account}/unfreeze',
+      quorum: 'unfreeze',
       scope: ADMIN_SCOPE,
       summary: 'Lets a frozen account sign again.',
       note: "Also requires the administrator's session or password.",

@@ -1,5 +1,6 @@
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
+import type { CheckedQueries } from '../../base/quorum-check.ts';
 import { inLineage, readLineage } from '../accounts/lineages.ts';
 
 export interface Freeze {
@@ -9,9 +10,20 @@ export interface Freeze {
   readonly reason?: string | undefined;
   /** Number of the account's transactions that a restored database lacks. */
   readonly missingTransactions?: number | undefined;
+  /** Set by `withLaterFreezes`, if there are any. */
+  readonly later?: Freeze[] | undefined;
 }
 
 type FreezeRow = AuditActor & { address: string; reason: string | null; created_at: Date; missing: number | null };
+
+const MAX_LATER_PER_USER = 5;
+
+const freezeOf = ({ issuer, subject, reason, created_at: since, missing }: FreezeRow): Freeze => ({
+  since: since.toISOString(),
+  by: { issuer, subject },
+  reason: reason ?? undefined,
+  missingTransactions: missing ?? undefined,
+});
 
 /** By address. The earliest freeze of any key applies to all keys of its account. */
 export async function readFreezes(queries: Queries): Promise<Map<string, Freeze>> {
@@ -22,17 +34,7 @@ export async function readFreezes(queries: Queries): Promise<Map<string, Freeze>
     [],
     'freezes-read',
   );
-  return new Map(
-    rows.map(({ address, issuer, subject, reason, created_at: since, missing }) => [
-      address,
-      {
-        since: since.toISOString(),
-        by: { issuer, subject },
-        reason: reason ?? undefined,
-        missingTransactions: missing ?? undefined,
-      },
-    ]),
-  );
+  return new Map(rows.map((row) => [row.address, freezeOf(row)]));
 }
 
 /**
@@ -53,8 +55,50 @@ export async function insertFreeze(
   return inserted.length > 0;
 }
 
+/**
+ * Records a further freeze of a frozen account, with its event.
+ * @returns false if the same user has already frozen the account with the same reason
+ */
+export async function insertLaterFreeze(
+  queries: Queries,
+  address: string,
+  { issuer, subject }: AuditActor,
+  reason: string | undefined,
+): Promise<boolean> {
+  const inserted = await queries.query(
+    `WITH added AS (INSERT INTO later_freezes (address, issuer, subject, reason) SELECT $1::text, $2::text, $3::text, $4::text WHERE NOT EXISTS (
+       SELECT 1 FROM (SELECT * FROM freezes UNION ALL SELECT * FROM later_freezes) AS f
+       WHERE ${inLineage('address', '$1')} AND issuer = $2 AND subject = $3 AND reason IS NOT DISTINCT FROM $4) RETURNING *)
+     INSERT INTO event_outbox (type, address, data) SELECT 'account.frozen', address,
+       jsonb_build_object('reason', reason, 'by', jsonb_build_object('issuer', issuer, 'subject', subject))
+     FROM added RETURNING 1`,
+    [address, issuer, subject, reason ?? null],
+  );
+  return inserted.length > 0;
+}
+
+/** Returns the latest freezes of each user after the account's first freeze, newest first. One user cannot displace another's. */
+export async function readLaterFreezes(queries: Queries, address: string): Promise<Freeze[]> {
+  const rows = await queries.query<FreezeRow>(
+    `SELECT * FROM (SELECT *, row_number() OVER (PARTITION BY issuer, subject ORDER BY created_at DESC) AS n
+       FROM later_freezes WHERE ${inLineage('address', '$1')}) AS f WHERE n <= ${MAX_LATER_PER_USER} ORDER BY created_at DESC`,
+    [address],
+  );
+  return rows.map(freezeOf);
+}
+
+/** Like `readFreezes`, for people, who must see every reason before they unfreeze. */
+export async function withLaterFreezes(queries: Queries): Promise<Map<string, Freeze>> {
+  const freezes = await readFreezes(queries);
+  for (const [address, freeze] of freezes) {
+    const later = await readLaterFreezes(queries, address);
+    if (later.length > 0) freezes.set(address, { ...freeze, later });
+  }
+  return freezes;
+}
+
 /** @returns false if the account was not frozen */
-export async function deleteFreeze(queries: Queries, address: string): Promise<boolean> {
+export async function deleteFreeze(queries: CheckedQueries, address: string): Promise<boolean> {
   const deleted = await queries.query(`DELETE FROM freezes WHERE ${inLineage('address', '$1')} RETURNING 1`, [address]);
   return deleted.length > 0;
 }

@@ -78,6 +78,7 @@ export function ledgerRoutes(store: Store, organization: string, enabled = true)
   const rescan = route({
     method: 'POST',
     path: '/v1/ledger/rescans',
+    quorum: 'notNeeded',
     scope: ADMIN_SCOPE,
     summary: 'Rescans a range of blocks and replaces the data stored for it.',
     body: z.strictObject({ from: z.int().min(0), to: z.int().min(0) }),

@@ -36,6 +36,7 @@ export function paymentFileRoutes(context: FileContext): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/payment-files',
+      quorum: 'notNeeded',
       scope: 'rpc://eth_sendTransaction',
       summary: 'Checks up to 10,000 payments, and pays those that are unpaid.',
       note: "Also requires the user's session or password, except for a dry run. The request is always safe to repeat. After a lost response or a server error, some rows may be paid.",

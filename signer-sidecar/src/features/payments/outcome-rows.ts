@@ -1,5 +1,6 @@
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import type { CheckedQueries } from '../../base/quorum-check.ts';
 import { setUnpaidFlag } from '../upgrades/older-rows.ts';
 
 export interface Settlement {
@@ -47,7 +48,18 @@ export async function storedOutcomes(queries: Queries, ids: readonly string[]): 
  * settlement as not paid can become `moved`.
  * @returns whether the outcome was written
  */
-export async function storeOutcome(
+export const storeOutcome = (queries: Queries, id: string, outcome: FinalOutcome): Promise<boolean> =>
+  writeOutcome(queries, id, outcome);
+
+/** Like `storeOutcome`, for an administrator's decision. */
+export const storeSettlement = (
+  queries: CheckedQueries,
+  id: string,
+  outcome: FinalOutcome['outcome'],
+  settlement: Omit<Settlement, 'at'>,
+): Promise<boolean> => writeOutcome(queries, id, { outcome }, settlement);
+
+async function writeOutcome(
   queries: Queries,
   id: string,
   { outcome, received }: FinalOutcome,

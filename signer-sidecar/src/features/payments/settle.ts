@@ -1,12 +1,12 @@
 import type { Caller } from '../../base/caller.ts';
 import { noSuchTransaction, notUnconfirmed } from '../../base/errors.ts';
 import type { Accounts } from '../accounts/accounts.ts';
-import { type AuditedStore, auditedChange } from '../audit/audited-change.ts';
+import { type AuditedStore, checkedChange } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import type { Authorization } from '../signing/authorization.ts';
 import type { OutcomeContext } from './context.ts';
 import { transactionById } from './history-rows.ts';
-import { type FinalOutcome, storedOutcomes, storeOutcome } from './outcome-rows.ts';
+import { type FinalOutcome, storedOutcomes, storeSettlement } from './outcome-rows.ts';
 import { currentOutcome } from './outcomes.ts';
 import { paymentWithReference } from './references.ts';
 
@@ -42,9 +42,8 @@ export async function settlePayment(
   const { privateFor, privateFrom, privacyFlag, mandatoryFor } = view;
   const parties = recipient === undefined ? {} : { privateFor, privateFrom, privacyFlag, mandatoryFor };
   const outcome = paid ? 'moved' : 'not_moved';
-  return auditedChange(context, async (queries, record) => {
-    await caller.checkQuorum?.(queries, record);
-    if (await storeOutcome(queries, id, { outcome }, { by: caller.identity, reason })) {
+  return checkedChange(context, caller, async (queries, record) => {
+    if (await storeSettlement(queries, id, outcome, { by: caller.identity, reason })) {
       const origin = { who: caller.identity, method: METHOD, verdict: { result: 'allowed' as const, rules } };
       const payment = { token, operation, recipient, amount, reference, ...parties };
       await record(auditEntry(origin, account, NO_DIGEST, { kind: 'settlement', hash, paid, payment, reason }));

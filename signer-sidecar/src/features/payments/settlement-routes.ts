@@ -28,6 +28,7 @@ export function settlementRoutes(context: SettlementContext): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/transactions/{id}/settle',
+      quorum: 'settle',
       scope: ADMIN_SCOPE,
       summary: 'Records an unconfirmed payment as paid or not paid.',
       note: "Also requires the administrator's session or password.",

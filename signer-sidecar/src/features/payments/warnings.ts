@@ -20,6 +20,8 @@ const warningSchema = z
       'ambiguous_amount',
       'similar_reference',
       'payee_changed',
+      'rejected_before',
+      'approval_revoked',
     ]),
     message: z.string(),
   })

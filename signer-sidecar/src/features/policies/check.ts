@@ -64,6 +64,12 @@ export function checkPolicies(
   return { kind: 'refused', refusals: nearest.map(({ refusal }) => refusal) };
 }
 
+/** Whether the policy allows the request's method, contract and function, whatever its amount, recipient, parties and time. */
+export function allowsKindOfRequest(policy: CompiledPolicy, intent: Intent): boolean {
+  const facts = { account: '', time: localTime(new Date(), policy.timeZone), limits: [] };
+  return kindRules.every((rule) => rule(policy, intent, facts) === undefined);
+}
+
 /** Returns the policies that apply to the caller and the account. */
 export function policiesOf(
   { policies }: PolicySnapshot,
@@ -202,3 +208,6 @@ const allRules: readonly PolicyRule[] = [
   hours,
   amounts,
 ];
+
+/** Derived by exclusion, so that a new rule also decides what a change of the policies newly allows. */
+const kindRules = allRules.filter((rule) => ![privacy, tokenParties, tokenRecipients, hours, amounts].includes(rule));

@@ -71,6 +71,12 @@ export class PayeeHistory {
     return undefined;
   }
 
+  /** Returns every name and address that a stored version declares. */
+  async declarations(queries: Queries): Promise<Payee[]> {
+    await this.#readVersions(queries);
+    return [...this.#declarations.values()];
+  }
+
   #addressesOf(name: string, isWanted: (address: string) => boolean): NamedAddress[] {
     const alike = new Set(appearancesOf(name).flatMap((key) => this.#byAppearance.get(key) ?? []));
     return [...alike]
@@ -92,8 +98,8 @@ export class PayeeHistory {
   }
 
   /** Reads each version once. With only the newest ones, an editor could hide a change behind further edits. */
-  async #readVersions(): Promise<void> {
-    for await (const { hash, payees } of unreadVersions(this.#queries, this.#organization, this.#hashes)) {
+  async #readVersions(queries: Queries = this.#queries): Promise<void> {
+    for await (const { hash, payees } of unreadVersions(queries, this.#organization, this.#hashes)) {
       const bit = 1n << BigInt(this.#hashes.push(hash) - 1);
       for (const { name, address } of payees) this.#declaration(name, address.toLowerCase()).versions |= bit;
     }

@@ -39,6 +39,7 @@ export function replacementRoutes(context: ReplacementContext): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/transactions/{id}/replace',
+      quorum: 'notNeeded',
       scope: 'rpc://eth_sendTransaction',
       summary: 'Reprices or cancels an unmined transaction, as its sender or an administrator.',
       note: "Also requires the user's session or password.",

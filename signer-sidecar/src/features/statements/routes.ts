@@ -89,6 +89,7 @@ export function statementRoutes(context: AcknowledgeContext): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/statement/acknowledge',
+      quorum: 'notNeeded',
       scope: ADMIN_SCOPE,
       summary: 'Records the reason for an unrecorded or unexplained debit, which ends its alert.',
       note: "Also requires the administrator's session or password.",

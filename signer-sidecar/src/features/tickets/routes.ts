@@ -31,6 +31,7 @@ export function ticketRoutes(tickets: Tickets): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/websocket-tickets',
+      quorum: 'notNeeded',
       scope: SCOPE,
       summary:
         'Creates a URL that opens a WebSocket without headers. It allows reads and subscriptions as the caller, but no signing.',
@@ -49,6 +50,7 @@ export function ticketRoutes(tickets: Tickets): RestRoute[] {
     route({
       method: 'DELETE',
       path: '/v1/websocket-tickets',
+      quorum: 'notNeeded',
       scope: SCOPE,
       summary: "Revokes all of the caller's tickets. WebSockets that were opened with them are closed within seconds.",
       responses: { 204: { description: 'The tickets were revoked.' } },

@@ -195,13 +195,13 @@ describe('ticket revocation', () => {
   test.each([
     ['the user revokes the ticket', false, ({ bearer }: TicketOrigin) => requestTickets('DELETE', bearer)],
     ["the ticket's session is closed", true, ({ session }: TicketOrigin) => deleteSessions(store, 'id', session)],
-    ['the user is disabled', false, ({ user }: TicketOrigin) => setUser(store, user, 'user', 'disabled')],
-    ['the user is deleted', false, ({ user }: TicketOrigin) => deleteUser(store, user)],
+    ['the user is disabled', false, ({ user }: TicketOrigin) => setUser(store as never, user, 'user', 'disabled')],
+    ['the user is deleted', false, ({ user }: TicketOrigin) => deleteUser(store as never, user)],
   ])('closes the WebSockets at every gateway when %s', async (_, withSession, end) => {
     const [user, session, subject, secret] = [randomUUID(), randomUUID(), randomUUID(), randomUUID()];
     await store.query("INSERT INTO organizations (name, key_version) VALUES ('alpha', 1) ON CONFLICT DO NOTHING");
     const userRef = { organization: 'alpha', id: user, issuer: ISSUER, subject, role: 'user' as const };
-    await insertUser(store, userRef, 'active');
+    await insertUser(store as never, userRef, 'active');
     const expiresAt = Date.now() + 300_000;
     const sealed = { keyVersion: 1, credentialVersion: 1, sealed: '', resealing: '' };
     await insertSession(
@@ -225,7 +225,7 @@ describe('ticket revocation', () => {
 
   test('issues no ticket to a disabled user or with an invalid session', async () => {
     const [id, subject] = [randomUUID(), randomUUID()];
-    await insertUser(store, { organization: 'alpha', id, issuer: ISSUER, subject, role: 'user' }, 'disabled');
+    await insertUser(store as never, { organization: 'alpha', id, issuer: ISSUER, subject, role: 'user' }, 'disabled');
     expect(await requestTickets('POST', await token(subject, READS))).toMatchObject({
       status: 403,
       body: { reason: 'user_disabled' },

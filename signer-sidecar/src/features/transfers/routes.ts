@@ -22,6 +22,7 @@ export function transferRoutes(context: TransferContext): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/transfers',
+      quorum: 'notNeeded',
       scope: 'rpc://eth_sendTransaction',
       verifiesUser: ({ dryRun }) => !dryRun,
       summary: 'Transfers ERC-20 tokens or the native coin after checking the balance, and waits for the receipt.',

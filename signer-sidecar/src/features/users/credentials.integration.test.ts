@@ -532,7 +532,7 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
     const proof = await organization.sessionProof(identity('admin'), secret);
     const version = active!.version + 1;
     const { credential } = await organization.requestHsm({ op: 'prepare-pin', proof, credentials: [active!], version });
-    await putCredential(env.store, 'alpha', 'pending', credential);
+    await putCredential(env.store, 'alpha', 'pending', credential as never);
     const credentials = [active!, credential];
     await organization.requestHsm({ op: 'apply-pin', proof, credentials, sessions: [], changedAtToken: false });
     // The result of apply-pin is not stored, as during a database outage.

@@ -2,6 +2,7 @@
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { isSameUser } from '../../base/identity.ts';
+import type { CheckedQueries } from '../../base/quorum-check.ts';
 import type { RestRoute } from '../../base/rest-route.ts';
 import { conflict } from './refusals.ts';
 
@@ -11,25 +12,58 @@ export interface NameContext {
 }
 
 /**
- * Call it under the organization's lock.
- * @throws RpcError name_taken if the name looks like another user's name or subject
+ * Returns the other users who had this name or one that looks the same, and have since been renamed or deleted.
+ * @throws RpcError name_taken if the name looks like a current user's name or subject
  */
-export async function putName(queries: Queries, organization: string, user: AuditActor, name: string): Promise<void> {
-  const parameters = [organization, user.issuer, user.subject, name];
-  const [holder] = await queries.query<{ subject: string }>(
-    `SELECT subject FROM users LEFT JOIN user_names USING (organization, issuer, subject)
+export async function formerHolders(
+  queries: Queries,
+  organization: string,
+  user: AuditActor,
+  name: string,
+): Promise<AuditActor[]> {
+  const holders = await queries.query<AuditActor & { isCurrent: boolean | null }>(
+    `SELECT issuer, subject, u.id IS NOT NULL AND wanted IN (lower(reference_key(name)), lower(reference_key(subject))) AS "isCurrent"
+     FROM users u FULL JOIN user_names USING (organization, issuer, subject), lower(reference_key($4)) AS wanted
      WHERE organization = $1 AND (issuer, subject) <> ($2, $3)
-       AND lower(reference_key($4)) IN (lower(reference_key(name)), lower(reference_key(subject)))`,
-    parameters,
+       AND wanted IN (SELECT lower(reference_key(each)) FROM unnest(former || ARRAY[name, subject]) AS each)
+     ORDER BY subject, issuer`,
+    [organization, user.issuer, user.subject, name],
   );
-  if (holder !== undefined) {
-    const action =
-      'Add something that distinguishes them, such as the department. Delete a user who was invited by mistake.';
-    throw conflict('name_taken', `the user ${holder.subject} has this name, or one that looks the same`, action);
-  }
-  const sql =
-    'INSERT INTO user_names VALUES ($1, $2, $3, $4) ON CONFLICT (organization, subject, issuer) DO UPDATE SET name = $4';
-  await queries.query(sql, parameters);
+  const holder = holders.find(({ isCurrent }) => isCurrent);
+  if (holder === undefined) return holders.map(({ issuer, subject }) => ({ issuer, subject }));
+  const action =
+    'Add something that distinguishes them, such as the department. Delete a user who was invited by mistake.';
+  throw conflict('name_taken', `the user ${holder.subject} has this name, or one that looks the same`, action);
+}
+
+/**
+ * @returns false if the user already has the name
+ * @throws RpcError name_taken
+ */
+export async function putName(
+  queries: CheckedQueries,
+  organization: string,
+  user: AuditActor,
+  name: string,
+): Promise<boolean> {
+  await formerHolders(queries, organization, user, name);
+  const written = await queries.query(
+    `INSERT INTO user_names AS n VALUES ($1, $2, $3, $4) ON CONFLICT (organization, subject, issuer)
+     DO UPDATE SET name = $4, former = array_remove(n.former, n.name) || n.name WHERE n.name <> $4 RETURNING 1`,
+    [organization, user.issuer, user.subject, name],
+  );
+  return written.length > 0;
+}
+
+/** Unlike `withNames`, fails if the database does, so that no change is described without the name. */
+export async function withName(
+  queries: Queries,
+  organization: string,
+  { issuer, subject }: AuditActor,
+): Promise<AuditActor & { name: string | undefined }> {
+  const sql = 'SELECT name FROM user_names WHERE organization = $1 AND issuer = $2 AND subject = $3';
+  const [row] = await queries.query<{ name: string }>(sql, [organization, issuer, subject]);
+  return { issuer, subject, name: row?.name };
 }
 
 /** Applies `change` to each user in a JSON value, and copies only what changes. */

@@ -51,7 +51,7 @@ async function interruptPinChange(
   const proof = await one.organization.sessionProof(identity('admin'), secret);
   const prepared = { op: 'prepare-pin' as const, proof, credentials: [active!], version: 2 };
   const { credential } = await one.organization.requestHsm(prepared);
-  await putCredential(store, 'alpha', 'pending', credential);
+  await putCredential(store, 'alpha', 'pending', credential as never);
   if (when === 'before the token') return;
   const apply = { op: 'apply-pin' as const, proof, credentials: [active!, credential], sessions: [] };
   await one.organization.requestHsm({ ...apply, changedAtToken: false });
@@ -171,6 +171,23 @@ it("adopts a PIN that was changed with the HSM's own tools, and changes nothing 
   const two = await start('two');
   await open(two, secret);
   await sign(two);
+});
+
+it('records who knows the PIN, and that the module cannot change it, until a rotation succeeds', async () => {
+  const { one, secret } = await bootstrapped();
+  const rotate = (change = {}) =>
+    changePin(one.organization, requester('admin'), access(secret), { changedAtToken: false, ...change });
+  const facts = async () =>
+    (await credentialRows(store, 'alpha')).map(({ knownBy, isFixed }) => [knownBy?.subject, isFixed]);
+  await expect(rotate({ pin: 'x' })).rejects.toMatchObject({ data: { reason: 'pin_change_refused' } });
+  expect(await facts()).toEqual([['admin', undefined]]);
+  device.control({ fixed_pin: 1 });
+  await expect(rotate()).rejects.toMatchObject({ data: { reason: 'pin_change_unsupported' } });
+  await rotate({ pin: TOKEN.pin, changedAtToken: true });
+  expect(await facts()).toEqual([['admin', true]]);
+  device.control({ fixed_pin: 0 });
+  await rotate();
+  expect(await facts()).toEqual([[undefined, undefined]]);
 });
 
 it('tries a refused PIN only once across all requests and gateways', async () => {

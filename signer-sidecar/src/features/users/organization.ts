@@ -15,7 +15,6 @@ import {
   type CredentialOp,
   type CredentialRequest,
   type CredentialResults,
-  type CredentialRow,
   type OpenProof,
   type UserRef,
   type WrapRow,
@@ -23,10 +22,19 @@ import {
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { Identity } from '../../base/identity.ts';
+import { type Checkable, type CheckedQueries, quorumCheckOf } from '../../base/quorum-check.ts';
 import { auditEntry } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
 import { sessionInvalid, sessionRequired, tooManyPasswords, toRefusal, wrongPassword, wrongPin } from './refusals.ts';
-import { credentialRows, findUser, findWrap, lockOrganization, putCredential, replaceWrap } from './rows.ts';
+import {
+  type AllowedCredential,
+  credentialRows,
+  findUser,
+  findWrap,
+  lockOrganization,
+  putCredential,
+  replaceWrap,
+} from './rows.ts';
 import { deleteOutdatedSessions, findSession } from './session-rows.ts';
 import { type Attempt, pinThrottle, Throttle, type ThrottleOptions } from './throttle.ts';
 import { WrongPasswordCache } from './wrong-password-cache.ts';
@@ -55,7 +63,7 @@ export interface OrganizationParts {
   now?: () => number;
 }
 
-export interface Requester extends Pick<Caller, 'checkQuorum'> {
+export interface Requester extends Checkable {
   identity: Identity;
   rules: readonly string[];
   method: string;
@@ -224,7 +232,7 @@ export class Organization {
     return this.#throttle.forget();
   }
 
-  credentials(): Promise<CredentialRow[]> {
+  credentials(): Promise<AllowedCredential[]> {
     return credentialRows(this.store, this.name);
   }
 
@@ -235,7 +243,7 @@ export class Organization {
    */
   async settle(
     { user, wrap }: Extract<OpenProof, { kind: 'password' }>,
-    rows: readonly CredentialRow[],
+    rows: readonly AllowedCredential[],
     { version, upgraded }: { version: number; upgraded?: WrapRow | undefined },
   ): Promise<WrapRow> {
     const replaced = upgraded !== undefined && (await replaceWrap(this.store, user.id, wrap!.salt, upgraded));
@@ -269,6 +277,22 @@ export class Organization {
     );
     for (const done of committed) done();
     return result;
+  }
+
+  /**
+   * Like `transaction`, for a write that gives or takes power. Locks the organization, and checks the quorum.
+   * @param validate runs before the check, so that a request that it refuses opens no change
+   */
+  checkedTransaction<T>(
+    requester: Requester,
+    write: (queries: CheckedQueries, record: (entry: AuditEntry) => Promise<void>) => Promise<T>,
+    validate?: (queries: Queries) => Promise<unknown>,
+  ): Promise<T> {
+    return this.transaction(async (queries, record) => {
+      await lockOrganization(queries, this.name);
+      await validate?.(queries);
+      return quorumCheckOf(requester)(queries, record, (checked) => write(checked, record));
+    });
   }
 
   entry(

@@ -14,7 +14,17 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { Organization, Requester } from './organization.ts';
 import { conflict } from './refusals.ts';
-import { credentialRows, dropOwnPending, dropPending, lockOrganization, putCredential, resumePending } from './rows.ts';
+import {
+  type AllowedCredential,
+  allowCredential,
+  credentialRows,
+  dropOwnPending,
+  dropPending,
+  lockOrganization,
+  markPinFixed,
+  putCredential,
+  resumePending,
+} from './rows.ts';
 import { deleteOutdatedSessions, openSessions, updateSession } from './session-rows.ts';
 
 export interface PinChange {
@@ -55,7 +65,7 @@ interface ChangeContext {
 
 /** A pending credential, with its ownership mark from `resumePending`. */
 interface PendingChange {
-  credential: CredentialRow;
+  credential: AllowedCredential;
   mark: string;
 }
 
@@ -65,24 +75,26 @@ interface PendingChange {
  */
 async function adoptTokenPin(
   { organization, requester, proof }: ChangeContext,
-  active: CredentialRow,
+  active: AllowedCredential,
   interrupted: CredentialRow | undefined,
   pin: string | undefined,
 ): Promise<{ version: number }> {
   const version = Math.max(active.version, interrupted?.version ?? 0) + 1;
   const { credential } = await prepare(organization, proof, active, version, pin);
-  if (requester.checkQuorum) await organization.transaction(requester.checkQuorum);
+  const adopted = await organization.checkedTransaction(requester, async (queries) =>
+    allowCredential(queries, credential, requester.identity),
+  );
   const applied = await organization.withPin(requester, () =>
     apply(organization, proof, [active, credential], true, true),
   );
-  return finish(organization, requester, active, credential, applied);
+  return finish(organization, requester, active, { ...adopted, isFixed: active.isFixed }, applied);
 }
 
 /** @returns undefined if the token rejects the pending PIN and the change was dropped */
 async function resume(
   context: ChangeContext,
   active: CredentialRow,
-  credential: CredentialRow,
+  credential: AllowedCredential,
 ): Promise<{ version: number } | undefined> {
   const { organization } = context;
   const mark = await organization.transaction((queries) => resumePending(queries, organization.name));
@@ -112,17 +124,20 @@ async function begin(
   pin: string | undefined,
 ): Promise<PendingChange> {
   const version = active.version + 1;
-  const { credential } = await prepare(organization, proof, active, version, pin);
-  const mark = await organization.transaction(async (queries, record) => {
-    await lockOrganization(queries, organization.name);
-    await assertStillActive(organization, queries, active);
-    await assertNoPendingChange(organization, queries);
-    await requester.checkQuorum?.(queries, record);
-    await putCredential(queries, organization.name, 'pending', credential);
-    await record(organization.entry(requester, 'pin-begin', auditedPin(credential)));
-    return resumePending(queries, organization.name);
-  });
-  return { credential, mark: mark! };
+  const prepared = await prepare(organization, proof, active, version, pin);
+  return organization.checkedTransaction(
+    requester,
+    async (queries, record) => {
+      const credential = allowCredential(queries, prepared.credential, requester.identity);
+      await putCredential(queries, organization.name, 'pending', credential);
+      await record(organization.entry(requester, 'pin-begin', auditedPin(credential)));
+      return { credential, mark: (await resumePending(queries, organization.name))! };
+    },
+    async (queries) => {
+      await assertStillActive(organization, queries, active);
+      await assertNoPendingChange(organization, queries);
+    },
+  );
 }
 
 /** Refuses to overwrite another request's pending credential, whose PIN may reach the token at any moment. */
@@ -175,6 +190,8 @@ async function change(
     // After any other error the token may have the new PIN. Both credentials then stay, and logins try both.
     const isUnchanged = code !== undefined && (resumed ? unchangedResumed : unchanged).has(code);
     if (isUnchanged) await organization.transaction((queries) => dropOwnPending(queries, organization.name, mark));
+    if (code !== undefined && unchangedResumed.has(code) && credential.random)
+      await markPinFixed(organization.store, organization.name, active.version);
     throw error;
   });
   return finish(organization, requester, active, credential, applied);
@@ -207,7 +224,7 @@ async function finish(
   organization: Organization,
   requester: Requester,
   active: CredentialRow,
-  next: CredentialRow,
+  next: AllowedCredential,
   { sessions, archive }: Applied,
 ): Promise<{ version: number }> {
   const { version } = next;

@@ -112,6 +112,7 @@ function enrolmentRoutes(users: Users): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/bootstrap',
+      quorum: 'bootstrap',
       scope: ADMIN_SCOPE,
       administrator: 'notRequired',
       verifiesUser: true,
@@ -128,6 +129,7 @@ function enrolmentRoutes(users: Users): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/enrolments',
+      quorum: 'enrol',
       scope: USER_SCOPE,
       verifiesUser: true,
       summary: "Redeems the caller's invitation and sets their password.",
@@ -146,6 +148,7 @@ function enrolmentRoutes(users: Users): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/password',
+      quorum: 'notNeeded',
       scope: USER_SCOPE,
       verifiesUser: true,
       summary: "Changes the caller's password and revokes their open sessions.",
@@ -166,6 +169,7 @@ function userRoutes(users: Users, authenticate: Authenticate): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/users',
+      quorum: 'invite',
       scope: ADMIN_SCOPE,
       verifiesUser: true,
       summary: 'Invites a user, or lets an existing user replace a lost password. Returns a single-use code.',
@@ -198,6 +202,7 @@ function userRoutes(users: Users, authenticate: Authenticate): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/users/{id}/rename',
+      quorum: 'rename',
       scope: ADMIN_SCOPE,
       summary: "Sets a user's name.",
       note: NEEDS_ADMINISTRATOR,
@@ -240,6 +245,7 @@ function userStateRoutes(users: Users): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/users/{id}/disable',
+      quorum: 'disable',
       scope: ADMIN_SCOPE,
       summary: 'Disables a user and revokes their sessions.',
       params: userParams,
@@ -250,6 +256,7 @@ function userStateRoutes(users: Users): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/users/{id}/enable',
+      quorum: 'enable',
       scope: ADMIN_SCOPE,
       summary: 'Enables a disabled user.',
       params: userParams,
@@ -259,6 +266,7 @@ function userStateRoutes(users: Users): RestRoute[] {
     route({
       method: 'DELETE',
       path: '/v1/users/{id}',
+      quorum: 'delete',
       scope: ADMIN_SCOPE,
       summary: 'Deletes a user and the credential that their password unlocks.',
       params: userParams,
@@ -276,6 +284,7 @@ function pinRoute(organization: Organization): RestRoute {
   return route({
     method: 'POST',
     path: '/v1/pin',
+    quorum: 'pin',
     scope: ADMIN_SCOPE,
     verifiesUser: true,
     summary: "Changes the account token's PIN. Passwords and sessions remain valid.",

@@ -1,5 +1,7 @@
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { CredentialRow, InvitationRow, UserRef, UserRole, WrapRow } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import type { CheckedQueries } from '../../base/quorum-check.ts';
 
 export type UserState = 'invited' | 'active' | 'disabled';
 
@@ -89,18 +91,23 @@ export async function isDeletedUser(
   return (await queries.query(sql, [organization, issuer, subject])).length > 0;
 }
 
-export async function insertUser(queries: Queries, user: UserRef, state: UserState): Promise<void> {
+export async function insertUser(queries: CheckedQueries, user: UserRef, state: UserState): Promise<void> {
   await queries.query(
     'INSERT INTO users (id, organization, issuer, subject, role, state) VALUES ($1, $2, $3, $4, $5, $6)',
     [user.id, user.organization, user.issuer, user.subject, user.role, state],
   );
 }
 
-export async function setUser(queries: Queries, id: string, role: UserRole, state: UserState): Promise<void> {
+export async function setUser(queries: CheckedQueries, id: string, role: UserRole, state: UserState): Promise<void> {
   await queries.query('UPDATE users SET role = $2, state = $3, changed_at = now() WHERE id = $1', [id, role, state]);
 }
 
-export async function deleteUser(queries: Queries, id: string): Promise<void> {
+/** Marks the user as changed, which outdates the confirmations of their invitation or enabling. */
+export async function touchUser(queries: CheckedQueries, id: string): Promise<void> {
+  await queries.query('UPDATE users SET changed_at = now() WHERE id = $1', [id]);
+}
+
+export async function deleteUser(queries: CheckedQueries, id: string): Promise<void> {
   await queries.query('DELETE FROM users WHERE id = $1', [id]);
 }
 
@@ -128,7 +135,11 @@ export async function holdUsers(queries: Queries, organization: string): Promise
   await queries.query('SELECT 1 FROM organizations WHERE name = $1 FOR SHARE', [organization]);
 }
 
-export async function setOrganization(queries: Queries, organization: string, keyVersion: number): Promise<void> {
+export async function setOrganization(
+  queries: CheckedQueries,
+  organization: string,
+  keyVersion: number,
+): Promise<void> {
   await queries.query(
     `INSERT INTO organizations (name, key_version) VALUES ($1, $2)
      ON CONFLICT (name) DO UPDATE SET key_version = excluded.key_version`,
@@ -162,7 +173,7 @@ export async function replaceWrap(queries: Queries, userId: string, salt: string
   return replaced.length > 0;
 }
 
-export async function putWrap(queries: Queries, userId: string, wrap: WrapRow): Promise<void> {
+export async function putWrap(queries: CheckedQueries, userId: string, wrap: WrapRow): Promise<void> {
   await queries.query(
     `INSERT INTO wrapped_keys (user_id, key_version, version, kdf, iterations, salt, sealed)
      VALUES ($1, $2, $3, 'pbkdf2-sha256', $4, $5, $6)
@@ -172,33 +183,59 @@ export async function putWrap(queries: Queries, userId: string, wrap: WrapRow): 
   );
 }
 
+declare const allowed: unique symbol;
+
+/** A credential that has passed the quorum's check. A PIN change takes several transactions, so the type carries that fact. */
+export interface AllowedCredential extends CredentialRow {
+  readonly [allowed]: true;
+  /** The user who supplied the PIN. Absent for a random PIN, and in rows of older gateways. */
+  readonly knownBy?: AuditActor | undefined;
+  /** Set once the token has refused to replace the PIN with a random one. */
+  readonly isFixed?: true | undefined;
+}
+
+export function allowCredential(
+  _: CheckedQueries,
+  row: CredentialRow,
+  { issuer, subject }: AuditActor,
+): AllowedCredential {
+  return { ...row, knownBy: row.random ? undefined : { issuer, subject } } as AllowedCredential;
+}
+
 /** Returns the active credential, followed by the pending one if a PIN change has begun. */
-export async function credentialRows(queries: Queries, organization: string): Promise<CredentialRow[]> {
+export async function credentialRows(queries: Queries, organization: string): Promise<AllowedCredential[]> {
   const rows = await queries.query<{
     version: number;
     key_version: number;
     sealed: string;
     archive: string | null;
     random: true | null;
+    known_by: AuditActor | null;
+    fixed: true | null;
   }>(
-    `SELECT version, key_version, sealed, archive, random FROM credentials WHERE organization = $1
+    `SELECT version, key_version, sealed, archive, random, known_by, fixed FROM credentials WHERE organization = $1
      ORDER BY state = 'pending', version`,
     [organization],
   );
-  return rows.map(({ version, key_version, sealed, archive, random }) => ({
-    version,
-    keyVersion: key_version,
-    sealed,
-    archive: archive ?? undefined,
-    random: random ?? undefined,
-  }));
+  return rows.map(
+    ({ version, key_version, sealed, archive, random, known_by, fixed }) =>
+      ({
+        version,
+        keyVersion: key_version,
+        sealed,
+        archive: archive ?? undefined,
+        random: random ?? undefined,
+        knownBy: known_by ?? undefined,
+        isFixed: fixed ?? undefined,
+      }) as AllowedCredential,
+  );
 }
 
 export async function putCredential(
   queries: Queries,
   organization: string,
   state: 'pending' | 'active',
-  row: CredentialRow,
+  row: AllowedCredential,
 ): Promise<void> {
   await queries.query('DELETE FROM credentials WHERE organization = $1 AND (state = $2 OR version = $3)', [
     organization,
@@ -206,9 +243,20 @@ export async function putCredential(
     row.version,
   ]);
   await queries.query(
-    'INSERT INTO credentials (organization, version, key_version, state, sealed, archive, random) VALUES ($1, $2, $3, $4, $5, $6, $7)',
-    [organization, row.version, row.keyVersion, state, row.sealed, row.archive ?? null, row.random ?? null],
+    `INSERT INTO credentials (organization, version, key_version, state, sealed, archive, random, known_by, fixed)
+     VALUES ($1, $2, $3, $4, $5, $6, $7, $8::text::jsonb, $9)`,
+    [
+      ...[organization, row.version, row.keyVersion, state, row.sealed, row.archive ?? null, row.random ?? null],
+      ...[row.knownBy ? JSON.stringify(row.knownBy) : null, row.isFixed ?? null],
+    ],
   );
+}
+
+export async function markPinFixed(queries: Queries, organization: string, version: number): Promise<void> {
+  await queries.query('UPDATE credentials SET fixed = true WHERE organization = $1 AND version = $2', [
+    organization,
+    version,
+  ]);
 }
 
 export async function dropPending(queries: Queries, organization: string): Promise<void> {
@@ -234,7 +282,7 @@ export async function dropOwnPending(queries: Queries, organization: string, mar
 }
 
 export async function putInvitation(
-  queries: Queries,
+  queries: CheckedQueries,
   user: UserRef,
   codeHash: string,
   invitation: InvitationRow,

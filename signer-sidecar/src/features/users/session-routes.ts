@@ -66,6 +66,7 @@ export function sessionRoutes(sessions: Sessions): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/sessions',
+      quorum: 'notNeeded',
       scope: USER_SCOPE,
       verifiesUser: true,
       summary: "Opens a session with the caller's password. Send the returned secret in the Quorum-Session header.",
@@ -100,6 +101,7 @@ export function sessionRoutes(sessions: Sessions): RestRoute[] {
     route({
       method: 'DELETE',
       path: '/v1/sessions/current',
+      quorum: 'notNeeded',
       scope: USER_SCOPE,
       verifiesUser: true,
       summary: 'Closes the session in the Quorum-Session header. All gateways apply this within seconds.',
@@ -115,6 +117,7 @@ export function sessionRoutes(sessions: Sessions): RestRoute[] {
     route({
       method: 'DELETE',
       path: '/v1/sessions/{id}',
+      quorum: 'revokeSession',
       scope: USER_SCOPE,
       summary: "Revokes one of the caller's sessions. An administrator can revoke any user's session.",
       params: z.object({ id: z.uuid().meta({ description: 'A session id from GET /v1/sessions.' }) }),

@@ -93,7 +93,7 @@ export class Sessions {
   close(requester: Requester, secret: string): Promise<void> {
     return this.#organization.guarded(async () => {
       const { session } = await this.#organization.sessionProof(requester.identity, secret);
-      await this.#end(requester, session.id);
+      await this.#end(requester, session.id, (write) => this.#organization.transaction(write));
     });
   }
 
@@ -105,13 +105,17 @@ export class Sessions {
       const mayRevoke = anyUser || user !== undefined;
       if (!mayRevoke || !(await sessionExists(store, name, id, anyUser ? undefined : user?.user.id)))
         throw sessionInvalid();
-      await this.#end(requester, id);
+      await this.#end(requester, id, (write) => this.#organization.checkedTransaction(requester, write));
     });
   }
 
-  async #end(requester: Requester, id: string): Promise<void> {
+  async #end(
+    requester: Requester,
+    id: string,
+    inTransaction: (write: Parameters<Organization['transaction']>[0]) => Promise<unknown>,
+  ): Promise<void> {
     const organization = this.#organization;
-    await organization.transaction(async (queries, record) => {
+    await inTransaction(async (queries, record) => {
       await deleteSessions(queries, 'id', id);
       await record(organization.entry(requester, 'session-close', { session: id }));
     });

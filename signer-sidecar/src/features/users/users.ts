@@ -3,12 +3,14 @@ import { secretHash } from '../../adapters/sealing/sealing.ts';
 import { CredentialError, type UserRef, type UserRole } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
+import type { CheckedQueries } from '../../base/quorum-check.ts';
 import type { Access } from './access.ts';
 import { putName } from './names.ts';
 import type { Organization, Requester } from './organization.ts';
 import { conflict, invitationInvalid, noSuchUser, notAdministrator, sessionInvalid, userDisabled } from './refusals.ts';
 import {
   activeAdministrators,
+  allowCredential,
   deleteUser,
   dropPending,
   findInvitation,
@@ -22,6 +24,7 @@ import {
   replaceWrap,
   setOrganization,
   setUser,
+  touchUser,
   type UserRecord,
   useInvitation,
   userById,
@@ -60,7 +63,7 @@ export class Users {
       const { store, name } = organization;
       await this.#assertNoAdministrator();
       // Before the PIN is tried on the token.
-      if (requester.checkQuorum) await organization.transaction(requester.checkQuorum);
+      await organization.checkedTransaction(requester, async () => undefined);
       const [row] = await store.query<{ key_version: number }>(
         'SELECT key_version FROM organizations WHERE name = $1',
         [name],
@@ -74,12 +77,12 @@ export class Users {
       const created = await organization.withPin(requester, () =>
         organization.requestHsm({ op: 'bootstrap', user, pin, password, keyVersion, version, brought: true }),
       );
-      await organization.transaction(async (queries, record) => {
+      await organization.checkedTransaction(requester, async (queries, record) => {
         const before = await lockOrganization(queries, name);
         if ((before ?? 0) + 1 !== keyVersion) throw alreadyInitialized();
         await setOrganization(queries, name, keyVersion);
         await dropPending(queries, name);
-        await putCredential(queries, name, 'active', created.credential);
+        await putCredential(queries, name, 'active', allowCredential(queries, created.credential, user));
         // The old organization key is gone, so its wrapped keys, sessions and invitations are useless.
         await queries.query(
           `UPDATE users SET state = 'invited', changed_at = now() WHERE organization = $1 AND state = 'active'`,
@@ -132,11 +135,10 @@ export class Users {
       const { code, invitation } = await organization.withProof(requester, access, (proof) =>
         organization.requestHsm({ op: 'invite', proof, invitee, expiresAt }),
       );
-      await organization.transaction(async (queries, record) => {
-        const inviter = await this.#lockAsAdministrator(queries, requester);
-        await requester.checkQuorum?.(queries, record);
+      await this.#asAdministrator(requester, async (queries, record) => {
+        const inviter = (await findUser(queries, name, requester.identity))!.user.id;
         if (known === undefined) await insertUser(queries, invitee, 'invited');
-        if (invited.name !== undefined) await putName(queries, name, invitee, invited.name);
+        if (invited.name !== undefined) await this.#setName(queries, invitee, invited.name);
         await putInvitation(queries, invitee, secretHash('invitation', code), invitation, inviter);
         await record(organization.entry(requester, 'invite', { user: { issuer, subject }, role, name: invited.name }));
       });
@@ -171,9 +173,8 @@ export class Users {
           }
           throw error;
         });
-      await organization.transaction(async (queries, record) => {
+      await organization.checkedTransaction(requester, async (queries, record) => {
         const keyVersion = await lockOrganization(queries, organization.name);
-        await requester.checkQuorum?.(queries, record);
         // The user may have been disabled since the invitation was read.
         const isDisabled = (await userById(queries, organization.name, user.id))?.state === 'disabled';
         if (isDisabled || keyVersion !== wrap.keyVersion || !(await useInvitation(queries, codeHash))) {
@@ -215,6 +216,7 @@ export class Users {
   /** Disabling revokes the user's sessions immediately. The password stays valid for when the user is enabled again. */
   setState(requester: Requester, id: string, action: 'disable' | 'enable', force: boolean): Promise<UserRecord> {
     return this.#change(requester, id, action, async (queries, record, found) => {
+      if ((found.state === 'disabled') === (action === 'disable')) return;
       if (action === 'disable') {
         if (!force) await this.#assertNotLast(queries, id);
         await deleteSessions(queries, 'user_id', id);
@@ -222,24 +224,27 @@ export class Users {
       const enabled = found.enrolled ? 'active' : 'invited';
       await setUser(queries, id, found.user.role, action === 'disable' ? 'disabled' : enabled);
       await record();
-      return found;
     }).then(() => this.#user(id));
   }
 
   rename(requester: Requester, id: string, name: string): Promise<UserRecord> {
     return this.#change(requester, id, 'rename', async (queries, record, found) => {
-      await putName(queries, this.#organization.name, found.user, name);
-      await record(name);
-      return found;
-    });
+      if (await this.#setName(queries, found.user, name)) await record(name);
+    }).then(() => this.#user(id));
+  }
+
+  /** @returns false if the user already has the name */
+  async #setName(queries: CheckedQueries, user: UserRef, name: string): Promise<boolean> {
+    const isNew = await putName(queries, this.#organization.name, user, name);
+    if (isNew) await touchUser(queries, user.id);
+    return isNew;
   }
 
   async remove(requester: Requester, id: string, force: boolean): Promise<void> {
-    await this.#change(requester, id, 'delete', async (queries, record, found) => {
+    await this.#change(requester, id, 'delete', async (queries, record) => {
       if (!force) await this.#assertNotLast(queries, id);
       await deleteUser(queries, id);
       await record();
-      return found;
     });
   }
 
@@ -247,13 +252,11 @@ export class Users {
     requester: Requester,
     id: string,
     action: 'disable' | 'enable' | 'delete' | 'rename',
-    work: (queries: Queries, record: (name?: string) => Promise<void>, found: UserRecord) => Promise<UserRecord>,
-  ): Promise<UserRecord> {
+    work: (queries: CheckedQueries, record: (name?: string) => Promise<void>, found: UserRecord) => Promise<void>,
+  ): Promise<void> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
-      const changed = await organization.transaction(async (queries, record) => {
-        await this.#lockAsAdministrator(queries, requester);
-        await requester.checkQuorum?.(queries, record);
+      await this.#asAdministrator(requester, async (queries, record) => {
         const found = await userById(queries, organization.name, id);
         if (found === undefined) throw noSuchUser();
         const { issuer, subject } = found.user;
@@ -262,19 +265,18 @@ export class Users {
       });
       if (action === 'disable' || action === 'delete') this.#access.revoke({ user: id });
       await this.#onStateChange?.();
-      return changed;
     });
   }
 
-  /** Returns the requester's ID. The lock keeps two administrators from removing each other at the same time. */
-  async #lockAsAdministrator(queries: Queries, { identity }: Requester): Promise<string> {
+  /** The transaction's lock keeps two administrators from removing each other at the same time. */
+  #asAdministrator(requester: Requester, write: Parameters<Organization['checkedTransaction']>[1]): Promise<unknown> {
     const { name } = this.#organization;
-    await lockOrganization(queries, name);
-    // A disabled user's JWT keeps its scope until it expires.
-    const actor = await findUser(queries, name, identity);
-    if (actor?.state === 'disabled') throw userDisabled();
-    if (!actor || !(await activeAdministrators(queries, name)).includes(actor.user.id)) throw notAdministrator();
-    return actor.user.id;
+    return this.#organization.checkedTransaction(requester, write, async (queries) => {
+      // A disabled user's JWT keeps its scope until it expires.
+      const actor = await findUser(queries, name, requester.identity);
+      if (actor?.state === 'disabled') throw userDisabled();
+      if (!actor || !(await activeAdministrators(queries, name)).includes(actor.user.id)) throw notAdministrator();
+    });
   }
 
   async #assertNotLast(queries: Queries, id: string): Promise<void> {

@@ -9,6 +9,7 @@ const respond = async () => ({ status: 200 });
 const get = route({ method: 'GET', path: '/v1/things/{id}', scope: 'rpc://eth_call', summary: '', handle: respond });
 const post = route({
   method: 'POST',
+  quorum: 'notNeeded',
   path: '/v1/things',
   scope: 'signer:admin',
   summary: '',

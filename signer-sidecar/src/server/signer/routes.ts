@@ -6,6 +6,7 @@ import type { CheckpointKey } from '../../features/audit/checkpoints.ts';
 import { auditRoutes } from '../../features/audit/routes.ts';
 import { assetRoute } from '../../features/balances/asset-route.ts';
 import { balanceRoutes } from '../../features/balances/routes.ts';
+import { withoutQuorum } from '../../features/changes/guard.ts';
 import { Quorum } from '../../features/changes/quorum.ts';
 import { type ChangeServices, changeRoutes } from '../../features/changes/routes.ts';
 import { databaseRoutes } from '../../features/database/routes.ts';
@@ -71,7 +72,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     ticketRoutes(tickets),
     named(transactionRoutes(context)),
     named(transferRoutes(context)),
-  ].flatMap((feature) => feature.map((route) => quorum?.protect(route) ?? route));
+  ].flatMap((feature) => feature.map((route) => quorum?.protect(route) ?? withoutQuorum(route)));
   routes.push(namingUsers(context, callerRoute(store, organization, routes)));
   return [...routes, openApiRoute(routes)];
 }

@@ -72,5 +72,7 @@ function refusesForeignToken(observed: GatewayObservation): Verdict {
 function quorumText(gateway: GatewayObservation): string {
   const { signer } = reported(gateway);
   if (signer === undefined || signer.quorum === null) return 'unknown';
-  return signer.quorum?.required ? `on, ${signer.quorum.required} must confirm` : 'off';
+  const { required, knownPin } = signer.quorum ?? {};
+  if (!required) return 'off';
+  return `on, ${required} must confirm${knownPin ? `; the account PIN is known to ${knownPin}` : ''}`;
 }

@@ -1,0 +1,159 @@
+import { groupsOf, type LineGroup } from '@quorum-operator/common/formats/change-groups.ts';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { useApp } from '../ui/app.ts';
+import { Button, type Fields, Form, Input } from '../ui/form.tsx';
+import { useAction, useLoad } from '../ui/hooks.ts';
+import { Dialog, Facts, Failure, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
+import { replaceView } from '../ui/navigation.ts';
+import { counted, Person, Text, Time, timeText } from '../ui/text.tsx';
+import { type ChangeView, Requester, TITLES, withPlainAmounts } from './changes.tsx';
+
+const STATES: Record<ChangeView['state'], [Tone, string]> = {
+  pending: ['note', 'Not in effect yet'],
+  applied: ['good', 'This change was applied'],
+  rejected: ['bad', 'This change was rejected'],
+  withdrawn: ['warn', 'This change was withdrawn'],
+  expired: ['warn', 'This change has expired'],
+};
+
+/** A later edit gets another address, so what an administrator has read cannot change under the button. */
+export function Change({ id }: { id: string }): VNode {
+  const { api } = useApp();
+  const found = useLoad(
+    () => api.call('get', '/v1/changes/{id}', { params: { id } }),
+    ({ state }) => state === 'pending' && 5,
+  );
+  return (
+    <div class="stack narrow">
+      <Heading key={found.value?.state} title={found.value ? TITLES[found.value.kind] : 'Change'} />
+      <Loaded from={found} what="the change">
+        {(change) => (
+          <>
+            <Details key={change.id} {...change} />
+            <Decision change={change} reload={found.reload} />
+          </>
+        )}
+      </Loaded>
+    </div>
+  );
+}
+
+function Lines({ title, lines, firstLines }: LineGroup): VNode {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <ul class="lines" aria-label={title}>
+        {(isOpen ? lines : firstLines).map((line, at) => (
+          <li key={at}>
+            <Text of={withPlainAmounts(line)} />
+          </li>
+        ))}
+      </ul>
+      {lines.length > firstLines.length && (
+        <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          {isOpen ? 'Show fewer lines' : `Show all ${counted(lines.length, 'line')}`}
+        </button>
+      )}
+    </>
+  );
+}
+
+function Details(change: ChangeView): VNode {
+  const { state, summary, nextStep, dueAt, requestedAt, confirmations, closedBy, closedAt, reason } = change;
+  const [tone, title] = STATES[state];
+  const groups = groupsOf(change);
+  const isClosedByUser = closedBy && closedBy.issuer !== 'quorum-operator' && state !== 'applied';
+  return (
+    <>
+      <Notice tone={tone} title={title}>
+        {isClosedByUser && (
+          <div>
+            By <Person of={closedBy} />
+          </div>
+        )}
+        {reason && (
+          <p>
+            Reason: <Text of={reason} />
+          </p>
+        )}
+        {dueAt ? nextStep?.replace(dueAt, timeText) : nextStep}
+      </Notice>
+      {groups
+        .filter(({ isWarning }) => isWarning)
+        .map((group) => (
+          <Notice key={group.title} tone="warn" title={group.title}>
+            <Lines {...group} />
+          </Notice>
+        ))}
+      <section class="card stack">
+        <h2>
+          <Text of={withPlainAmounts(summary ?? 'Request')} />
+        </h2>
+        <Facts
+          of={{
+            'Requested by': <Requester {...change} />,
+            'Requested at': <Time of={requestedAt} />,
+            'Confirmed by':
+              confirmations.length > 0 &&
+              confirmations.map((each) => (
+                <p key={each.subject}>
+                  <Person of={each} />
+                </p>
+              )),
+            'Decided at': closedAt && <Time of={closedAt} />,
+          }}
+        />
+      </section>
+      {groups
+        .filter(({ isWarning }) => !isWarning)
+        .map((group) => (
+          <section key={group.title} class="card">
+            <h2>{group.title}</h2>
+            <Lines {...group} />
+          </section>
+        ))}
+    </>
+  );
+}
+
+function Decision({ change, reload }: { change: ChangeView; reload(): void }): VNode {
+  const { api, me, can } = useApp();
+  const { id, kind, state, nextStep, confirmations, required } = change;
+  const { busy, error, run } = useAction();
+  const [isRejecting, setRejecting] = useState(false);
+  const input = { params: { id }, signs: kind !== 'recovery' };
+  const confirm = async (): Promise<void> => {
+    // An older gateway, whose changes have no groups, refuses a body.
+    const body = change.groups && { state };
+    const confirmed = await api.call('post', '/v1/changes/{id}/confirm', { ...input, body }).finally(reload);
+    if (confirmed.id !== id) replaceView(`changes/${confirmed.id}`);
+  };
+  const reject = ({ reason }: Fields): Promise<unknown> =>
+    api.call('post', '/v1/changes/{id}/reject', { ...input, body: { reason } }).finally(reload);
+  const hasConfirmed = confirmations.some(({ issuer, subject }) => issuer === me.issuer && subject === me.subject);
+  const mayDecide = can.freeze && nextStep !== undefined;
+  const mayRetry = confirmations.length >= required && kind !== 'invite' && kind !== 'pin';
+  return (
+    <div class={mayDecide ? 'stack decision' : 'stack'}>
+      <Failure error={error} />
+      {mayDecide && (
+        <div class="actions">
+          {kind !== 'recovery' && (state === 'rejected' || !hasConfirmed || mayRetry) && (
+            <Button kind={state === 'pending' ? 'primary' : undefined} busy={busy} onClick={() => run(confirm)}>
+              {state === 'rejected' ? 'Confirm despite the rejection' : 'Confirm'}
+            </Button>
+          )}
+          {state === 'pending' && <Button onClick={() => setRejecting(true)}>Reject</Button>}
+        </div>
+      )}
+      {isRejecting && state === 'pending' && (
+        <Dialog title="Reject this change?" onClose={() => setRejecting(false)}>
+          <Form submit="Reject change" kind="danger" onSubmit={reject} onCancel={() => setRejecting(false)}>
+            <Input label="Reason (optional)" name="reason" />
+          </Form>
+        </Dialog>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,77 @@
+import { hash } from 'node:crypto';
+import type { ChangeView } from '@quorum-operator/common/contracts/changes.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import { confirmationRequired, noSuchRecord, type RpcError } from '../../base/errors.ts';
+import { isWarning, titleOf, WARNING_PREFIX } from '../configuration/lines.ts';
+import { type Change, changeById, descriptionOf, isDeclared, needsRepeating, type Outline } from './rows.ts';
+
+export async function findChange(
+  { queries, organization }: { readonly queries: Queries; readonly organization: string },
+  id: string,
+): Promise<Change> {
+  const change = await changeById(queries, organization, id);
+  if (change === undefined)
+    throw noSuchRecord('this change', 'Use an id from GET /v1/changes (kubectl quorum signer changes).');
+  return change;
+}
+
+export const hashOf = (description: readonly string[]): string => hash('sha256', JSON.stringify(description));
+
+/** An older gateway stores no outline. */
+function olderOutline({ kind }: Change, description: readonly string[]): Outline {
+  const summary = kind === 'configuration' ? 'Changes the configuration.' : description[0]!;
+  const warned = kind === 'configuration' ? description.filter((line) => line.startsWith(WARNING_PREFIX)).length : 0;
+  const groups: Outline['groups'] = [
+    ['locked_out', warned],
+    ['action', description.length - warned],
+  ];
+  return { summary, groups: groups.filter(([, count]) => count > 0) };
+}
+
+export async function changeView(queries: Queries, change: Change): Promise<ChangeView> {
+  const { id, kind, state, required } = change;
+  const description = await descriptionOf(queries, id);
+  const { summary, groups } = change.outline ?? olderOutline(change, description);
+  const reasons = groups.flatMap(([group, count]) => (isWarning(group) ? Array<string>(count).fill(group) : []));
+  return {
+    ...{ id, kind, state, summary, required },
+    warnings: reasons.map((reason, at) => ({ reason, message: description[at]!.slice(WARNING_PREFIX.length) })),
+    description,
+    groups: groups.map(([group, count]) => ({ title: titleOf(group), count })),
+    descriptionSha256: hashOf(description),
+    user: isDeclared(change) ? undefined : change.requester,
+    requestedAt: change.requestedAt.toISOString(),
+    expiresAt: change.expiresAt.toISOString(),
+    dueAt: change.dueAt?.toISOString(),
+    confirmations: [...change.votes],
+    closedBy: change.closedBy ?? undefined,
+    closedAt: change.closedAt?.toISOString(),
+    reason: change.reason ?? undefined,
+    nextStep: change.isWaiting ? nextStepOf(change) : undefined,
+  };
+}
+
+/** Whether an administrator has spoken against the change, by a veto or a further freeze. */
+export const hasObjection = ({ outline }: Change): boolean =>
+  outline?.groups.some(([group]) => group === 'vetoed' || group === 'frozen_again') ?? false;
+
+function nextStepOf(change: Change): string {
+  const { state, dueAt, required, votes } = change;
+  if (state === 'rejected')
+    return 'Have the edit reverted. To accept it after all, confirm it, which starts a new vote.';
+  if (dueAt !== null)
+    return `Unless an administrator rejects the recovery, its requester can complete it by repeating the request after ${dueAt.toISOString()}.`;
+  const missing = required - votes.length;
+  const repeat = needsRepeating(change) && 'To complete it, its requester repeats the same request.';
+  if (missing <= 0) return repeat || 'It is confirmed, but was not applied. Confirm it again to retry, or reject it.';
+  return [
+    `${missing} more ${missing === 1 ? 'administrator' : 'administrators'} must confirm it.`,
+    hasObjection(change) && 'An administrator has objected to it, so read its warnings first.',
+    repeat,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+export const unconfirmed = (change: Change): RpcError =>
+  confirmationRequired({ id: change.id, nextStep: nextStepOf(change) });
