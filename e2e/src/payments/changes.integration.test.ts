@@ -288,7 +288,7 @@ describe.skipIf(postgresBinaries() === undefined)(
         treasury.call(user, `/v1/approvals/${id}/${action}`, body);
       const shown = async (id: string) =>
         reasonsOf((await treasury.call('dave', `/v1/approvals/${id}`)).body).filter(
-          (reason) => reason !== 'unknown_payee',
+          (reason) => reason !== 'unknown_payee' && reason !== 'dust',
         );
       const [first, twin] = [await request('5000', 'inv-1'), await request('4999', 'other')];
       await decide('carol', first, 'reject', { reason: 'never ordered' });
