@@ -934,7 +934,7 @@ spec:
                             - rule: self.matches(r'^(0x([0-9a-f]{8})?|[a-zA-Z_$][a-zA-Z0-9_$]*\(((address|bool|string|bytes[0-9]*|u?int[0-9]+)(\[[0-9]*\])*(,(address|bool|string|bytes[0-9]*|u?int[0-9]+)(\[[0-9]*\])*)*)?\))$')
                               message: "must be a function such as transfer(address,uint256) (types in full: uint256, not uint; no names, no spaces), or 0x and 8 lower-case hex digits, or 0x for no data"
                       tokens:
-                        description: ERC-20 tokens and their limits. A policy with tokens allows no call other than a well-formed transfer(address,uint256) of one of them or a mint that its rule allows, and no transfer of the native coin.
+                        description: ERC-20 tokens and their limits. A policy with tokens allows no call other than a well-formed transfer(address,uint256) of one of them or a mint or an allowance that its rule allows, and no transfer of the native coin.
                         type: array
                         minItems: 1
                         maxItems: 16
@@ -1046,6 +1046,17 @@ spec:
                                   default: 1440
                                   minimum: 1
                                   maximum: 43200
+                            spenders:
+                              description: Addresses, or names from spec.payees, that may get an allowance with approve(address,uint256). Its amount counts against the limits and the approval threshold of transfers. The other rules do not bind the spender. If omitted, only an allowance of 0 is allowed.
+                              type: array
+                              minItems: 1
+                              maxItems: 64
+                              x-kubernetes-list-type: set
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 70
+                                pattern: ^(0x[0-9a-fA-F]{40}|0|([^0]|0[^xX]).*)$
                             mint:
                               description: Allows mint(address,uint256). The limits and the approval of transfers do not apply to it. If omitted, minting is refused.
                               type: object
@@ -1170,7 +1181,7 @@ spec:
                           - rule: self.matches('^(0|[1-9][0-9]*)$')
                             message: must be an amount of wei as a decimal string, for example "1000000000000000000" for one coin of 18 decimals
                       valueApproval:
-                        description: Makes large transfers of the native coin wait for the approval of other users. `above` is in wei, and excludes gas. A contract call or creation with more value is refused.
+                        description: Makes large transfers of the native coin wait for the approval of other users. `above` is in wei, and excludes gas. A contract call or creation with more value waits too.
                         type: object
                         required:
                           - roles
@@ -1182,6 +1193,42 @@ spec:
                             minLength: 1
                             maxLength: 78
                             pattern: ^(0|[1-9][0-9]*)$
+                          count:
+                            description: Number of users, other than the requester, who must approve.
+                            type: integer
+                            format: int32
+                            default: 1
+                            minimum: 1
+                            maximum: 8
+                          roles:
+                            description: An approver must have one of these roles.
+                            type: array
+                            minItems: 1
+                            maxItems: 8
+                            x-kubernetes-list-type: set
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 128
+                          expiresAfterMinutes:
+                            description: Minutes after which a request that is not signed expires.
+                            type: integer
+                            format: int32
+                            default: 1440
+                            minimum: 1
+                            maximum: 43200
+                      callApproval:
+                        description: Makes every contract call and contract creation that the policy allows wait for the approval of other users. Only POST /v1/calls and POST /v1/transfers can wait.
+                        type: object
+                        required:
+                          - roles
+                        properties:
+                          above:
+                            description: Always "0", because a call has no amount. Every call needs approval.
+                            type: string
+                            enum:
+                              - "0"
+                            default: "0"
                           count:
                             description: Number of users, other than the requester, who must approve.
                             type: integer
@@ -1274,6 +1321,8 @@ spec:
                         message: "tokens applies only to transactions: add eth_sendTransaction to methods, or remove the field"
                       - rule: "!has(self.valueApproval) || (!has(self.tokens) && 'eth_sendTransaction' in self.methods)"
                         message: "valueApproval needs a policy that can send the coin: one with eth_sendTransaction, and without tokens"
+                      - rule: "!has(self.callApproval) || (!has(self.tokens) && 'eth_sendTransaction' in self.methods)"
+                        message: "callApproval needs a policy that can call contracts: one with eth_sendTransaction, and without tokens"
                       - rule: "!has(self.tokens) || self.privateTransactions || !self.tokens.exists(t, has(t.privateFor) || has(t.privateFrom))"
                         message: "privateFor and privateFrom allow only private payments: set privateTransactions: true, or remove them"
                       - rule: self.methods.exists(m, m in ['eth_sendTransaction', 'eth_signTransaction']) || !(has(self.receivers) || has(self.selectors) || has(self.maxValuePerTransaction) || has(self.maxValuePerDay) || has(self.maxValuePerUserAndDay) || self.contractCreation || self.privateTransactions)
@@ -1567,6 +1616,9 @@ spec:
                           default: 60
                           minimum: 1
                           maximum: 10080
+                    recordPrivateCalls:
+                      description: Records the function and the arguments of private contract calls in the audit log, as those of public calls are. By default, they are not recorded.
+                      type: boolean
                     recordPrivateTransfers:
                       description: Records the recipient and amount of every private token transfer in the audit log and the history. By default, they are recorded only where a token rule limits them.
                       type: boolean

@@ -49,6 +49,7 @@ export const commands: readonly { name: string; summary: string; load(): Promise
       async () => (await import('./payments/balance.ts')).balance,
     ],
     ['pay', "Transfer tokens from a signer's account", async () => (await import('./payments/pay.ts')).pay],
+    ['call', 'Call or create a contract', async () => (await import('./payments/call.ts')).call],
     ['payees', 'List the names of payees', async () => (await import('./payments/payees.ts')).payees],
     ['payments', 'List payments', async () => (await import('./payments/list.ts')).payments],
     [
@@ -68,7 +69,7 @@ export const commands: readonly { name: string; summary: string; load(): Promise
     ],
     [
       'approvals',
-      'List, approve, reject or withdraw payments that wait for approval',
+      'List, approve, reject or withdraw payments and calls that wait for approval',
       async () => (await import('./payments/approvals.ts')).approvals,
     ],
     [
@@ -120,7 +121,7 @@ export async function rootCommand(selected: readonly (string | undefined)[]): Pr
     usage: ['COMMAND [options]', 'COMMAND --help', '--version'],
     description: `Manage GoQuorum networks that run under quorum-operator. Commands use your kubeconfig and your RBAC permissions. Those that only call a gateway, such as pay, approvals and proxy, need neither with --url.
 
-Exit codes: 0 on success, 1 if the command or its check fails, 2 if arguments are missing (the help is printed). pay, approvals approve, statement and events have further exit codes.`,
+Exit codes: 0 on success, 1 if the command or its check fails, 2 if arguments are missing (the help is printed). pay, call, approvals approve, statement and events have further exit codes.`,
     subcommands: await Promise.all(subcommands),
   });
 }

@@ -1,5 +1,6 @@
 /** The fields of the gateway's responses that the commands read (docs/reference/signer-openapi.json). Amounts are in base units. */
 
+import type { CallView } from '@quorum-operator/common/contracts/call.ts';
 import type { RequestedFile } from '@quorum-operator/common/contracts/payment-file.ts';
 export interface User {
   readonly issuer: string;
@@ -41,6 +42,8 @@ export interface Parties {
 export interface Terms extends Amount, Parties {
   readonly recipientName?: string | undefined;
   readonly operation?: 'mint' | undefined;
+  /** Set for a contract call, which has no recipient. */
+  readonly call?: CallView;
   readonly warnings?: readonly Warning[];
 }
 

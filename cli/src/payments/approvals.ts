@@ -3,11 +3,13 @@ import { personText } from '@quorum-operator/common/formats/person.ts';
 import { command, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
+import type { GatewayClient } from '../gateway/client.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
 import type { Approval, RestrictedApproval, Transfer } from '../gateway/responses.ts';
 import { amountColumns, amountOf, renderWarnings } from './amounts.ts';
+import { callRows } from './call-text.ts';
 import { confirm } from './confirm.ts';
 import { FILE_EXIT_HELP, followFile, postFile, reportFile } from './file-run.ts';
 import { renderRequestedFile, rowsText } from './file-text.ts';
@@ -20,6 +22,10 @@ const options = {
   '--state <STATE>': {
     help: 'For list: select requests in this state',
     choices: ['pending', 'signed', 'rejected', 'withdrawn', 'expired', 'any'],
+  },
+  '--kind <KIND>': {
+    help: 'For list: select payments and files, contract calls, or both',
+    choices: ['payment', 'call', 'any'],
   },
   '--all': 'For list: include the requests of all users. Needs the scope signer:payments:read or signer:admin',
   ...limitOption,
@@ -36,7 +42,7 @@ type Values = ValuesOf<typeof options>;
 export const approvals: Runnable = command({
   name: 'approvals',
   usage: ['[list] [options]', 'show|approve|reject|withdraw ID [options]'],
-  description: `Manage payments that wait for approval by other users. See docs/payments.md.
+  description: `Manage payments and contract calls that wait for approval by other users. See docs/payments.md.
 
 Exit codes of approve: ${EXIT_HELP}. ${FILE_EXIT_HELP}. The command is safe to repeat.
 
@@ -49,7 +55,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
   actions: {
     list: 'List your own requests and those that you may approve, newest first.',
     'show ID': 'Show a request.',
-    'approve ID': 'Show a request, and approve it with your password or session. The last approval signs the payment.',
+    'approve ID': 'Show a request, and approve it with your password or session. The last approval signs it.',
     'reject ID': "Reject another user's request.",
     'withdraw ID': 'Withdraw your own request.',
   },
@@ -79,12 +85,28 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
 
 async function list(values: Values): Promise<number> {
   const filters = { state: values.state === 'any' ? undefined : values.state, all: String(values.all) };
+  // Older gateways refuse the parameter.
+  const kind = values.kind === 'payment' ? undefined : values.kind;
   const limit = limitOf(values.limit);
-  const found = await withGateway(values, (gateway) => readPages<Approval>(gateway, 'approvals', filters, limit));
+  const [found, calls] = await withGateway(
+    values,
+    async (gateway) =>
+      [
+        await readPages<Approval>(gateway, 'approvals', { ...filters, kind }, limit),
+        kind === undefined && values.output === 'text' && (await hasPendingCall(gateway, filters.all)),
+      ] as const,
+  );
   process.stdout.write(renderList(approvalListing, found, values.output));
   if (values.output === 'text') process.stdout.write(found.map(renderNextStep).join(''));
+  if (calls) process.stderr.write('Contract calls wait for approval. To list them, add --kind call.\n');
   return 0;
 }
+
+const hasPendingCall = (gateway: GatewayClient, all: string): Promise<boolean> =>
+  gateway.call<{ approvals: Approval[] }>('GET', `/v1/approvals?kind=call&state=pending&limit=1&all=${all}`).then(
+    (page) => page.approvals.length > 0,
+    () => false,
+  );
 
 function approve(values: Values, path: string, output: 'text' | 'json'): Promise<number> {
   const wait = waitOf(values.wait);
@@ -93,17 +115,20 @@ function approve(values: Values, path: string, output: 'text' | 'json'): Promise
       .call<Approval | RestrictedApproval>('GET', path)
       .then((found) => review(found, values.yes));
     // reportOutcome reports a failed review.
-    if ((await reviewed.catch(() => undefined))?.file) {
+    const { file, call } = (await reviewed.catch(() => undefined)) ?? {};
+    if (file) {
       const paying = withProof(values, (proof) =>
         followFile((step) => postFile(gateway, `${path}/approve`, { wait: step }, proof), wait),
       );
       return reportFile(paying, output);
     }
     const send = (proof: Record<string, string>): Promise<Transfer> =>
-      untilSettled(() => gateway.call<Transfer>('POST', `${path}/approve`, { wait }, proof, wait));
+      untilSettled(() =>
+        gateway.call<Transfer>('POST', `${path}/approve`, { wait, callHash: call?.hash }, proof, wait),
+      );
     return reportOutcome(
       reviewed.then(() => withProof(values, send)),
-      { output },
+      { output, noun: call && 'call' },
     );
   });
 }
@@ -111,7 +136,7 @@ function approve(values: Values, path: string, output: 'text' | 'json'): Promise
 async function review(approval: Approval | RestrictedApproval, isConfirmed: boolean): Promise<Approval> {
   if ('restricted' in approval)
     throw new Error(`you are not an approver of this request, which is ${printable(approval.state)}`);
-  const noun = approval.file ? 'file' : (approval.operation ?? 'payment');
+  const noun = approval.file ? 'file' : approval.call ? 'call' : (approval.operation ?? 'payment');
   process.stderr.write(renderApproval(approval));
   if (!isConfirmed) await confirm(`approve this ${noun}`, `the ${noun} was not approved`);
   return approval;
@@ -156,7 +181,7 @@ const approvalListing: Listing<Approval> = {
     closed_by: ({ closedBy }) => closedBy?.subject,
     reason: ({ reason }) => reason,
     ...amountColumns,
-    operation: ({ operation }) => operation ?? 'transfer',
+    operation: ({ operation, call }) => (call ? 'call' : (operation ?? 'transfer')),
     warnings: ({ warnings }) => warnings?.map(({ reason }) => reason).join(', '),
     blocked: ({ blocked }) => blocked?.reason,
     blocked_message: ({ blocked }) => blocked?.message,
@@ -169,6 +194,7 @@ const approvalListing: Listing<Approval> = {
     ...nameColumns,
     closed_by_name: ({ closedBy }) => closedBy?.name,
     file_name: ({ file }) => file?.name,
+    contract: ({ call }) => call?.contractAddress ?? call?.to,
   },
   text: {
     ...peopleText,
@@ -178,8 +204,10 @@ const approvalListing: Listing<Approval> = {
     recipient: ({ recipient, recipientName }) => withName(recipient, recipientName),
     operation: ({ operation }) => operation,
     private_for: partiesOf,
+    token: ({ token, call }) => (call ? undefined : token),
+    contract: ({ call }) => withName(call?.contractAddress ?? call?.to, call?.toName),
   },
-  occasional: ['file', 'paid', 'reference_sent_to', 'operation', 'private_for', 'warnings', 'blocked'],
+  occasional: ['contract', 'file', 'paid', 'reference_sent_to', 'operation', 'private_for', 'warnings', 'blocked'],
   brief: ['id', 'state', 'approvals', 'user', 'amount', 'token', 'recipient', 'reference'],
 };
 
@@ -193,22 +221,24 @@ function renderApproval(approval: Approval | RestrictedApproval): string {
   if ('restricted' in approval) {
     return `${printable(`Request ${approval.id} is ${approval.state}.`)} Its details are for its requester and approvers.\n`;
   }
-  const { amount, decimals, operation, warnings, file } = approval;
+  const { amount, decimals, operation, warnings, file, call } = approval;
   // The decimals are only the token's claim. The base units are what is signed.
   const signed = decimals && !file ? ` (${amount} base units)` : '';
   const columns = {
     ...approvalListing.columns,
     ...approvalListing.text,
-    amount: () => `${operation === 'mint' ? 'mint of ' : ''}${amountOf(approval)}${signed}`,
+    amount: () => (call ? '' : `${operation === 'mint' ? 'mint of ' : ''}${amountOf(approval)}${signed}`),
   };
   const names = Object.keys(columns).filter(
     (name) =>
       !(name in amountColumns || name in nameColumns) &&
-      !['warnings', 'recipient_name', 'closed_by_name', 'progress'].includes(name),
+      !['warnings', 'recipient_name', 'closed_by_name', 'progress', 'contract'].includes(name),
   );
   const cells = cellsOf<Approval>(columns, approval, names);
   const rows = names.map((name, index) => [`${name.replaceAll('_', ' ')}:`, cells[index]!]);
   return (
-    (file ? renderRequestedFile(file) : '') + table(rows.filter(([, cell]) => cell !== '')) + renderWarnings(warnings)
+    (file ? renderRequestedFile(file) : '') +
+    table([...rows.filter(([, cell]) => cell !== ''), ...(call ? callRows(call, warnings) : [])]) +
+    renderWarnings(warnings)
   );
 }

@@ -1,6 +1,4 @@
-import { randomUUID } from 'node:crypto';
 import { basename } from 'node:path';
-import { IDEMPOTENCY_KEY } from '@quorum-operator/common/contracts/payment-status.ts';
 import {
   DECIMAL_MARKS,
   type DecimalMark,
@@ -9,25 +7,28 @@ import {
 } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { command, INCOMPLETE, oneOf, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
-import { printable, printableJson } from '../base/printable.ts';
-import { table } from '../base/table.ts';
-import { ForeignResponseError, type GatewayClient, GatewayError } from '../gateway/client.ts';
+import { printable } from '../base/printable.ts';
+import { type GatewayClient, GatewayError } from '../gateway/client.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
-import { proofOptions, withProof } from '../gateway/proof.ts';
-import type { DryRun, Transfer } from '../gateway/responses.ts';
-import { amountOf, renderWarnings } from './amounts.ts';
+import { proofOptions } from '../gateway/proof.ts';
+import type { DryRun } from '../gateway/responses.ts';
+import { renderWarnings } from './amounts.ts';
+import { DRY_RUN_EXIT, dryRun, reportDryRun } from './dry-run.ts';
 import { payFile, readPaymentFile } from './file.ts';
 import { FILE_EXIT_HELP } from './file-run.ts';
+import { partyFields, partyOptions } from './parties.ts';
 import {
   describeTerms,
-  EXIT,
   EXIT_HELP,
+  idempotencyKeyOf,
   reportOutcome,
-  untilSettled,
+  sendOnce,
   WarningError,
   waitOf,
   waitOption,
 } from './send.ts';
+
+const PATH = '/v1/transfers';
 
 const options = {
   '-f, --file <FILE>':
@@ -45,11 +46,7 @@ const options = {
   '--fail-on-warning': 'Pay nothing and exit with 1 if the payment has a warning',
   '--idempotency-key <KEY>': 'Runs with the same key result in one payment. Default: a new key, printed before sending',
   ...waitOption,
-  '--private-for <KEY>': ['For a private token: Tessera public key of another party', []],
-  '--private': 'For a private token that has no other party',
-  '--private-from <KEY>': 'Tessera public key of the sender. Default: the first key',
-  '--privacy-flag <N>': 'The privacy flag that the token was deployed with, from 0 to 3',
-  '--mandatory-for <KEY>': ['With --privacy-flag 2: a mandatory recipient', []],
+  ...partyOptions,
   ...outputOption,
   ...proofOptions,
   ...signerGatewayOptions,
@@ -89,29 +86,18 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
       return withGateway(values, (gateway) => payFile(gateway, body, values));
     }
     if (amount === undefined || recipient === undefined) return INCOMPLETE;
-    const { output, 'idempotency-key': idempotencyKey = randomUUID() } = values;
+    const { output } = values;
     const body = transferBody(values, amount, recipient);
-    if (!IDEMPOTENCY_KEY.test(idempotencyKey))
-      throw new Error('--idempotency-key: expected 1 to 200 visible ASCII characters');
+    const idempotencyKey = idempotencyKeyOf(values);
     if (values['dry-run']) {
-      const result = await withGateway(values, (gateway) => dryRun(gateway, body)).catch((error: unknown) => {
-        if (output === 'json' && error instanceof GatewayError && error.status < 500)
-          process.stdout.write(printableJson({ ...error.problem, dryRun: true, verdict: 'refused' }));
-        throw error;
-      });
-      process.stdout.write(output === 'json' ? printableJson(result) : renderDryRun(result));
-      process.stderr.write(renderWarnings(result.warnings));
+      const running = withGateway(values, (gateway) => dryRun(gateway, PATH, body));
+      const result = await reportDryRun(running, output, renderTerms);
       if (values['fail-on-warning']) refuseWarnings(result);
-      return { allowed: 0, needs_approval: EXIT.awaiting_approval, refused: EXIT.refused }[result.verdict];
+      return DRY_RUN_EXIT[result.verdict];
     }
     const sending = withGateway(values, async (gateway) => {
       const reviewed = await reviewBeforePaying(values, gateway, body);
-      const transfer = await withProof(values, (proof) => {
-        // Printed first, so that the user has the key even if this process is killed.
-        if (values['idempotency-key'] === undefined) process.stderr.write(`Idempotency key: ${idempotencyKey}\n`);
-        const headers = { ...proof, 'idempotency-key': idempotencyKey };
-        return untilSettled(() => gateway.call<Transfer>('POST', '/v1/transfers', body, headers, body.wait));
-      });
+      const transfer = await sendOnce(values, gateway, PATH, body, idempotencyKey);
       if (!reviewed) process.stderr.write(renderWarnings(transfer.warnings));
       return transfer;
     });
@@ -119,11 +105,8 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
   },
 });
 
-async function dryRun(gateway: GatewayClient, body: object): Promise<DryRun> {
-  const result = await gateway.call<DryRun>('POST', '/v1/transfers', { ...body, dryRun: true });
-  if (result?.verdict === undefined) throw new ForeignResponseError(200);
-  return result;
-}
+const renderTerms = (result: DryRun): string =>
+  result.amount ? `${result.operation === 'mint' ? 'Mint' : 'Payment'}: ${printable(describeTerms(result))}\n` : '';
 
 /**
  * Prints the warnings of a dry run, if a person or --fail-on-warning can still stop the payment.
@@ -136,7 +119,7 @@ async function reviewBeforePaying(
 ): Promise<boolean> {
   const strict = values['fail-on-warning'];
   if (!strict && !process.stdin.isTTY) return false;
-  const result = await dryRun(gateway, body).catch((error: unknown) => {
+  const result = await dryRun(gateway, PATH, body).catch((error: unknown) => {
     // The payment reports its own error, and a repeated one can succeed although its dry run fails.
     if (strict || !(error instanceof GatewayError)) throw error;
   });
@@ -190,32 +173,8 @@ function transferBody(values: ValuesOf<typeof options>, amount: string, receiver
 
 /** The fields that a transfer and a payment file have in common. */
 function sharedFields(values: ValuesOf<typeof options>) {
-  const { token, account, 'private-for': privateFor, 'mandatory-for': mandatoryFor } = values;
-  const { 'private-from': privateFrom, 'privacy-flag': flag } = values;
-  const isPrivate = values.private || privateFor.length > 0;
-  if (!isPrivate && (privateFrom ?? flag ?? mandatoryFor[0]) !== undefined)
-    throw new Error('--private-from, --privacy-flag and --mandatory-for need --private-for or --private');
-  return {
-    ...{ token, account, privateFrom },
-    // Older gateways refuse the field, even if it is false.
-    sendReference: values['send-reference'] || undefined,
-    wait: waitOf(values.wait),
-    privateFor: isPrivate ? privateFor : undefined,
-    privacyFlag: flag === undefined ? undefined : Number(oneOf('privacy-flag', flag, ['0', '1', '2', '3'])),
-    mandatoryFor: mandatoryFor.length === 0 ? undefined : mandatoryFor,
-  };
-}
-
-function renderDryRun(result: DryRun): string {
-  const { verdict, message, limits, amount, operation } = result;
-  const terms = amount && `${operation === 'mint' ? 'Mint' : 'Payment'}: ${printable(describeTerms(result))}\n`;
-  const head = `Dry run, ${verdict.replace('_', ' ')}: ${printable(message.replace(/^allowed: /, ''))}\n${terms ?? ''}`;
-  if (limits.length === 0) return head;
-  const rows = limits.map(({ policy, rule, token, limit, limitText, remaining, remainingText }) => [
-    policy,
-    rule,
-    amountOf({ token, amount: limit, amountText: limitText })!,
-    amountOf({ token, amount: remaining, amountText: remainingText })!,
-  ]);
-  return head + table([['POLICY', 'RULE', 'LIMIT', 'LEFT BEFORE THIS PAYMENT'], ...rows]);
+  const { token, account } = values;
+  // Older gateways refuse sendReference, even if it is false.
+  const sendReference = values['send-reference'] || undefined;
+  return { token, account, sendReference, wait: waitOf(values.wait), ...partyFields(values) };
 }

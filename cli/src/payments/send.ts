@@ -1,14 +1,18 @@
-/** Sends a request that may sign a payment, and reports its outcome. Shared by `pay` and `approvals approve`. */
+/** Sends a request that may sign a payment, and reports its outcome. Shared by `pay`, `call` and `approvals approve`. */
 
+import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
-import { FINAL_REASONS } from '@quorum-operator/common/contracts/payment-status.ts';
+import { FINAL_REASONS, IDEMPOTENCY_KEY } from '@quorum-operator/common/contracts/payment-status.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
+import type { ValuesOf } from '../base/command-line.ts';
 import { wholeSeconds } from '../base/durations.ts';
 import { printable, printableJson } from '../base/printable.ts';
-import { ForeignResponseError, GatewayError, NoResponseError } from '../gateway/client.ts';
+import { ForeignResponseError, type GatewayClient, GatewayError, NoResponseError } from '../gateway/client.ts';
+import { type proofOptions, withProof } from '../gateway/proof.ts';
 import type { Terms, Transfer, Warning } from '../gateway/responses.ts';
 import { amountOf, gasFeeOf } from './amounts.ts';
+import { describeCall } from './call-text.ts';
 import { partiesOf, withName } from './parties.ts';
 
 export const EXIT = { mined: 0, refused: 1, awaiting_approval: 3, sent: 4, unknown: 5 } as const;
@@ -75,16 +79,40 @@ export function untilSettled(send: () => Promise<Transfer>, pauseMs?: number): P
   }, pauseMs);
 }
 
+type KeyOption = { readonly 'idempotency-key': string | undefined };
+
+export function idempotencyKeyOf({ 'idempotency-key': key = randomUUID() }: KeyOption): string {
+  if (!IDEMPOTENCY_KEY.test(key)) throw new Error('--idempotency-key: expected 1 to 200 visible ASCII characters');
+  return key;
+}
+
+/** Asks for the user's password if needed, and posts `body` until its outcome is known. */
+export function sendOnce(
+  values: ValuesOf<typeof proofOptions> & KeyOption,
+  gateway: GatewayClient,
+  path: string,
+  body: { readonly wait: number },
+  idempotencyKey: string,
+): Promise<Transfer> {
+  return withProof(values, (proof) => {
+    // Printed first, so that the user has the key even if this process is killed.
+    if (values['idempotency-key'] === undefined) process.stderr.write(`Idempotency key: ${idempotencyKey}\n`);
+    const headers = { ...proof, 'idempotency-key': idempotencyKey };
+    return untilSettled(() => gateway.call<Transfer>('POST', path, body, headers, body.wait));
+  });
+}
+
 export interface ReportOptions {
   readonly output: 'text' | 'json';
   /** Absent for an approval, which is safe to repeat without a key. */
   readonly idempotencyKey?: string;
+  readonly noun?: 'payment' | 'call';
 }
 
 /** Prints the outcome and returns the exit code. A refusal is thrown, after it is printed for `-o json`. */
 export async function reportOutcome(
   sending: Promise<Transfer>,
-  { output, idempotencyKey }: ReportOptions,
+  { output, idempotencyKey, noun = 'payment' }: ReportOptions,
 ): Promise<number> {
   const print = (value: object, text: string) =>
     process.stdout.write(output === 'json' ? printableJson({ ...value, idempotencyKey }) : text);
@@ -105,7 +133,7 @@ export async function reportOutcome(
     // A proxy can also fail the read that precedes sending, in a run that repeats one whose outcome is unknown.
     if (!(error instanceof UnknownOutcomeError || error instanceof ForeignResponseError)) throw error;
     print({ state: 'unknown', title: error.message }, '');
-    process.stderr.write(`kubectl quorum: ${error.message}\nThe payment may have been sent. ${repeat}\n`);
+    process.stderr.write(`kubectl quorum: ${error.message}\nThe ${noun} may have been sent. ${repeat}\n`);
     return EXIT.unknown;
   }
 }
@@ -117,8 +145,13 @@ export function describeTerms(terms: Terms & { readonly receiver?: string }): st
 }
 
 function describe(transfer: Transfer): string {
-  const { amount, token, operation } = transfer;
-  const payment = describeTerms(transfer);
+  const { amount, token, operation, call } = transfer;
+  if (call !== undefined && transfer.state !== 'awaiting_approval') {
+    if (transfer.state === 'sent') return `Sent ${describeCall(call)}. Transaction ${transfer.hash} is not mined yet.`;
+    const created = call.contractAddress ? ` The contract's address is ${call.contractAddress}.` : '';
+    return `Mined ${describeCall(call)} in block ${transfer.blockNumber}, transaction ${transfer.hash}.${created}`;
+  }
+  const payment = call ? describeCall(call) : describeTerms(transfer);
   switch (transfer.state) {
     case 'mined': {
       const { received = amount, receivedText, blockNumber, hash } = transfer;
@@ -134,7 +167,8 @@ function describe(transfer: Transfer): string {
       if (blocked !== undefined) {
         return `Request ${id} for ${payment} has ${approvers.length} of ${required.count} approvals, and is blocked: ${blocked.message}. ${nextStep}`;
       }
-      return `The ${operation ?? 'payment'} of ${payment} waits for approval until ${expiresAt}, and has ${approvers.length} of ${required.count} approvals. A user with the role ${required.roles.join(' or ')} can run: kubectl quorum approvals approve ${id}`;
+      const subject = call ? payment.replace('the', 'The') : `The ${operation ?? 'payment'} of ${payment}`;
+      return `${subject} waits for approval until ${expiresAt}, and has ${approvers.length} of ${required.count} approvals. A user with the role ${required.roles.join(' or ')} can run: kubectl quorum approvals approve ${id}`;
     }
   }
 }

@@ -178,6 +178,12 @@ const specShape = z.strictObject({
         .describe(
           'Writes the hash of the latest checkpoint to the chain, so that a truncated log can be detected. Anchors are sent only while a user session is open. If omitted, no anchors are sent.',
         ),
+      recordPrivateCalls: z
+        .boolean()
+        .optional()
+        .describe(
+          'Records the function and the arguments of private contract calls in the audit log, as those of public calls are. By default, they are not recorded.',
+        ),
       recordPrivateTransfers: z
         .boolean()
         .optional()

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { address, dnsLabel, integer, listAtomic, listMap, listSet, NAME_LENGTH, rules, text } from './common.ts';
-import { approval, policyTokens } from './policy-tokens.ts';
+import { approval, callApproval, policyTokens } from './policy-tokens.ts';
 
 /**
  * Signing policies. The HsmSigner CRD and the gateways' policy file share this schema, so gateways evaluate exactly
@@ -139,7 +139,12 @@ export const policy = rules(
     valueApproval: approval
       .optional()
       .describe(
-        'Makes large transfers of the native coin wait for the approval of other users. `above` is in wei, and excludes gas. A contract call or creation with more value is refused.',
+        'Makes large transfers of the native coin wait for the approval of other users. `above` is in wei, and excludes gas. A contract call or creation with more value waits too.',
+      ),
+    callApproval: callApproval
+      .optional()
+      .describe(
+        'Makes every contract call and contract creation that the policy allows wait for the approval of other users. Only POST /v1/calls and POST /v1/transfers can wait.',
       ),
     hours: listAtomic(z.array(window).min(1).max(16))
       .optional()
@@ -177,6 +182,12 @@ export const policy = rules(
     message: 'valueApproval needs a policy that can send the coin: one with eth_sendTransaction, and without tokens',
     check: (self) =>
       self.valueApproval === undefined || (self.tokens === undefined && self.methods.includes('eth_sendTransaction')),
+  },
+  {
+    rule: "!has(self.callApproval) || (!has(self.tokens) && 'eth_sendTransaction' in self.methods)",
+    message: 'callApproval needs a policy that can call contracts: one with eth_sendTransaction, and without tokens',
+    check: (self) =>
+      self.callApproval === undefined || (self.tokens === undefined && self.methods.includes('eth_sendTransaction')),
   },
   {
     rule: '!has(self.tokens) || self.privateTransactions || !self.tokens.exists(t, has(t.privateFor) || has(t.privateFrom))',

@@ -16,6 +16,10 @@ export const approval = z.strictObject({
     .describe('Minutes after which a request that is not signed expires.'),
 });
 
+export const callApproval = approval.extend({
+  above: z.enum(['0']).default('0').describe('Always "0", because a call has no amount. Every call needs approval.'),
+});
+
 export const MISTAKEN_RECIPIENTS = ['TokenContract', 'ZeroAddress', 'OwnAccount'] as const;
 
 const recipients = listSet(z.array(addressOrPayee).min(1).max(1_024));
@@ -69,6 +73,11 @@ const token = z.strictObject({
     ),
   maxPerUserAndDay: baseUnits.optional().describe('Like maxPerDay, but counted per user.'),
   approval: approval.optional().describe('Makes large transfers wait for the approval of other users.'),
+  spenders: listSet(z.array(addressOrPayee).min(1).max(64))
+    .optional()
+    .describe(
+      'Addresses, or names from spec.payees, that may get an allowance with approve(address,uint256). Its amount counts against the limits and the approval threshold of transfers. The other rules do not bind the spender. If omitted, only an allowance of 0 is allowed.',
+    ),
   mint: mint
     .optional()
     .describe(
@@ -81,5 +90,5 @@ export type PolicyToken = z.output<typeof token>;
 export const policyTokens = listMap(z.array(token).min(1).max(16), 'address')
   .optional()
   .describe(
-    'ERC-20 tokens and their limits. A policy with tokens allows no call other than a well-formed transfer(address,uint256) of one of them or a mint that its rule allows, and no transfer of the native coin.',
+    'ERC-20 tokens and their limits. A policy with tokens allows no call other than a well-formed transfer(address,uint256) of one of them or a mint or an allowance that its rule allows, and no transfer of the native coin.',
   );

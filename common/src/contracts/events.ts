@@ -12,6 +12,8 @@ export const EVENT_TYPES = [
   ...['payment.paid', 'payment.not_paid', 'payment.unconfirmed'],
   ...['approval.requested', 'approval.approved', 'approval.revoked', 'approval.changed', 'approval.signed'],
   ...['approval.reopened', 'approval.rejected', 'approval.withdrawn', 'approval.expired', 'approval.partly_paid'],
+  ...['call.requested', 'call.approved', 'call.revoked', 'call.changed', 'call.signed', 'call.reopened'],
+  ...['call.rejected', 'call.withdrawn', 'call.expired'],
   ...['funds.received', 'funds.debited', 'funds.unrecorded_debit', 'funds.moved', 'funds.unexplained'],
   ...['funds.reversed', 'account.frozen', 'account.unfrozen', 'account.debit_acknowledged'],
   ...['configuration.changed', 'user.changed'],
@@ -31,6 +33,7 @@ const eventData = statementEntry
     recipientName: payeeNameField,
     operation: z.literal('mint').optional(),
     approvalId: z.uuid().optional(),
+    contract: z.string().optional().meta({ description: 'The contract of a call. Absent for a creation.' }),
     totals: z
       .array(fileTotal.omit({ amountText: true }))
       .optional()

@@ -19,7 +19,9 @@ export interface Bypass {
     | 'anyParties'
     | 'unlimitedGas'
     | 'splitPayments'
-    | 'unlimitedTier';
+    | 'unlimitedTier'
+    | 'unapprovedCalls'
+    | 'unapprovedSignatures';
   /** The policy that allows the bypass. Often the same one. */
   readonly through: string;
   /** The payments that an approval rule fails to cover. */
@@ -36,7 +38,7 @@ export function allBypasses(policies: readonly Policy[], gasHasPrice: boolean): 
 
 export function findBypasses(policies: readonly Policy[]): Bypass[] {
   return policies
-    .filter(({ selectors, tokens }) => selectors !== undefined || tokens !== undefined)
+    .filter(({ selectors, tokens, callApproval }) => (selectors ?? tokens ?? callApproval) !== undefined)
     .flatMap((limited) =>
       policies
         .filter((other) => sharesAccount(limited, other) && sharesUsers(limited, other))
@@ -131,6 +133,10 @@ const REMEDIES: Record<Bypass['kind'], string> = {
   splitPayments:
     'lets a user split a payment to stay within its approval threshold; set above: "0", and add a policy with a daily limit and no approval',
   unlimitedTier: 'allows any number of payments with fewer approvals; set a daily limit',
+  unapprovedCalls:
+    'lets the same users call or create the same contracts without approval; set its callApproval, or narrow its receivers and selectors',
+  unapprovedSignatures:
+    'allows typed data or messages, which never wait for approval and which a contract can accept in place of a call; remove those methods, or set verifyingContracts',
   unlimitedCalls: 'lets the same users call the token without token rules; set its receivers',
   anyParties:
     'allows private payments with any parties, so the payee may never see a payment; set tokens[].privateFor, and keep public tokens in a policy without privateTransactions',
@@ -142,19 +148,49 @@ export function describeBypass({ policy, kind, through, payments }: Bypass): str
 
 function kindsOf(limited: Policy, other: Policy): Bypass['kind'][] {
   const contracts = limited.tokens?.map(({ address }) => address) ?? limited.receivers;
+  const [needsApproval, callsFreely] = [limited.callApproval !== undefined, other.callApproval === undefined];
   const found: Partial<Record<Bypass['kind'], boolean>> = {
-    typedData: allowsPermits(other, contracts),
-    contractCreation: other.contractCreation,
-    offlineSigning: other.methods.includes('eth_signTransaction') && overlap(callable(other), contracts),
+    unapprovedCalls: needsApproval && callsFreely && allowsSameCalls(limited, other),
+    unapprovedSignatures: needsApproval && signsFor(other, contracts),
+    typedData: !needsApproval && allowsPermits(other, contracts),
+    contractCreation: !needsApproval && callsFreely && other.contractCreation,
+    offlineSigning:
+      !needsApproval &&
+      callsFreely &&
+      other.methods.includes('eth_signTransaction') &&
+      overlap(callable(other), contracts),
     unlimitedCalls:
+      callsFreely &&
       limited.tokens !== undefined &&
       other.tokens === undefined &&
       signsTransactions(other) &&
       other.selectors?.join() !== '0x' &&
       overlap(other.receivers, contracts),
-    anyParties: other === limited && allowsAnyParties(limited),
+    anyParties: other === limited && !needsApproval && allowsAnyParties(limited),
   };
   return (Object.keys(found) as Bypass['kind'][]).filter((kind) => found[kind]);
+}
+
+/** A token rule's own calls are a deliberate exception, because they have its limits. */
+function allowsSameCalls(limited: Policy, other: Policy): boolean {
+  if (limited.contractCreation && other.contractCreation) return true;
+  const [own, others] = [limited, other].map(({ selectors }) =>
+    selectors?.filter((each) => each !== '0x').map(selectorOf),
+  );
+  const callsSame = own?.length !== 0 && others?.length !== 0 && overlap(own, others);
+  return (
+    signsTransactions(other) && other.tokens === undefined && callsSame && overlap(limited.receivers, other.receivers)
+  );
+}
+
+function signsFor(
+  { methods, tokens, primaryTypes, verifyingContracts }: Policy,
+  contracts: readonly string[] | undefined,
+): boolean {
+  if (methods.some((method) => method.endsWith('_sign'))) return true;
+  const signsTypedData =
+    methods.includes('eth_signTypedData_v4') && (tokens === undefined || primaryTypes !== undefined);
+  return signsTypedData && overlap(verifyingContracts, contracts);
 }
 
 function allowsAnyParties({ privateTransactions, tokens, selectors = [] }: Policy): boolean {

@@ -19,6 +19,8 @@ export interface TokenRules {
   approval?: { above: bigint; count: number; roles: readonly string[]; expiresAfterMinutes: number } | undefined;
   /** The complete rules of a mint, including those that it shares with transfers. */
   mint?: TokenRules | undefined;
+  /** The complete rules of an allowance, whose `recipients` are the spenders. It shares the daily totals of transfers. */
+  allowance?: TokenRules | undefined;
 }
 
 export interface CompiledPolicy {
@@ -44,6 +46,7 @@ export interface CompiledPolicy {
   maxValuePerDay?: bigint | undefined;
   maxValuePerUserAndDay?: bigint | undefined;
   valueApproval?: TokenRules['approval'];
+  callApproval?: TokenRules['approval'];
   hours?: readonly Window[] | undefined;
   /** The hours as declared, for messages. */
   hoursText: string;
@@ -59,13 +62,24 @@ export interface PolicySnapshot {
   policies: readonly CompiledPolicy[];
   settings: PolicySettings;
   payees: PayeeBook;
+  /** The signatures in the policies' `selectors`, by selector. */
+  signatures: ReadonlyMap<string, string>;
 }
 
 /** @throws PoliciesInvalidError for what the schema cannot detect, such as an unknown time zone */
 export function compilePolicies(list: readonly Policy[], settings: PolicySettings = {}): PolicySnapshot {
   const document = canonicalPolicies(list, settings);
   const policies = withAddresses(list, settings.payees).map(compile);
-  return { hash: policiesHash(list, settings), document, policies, settings, payees: payeeBook(settings.payees) };
+  const declared = list.flatMap(({ selectors = [] }) => selectors.filter((text) => !text.startsWith('0x')));
+  const signatures = new Map(declared.map((text) => [selectorOf(text), text]));
+  return {
+    hash: policiesHash(list, settings),
+    document,
+    policies,
+    settings,
+    payees: payeeBook(settings.payees),
+    signatures,
+  };
 }
 
 function compile(policy: Policy): CompiledPolicy {
@@ -75,6 +89,12 @@ function compile(policy: Policy): CompiledPolicy {
   } catch {
     throw new PoliciesInvalidError(
       `policy ${name}: timeZone ${timeZone} does not exist; use an IANA time zone, for example Europe/Berlin or UTC`,
+    );
+  }
+  const { callApproval, valueApproval } = policy;
+  if (callApproval && valueApproval && !callApproval.roles.some((role) => valueApproval.roles.includes(role))) {
+    throw new PoliciesInvalidError(
+      `policy ${name}: a call that sends the coin needs both callApproval and valueApproval, which share no role; add one to both`,
     );
   }
   return {
@@ -94,7 +114,8 @@ function compile(policy: Policy): CompiledPolicy {
     maxValuePerTransaction: amount(maxValuePerTransaction),
     maxValuePerDay: amount(maxValuePerDay),
     maxValuePerUserAndDay: amount(maxValuePerUserAndDay),
-    valueApproval: compileApproval(policy.valueApproval),
+    valueApproval: compileApproval(valueApproval),
+    callApproval: compileApproval(callApproval),
     hours:
       policy.hours &&
       hours.map(({ days, from, to }) => ({ days: new Set(days), from: minutes(from), to: minutes(to) })),
@@ -105,22 +126,27 @@ function compile(policy: Policy): CompiledPolicy {
 
 function compileTokens(policy: string, tokens: readonly PolicyToken[]): Map<string, TokenRules> {
   const compiled = new Map<string, TokenRules>();
-  for (const { address, refuseRecipients, privateFor, privateFrom, mint, ...transfer } of tokens) {
+  for (const { address, refuseRecipients, privateFor, privateFrom, mint, spenders, ...transfer } of tokens) {
     if (compiled.has(address.toLowerCase())) {
       throw new PoliciesInvalidError(`policy ${policy}: tokens lists ${address} twice; merge the entries`);
     }
-    const unknown = [...(transfer.recipients ?? []), ...(mint?.recipients ?? [])].find(
+    const unknown = [...(transfer.recipients ?? []), ...(mint?.recipients ?? []), ...(spenders ?? [])].find(
       (each) => !each.startsWith('0x'),
     );
     if (unknown !== undefined) {
       throw new PoliciesInvalidError(
-        `policy ${policy}: recipients lists ${JSON.stringify(unknown)}, which is not in spec.payees; add the payee, or remove the recipient`,
+        `policy ${policy}: ${spenders?.includes(unknown) ? 'spenders' : 'recipients'} lists ${JSON.stringify(unknown)}, which is not in spec.payees; add the payee, or remove the recipient`,
       );
     }
     const shared = { refuseRecipients, privateFor: privateFor && new Set(privateFor), privateFrom };
     compiled.set(address.toLowerCase(), {
       ...shared,
       ...compileLimits(transfer),
+      allowance: spenders && {
+        ...shared,
+        refuseRecipients: undefined,
+        ...compileLimits({ ...transfer, recipients: spenders }),
+      },
       mint: mint && { ...shared, ...compileLimits({ ...mint, recipients: mint.recipients ?? transfer.recipients }) },
     });
   }

@@ -11,6 +11,12 @@ import { withAddresses } from './payees.ts';
 
 export const POLICIES_FILE = 'policies.json';
 
+/**
+ * Holds the whole document if it has rules that release 0.6.0 cannot read. policies.json then has a stricter version,
+ * because an older gateway that cannot load that file would keep its previous policies, which may be looser.
+ */
+export const CURRENT_POLICIES_FILE = 'current-policies.json';
+
 /** A separate file, because older gateways refuse new fields in policies.json. */
 export const ACCOUNTS_FILE = 'accounts.json';
 
@@ -66,6 +72,7 @@ export function parseAccounts(text: string): DeclaredAccounts {
 const settingsSchema = z.object({
   policyDefault: z.literal('Deny').optional(),
   recordPrivateTransfers: z.literal(true).optional(),
+  recordPrivateCalls: z.literal(true).optional(),
 });
 
 export type PolicySettings = z.output<typeof settingsSchema> & { payees?: readonly Payee[] | undefined };
@@ -74,12 +81,13 @@ const documentSchema = z.strictObject({ version: z.literal(1), policies, ...sett
 
 export function policySettings(spec: {
   policyDefault?: string | undefined;
-  audit?: { recordPrivateTransfers?: boolean | undefined } | undefined;
+  audit?: Partial<Record<'recordPrivateTransfers' | 'recordPrivateCalls', boolean | undefined>> | undefined;
   payees?: readonly Payee[] | undefined;
 }): PolicySettings {
   return {
     policyDefault: spec.policyDefault === 'Deny' ? 'Deny' : undefined,
     recordPrivateTransfers: spec.audit?.recordPrivateTransfers || undefined,
+    recordPrivateCalls: spec.audit?.recordPrivateCalls || undefined,
     payees: spec.payees?.length ? spec.payees : undefined,
   };
 }
@@ -89,6 +97,25 @@ const hasSettings = (settings: PolicySettings): boolean => Object.values(setting
 /** Whether gateways of release 0.2.0 and earlier cannot load the file. */
 export function needsPaymentControls(list: readonly Policy[], { payees: _, ...settings }: PolicySettings): boolean {
   return hasSettings(settings) || list.some((each) => each.tokens ?? each.primaryTypes ?? each.valueApproval);
+}
+
+/** Returns the policies for gateways of release 0.6.0 and earlier, which allow no allowance and no call that needs approval. */
+export function forOlderGateways(
+  list: readonly Policy[],
+  { recordPrivateCalls: _, ...settings }: PolicySettings,
+): [list: Policy[], settings: PolicySettings] {
+  const withoutCalls = ({ selectors }: Policy): Partial<Policy> => ({
+    selectors: ['0x'],
+    contractCreation: false,
+    // The policy must still name its accounts, which would otherwise be open to every user.
+    ...(selectors && !selectors.includes('0x') && { receivers: [`0x${'0'.repeat(40)}`], maxValuePerTransaction: '0' }),
+  });
+  const older = list.map(({ callApproval, ...policy }) => ({
+    ...policy,
+    ...(callApproval && withoutCalls(policy)),
+    tokens: policy.tokens?.map(({ spenders: _, ...token }) => token),
+  }));
+  return [older, settings];
 }
 
 /** The text that the hash covers: the list, or with settings an object that contains it. */

@@ -82,7 +82,7 @@ function firstPair(payees: readonly Payee[], keyOf: (payee: Payee) => string): s
   return pair && `"${pair[0]!.name}" and "${pair[1]!.name}"`;
 }
 
-/** Replaces the payees' names in `recipients` with addresses, which gateways of every release can read. An unknown name stays. */
+/** Replaces the payees' names in `recipients` and `spenders` with addresses, which gateways of every release can read. An unknown name stays. */
 export function withAddresses(list: readonly Policy[], payees: readonly Payee[] | undefined): readonly Policy[] {
   if (payees === undefined) return list;
   const book = payeeBook(payees);
@@ -92,6 +92,10 @@ export function withAddresses(list: readonly Policy[], payees: readonly Payee[] 
   });
   return list.map((policy) => ({
     ...policy,
-    tokens: policy.tokens?.map((token) => ({ ...resolved(token), mint: token.mint && resolved(token.mint) })),
+    tokens: policy.tokens?.map((token) => ({
+      ...resolved(token),
+      spenders: token.spenders && resolved({ recipients: token.spenders }).recipients,
+      mint: token.mint && resolved(token.mint),
+    })),
   }));
 }

@@ -10,6 +10,7 @@ import { addressOf, type Bank, PASSWORD, startBank } from './bank.ts';
 import { CHROMIUM, launchBrowser, PHONE, Tab } from './tab.ts';
 
 const ACME = 'Acme Supplies';
+const APPROVE = 'approve(address,uint256)';
 const MOVED = 'confirmed that the funds moved';
 
 describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
@@ -464,6 +465,34 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.pressAndSign('Approve and pay');
     await tab.sees(MOVED);
     expect(await bank.chain.rpc('eth_getBalance', [address, 'latest'])).toBe(toQuantity(parseEther('2')));
+  });
+
+  test('shows an approver the decoded call and its warning, and signs it from a phone', async () => {
+    const { token, chain } = bank;
+    bank.declare({ name: 'contracts', roles: ['payer'], selectors: [APPROVE], callApproval: { roles: ['approver'] } });
+    onTestFinished(() => bank.declare());
+    const body = { to: token, signature: APPROVE, arguments: [ACME, '900000e18'] };
+    await expect
+      .poll(async () => (await bank.rest('paula', '/v1/calls', { ...body, dryRun: true })).verdict)
+      .toBe('needs_approval');
+    const { account } = await bank.rest('paula', '/v1/calls', body, {
+      'quorum-password': encodeURIComponent(PASSWORD),
+    });
+    const data = `0xdd62ed3e${[account, addressOf(ACME)].map((each) => each.slice(2).padStart(64, '0')).join('')}`;
+    const allowance = async () => BigInt((await chain.rpc('eth_call', [{ to: token, data }, 'latest'])) as string);
+
+    const approver = await (await Tab.open(browser, `${bank.url}#/approvals`, PHONE)).signIn('anna');
+    await approver.sees('Call of approve');
+    await approver.audit('approvals-with-call');
+    await approver.press('Call of approve');
+    await approver.sees(token, APPROVE, addressOf(ACME), '900,000.00 EURT', 'nor a freeze');
+    expect((await approver.button('Approve and sign').boundingBox())!.y).toBeLessThan(PHONE.height);
+    await approver.audit('call');
+    expect(await allowance()).toBe(0n);
+    await approver.pressAndSign('Approve and sign');
+    await approver.sees('Executed');
+    await approver.audit('call-executed');
+    expect(await allowance()).toBe(parseEther('900000'));
   });
 
   test('shows a change in token units, which applies after the second administrator, as an unfreeze does', async () => {

@@ -58,8 +58,12 @@ export type Intent =
       private: boolean;
       /** Set for a private transaction. */
       parties?: Parties | undefined;
-      /** Set for POST /v1/transfers, the only request that can wait for approval. */
+      /** Set for POST /v1/transfers. */
       isTransfer?: true | undefined;
+      /** Set for POST /v1/calls. No request but those two can wait for approval. */
+      isCall?: true | undefined;
+      /** For a creation of POST /v1/calls: where the code ends, and the types of the values after it. */
+      creation?: { readonly codeBytes: number; readonly types: readonly string[] } | undefined;
       /** The unit of the token that is paid, for messages only. */
       unit?: Unit | undefined;
       reference?: string | undefined;

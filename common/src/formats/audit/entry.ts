@@ -18,9 +18,11 @@ export type Purpose =
       dataBytes: number;
       private?: true;
       payment?: Payment | undefined;
+      call?: RecordedCall | undefined;
     }
   | { kind: 'message'; bytes: number }
-  | { kind: 'typed-data'; primaryType: string; domain: TypedDomain }
+  /** Entries of older gateways have no arguments. */
+  | ({ kind: 'typed-data'; primaryType: string; domain: TypedDomain } & RecordedArguments)
   | { kind: 'checkpoint'; number: number }
   /** A key test that signs this many pseudorandom digests, derived from the entry's digest by `selfTestDigest`. */
   | { kind: 'self-test'; signatures: number }
@@ -65,7 +67,18 @@ export type Purpose =
       primaryType?: string;
       verifyingContract?: string;
       payment?: Payment | undefined;
+      call?: RecordedCall | undefined;
     }
+  /** No signature: a user acted on a call that needs approval. An absent `to` means a contract creation. */
+  | ({
+      kind: 'call-approval';
+      action: ApprovalAction;
+      to?: string | undefined;
+      value: string;
+      call: RecordedCall;
+      requester: AuditActor;
+      reason?: string | undefined;
+    } & Parties)
   /** No signature: a user acted on a transfer that needs approval. */
   | {
       kind: 'approval';
@@ -109,6 +122,23 @@ export type Purpose =
     }
   /** No signature: an administrator stopped or resumed signing. */
   | { kind: 'freeze'; action: 'freeze' | 'unfreeze'; reason?: string | undefined };
+
+export interface RecordedArguments {
+  /** `name` is the name or position of an argument, with the path for an element, a field or a nested call. */
+  arguments?: { name: string; value: string }[];
+  /** Set if the entry lacks a part of the arguments. Its `digest` still covers all of them. */
+  cut?: true;
+}
+
+/** A contract call or creation. A private one has only `approvalId` and `approvers`, unless its arguments are recorded. */
+export interface RecordedCall extends RecordedArguments, Pick<Payment, 'approvalId' | 'approvers'> {
+  /** The signature, if the signer knows it. */
+  function?: string | undefined;
+  /** The start of the calldata, if `arguments` lacks a part of it. */
+  data?: string;
+  /** Keccak-256 of a creation's code. It includes the constructor's arguments unless `arguments` lists them. */
+  codeHash?: string;
+}
 
 /** The rows of a payment file that an approval request covers. */
 export interface FileSummary {

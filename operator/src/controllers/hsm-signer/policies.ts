@@ -4,6 +4,8 @@ import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import {
   ACCOUNTS_FILE,
   accountsDocument,
+  CURRENT_POLICIES_FILE,
+  forOlderGateways,
   needsPaymentControls,
   PAYEES_FILE,
   POLICIES_FILE,
@@ -41,8 +43,11 @@ export function hasOlderGateway(gateways: readonly GatewayPolicies[]): boolean {
 export function policyFiles(spec: HsmSigner['spec']): Record<string, string> {
   const settings = policySettings(spec);
   const tokens = spec.statements?.tokens ?? [];
+  const current = policiesDocument(spec.policies, settings);
+  const older = policiesDocument(...forOlderGateways(spec.policies, settings));
   return {
-    [POLICIES_FILE]: policiesDocument(spec.policies, settings),
+    [POLICIES_FILE]: older,
+    ...(current !== older && { [CURRENT_POLICIES_FILE]: current }),
     ...(settings.payees && { [PAYEES_FILE]: JSON.stringify(settings.payees) }),
     [ACCOUNTS_FILE]: accountsDocument(spec.keys),
     ...(tokens.length > 0 && { [STATEMENT_TOKENS_FILE]: JSON.stringify(tokens) }),
@@ -74,10 +79,13 @@ export function policyStatus(
   const hash = policiesHash(spec.policies, policySettings(spec));
   const { payees, ...settings } = policySettings(spec);
   const withoutPayees = payees && policiesHash(withAddresses(spec.policies, payees), settings);
-  const lagOf = (loaded: string | undefined): string =>
-    loaded !== undefined && loaded === withoutPayees
-      ? 'enforces the policies, but has not loaded spec.payees, which release 0.4.0 and earlier ignore'
-      : 'has not loaded them yet';
+  const stricter = policiesHash(...forOlderGateways(spec.policies, policySettings(spec)));
+  const lagOf = (loaded: string | undefined): string => {
+    if (loaded !== undefined && loaded === withoutPayees)
+      return 'enforces the policies, but has not loaded spec.payees, which release 0.4.0 and earlier ignore';
+    const older = ', or is of release 0.6.0 or earlier, and refuses the calls of callApproval and spenders';
+    return `has not loaded them yet${loaded === stricter ? older : ''}`;
+  };
   // `rotate account` waits for this list, which must not show a key before the gateway knows its predecessor.
   const isCurrent = ({ name, succeeds }: SignerStatus['accounts'][number]): boolean =>
     (spec.keys.find((key) => key.name === name)?.succeeds ?? succeeds) === succeeds;

@@ -61,8 +61,11 @@ export function Shell(connection: Connection): VNode {
   const [, path = sections[0]?.path, id] = /^#\/([^/]+)(?:\/(.+))?/.exec(location.hash) ?? [];
   // A count in the background must neither renew the sign-in nor ask for one.
   const count = useLoad(
-    async () =>
-      app?.can.pay && app.can.approvals ? (await api.call('get', '/v1/me/approvals', { once: true })).waiting : 0,
+    async () => {
+      if (!app?.can.pay || !app.can.approvals) return 0;
+      const { waiting, waitingCalls = 0 } = await api.call('get', '/v1/me/approvals', { once: true });
+      return waiting + waitingCalls;
+    },
     () => 30,
   );
   useEffect(count.reload, [app, path, id]);

@@ -11,6 +11,7 @@ import { useHeldView } from '../ui/navigation.ts';
 import { counted, Person, Text, Time, timeText } from '../ui/text.tsx';
 import { sentences } from '../ui/wording.ts';
 import { ApprovalBadge, PROGRESS } from './approvals.tsx';
+import { CallOutcome, CallTerms } from './call.tsx';
 import { FileFailure } from './file-parts.tsx';
 import { FileReview } from './file-review.tsx';
 import { Outcome } from './payments.tsx';
@@ -57,13 +58,13 @@ export function Approval({ id }: { id: string }): VNode {
 }
 
 function Details({ request, reload }: Props): VNode {
-  const { file, transactionId, blocked, nextStep, warnings } = request;
+  const { file, call, transactionId, blocked, nextStep, warnings } = request;
   const more = historyFacts(request);
   const advice = nextStep?.replace(request.expiresAt, timeText);
   const isApproved = request.state === 'pending' && request.approvers.length >= request.required.count;
   return (
     <>
-      {transactionId && !file && <Outcome id={transactionId} />}
+      {transactionId && !file && (call ? <CallOutcome id={transactionId} /> : <Outcome id={transactionId} />)}
       {file?.progress && (
         <Notice
           tone={PROGRESS[file.progress][0]}
@@ -78,13 +79,15 @@ function Details({ request, reload }: Props): VNode {
         </Notice>
       )}
       {blocked && (
-        <Notice tone="warn" title="This request cannot be paid now">
+        <Notice tone="warn" title={`This request cannot be ${call ? 'signed' : 'paid'} now`}>
           {sentences(blocked.message, advice)}
         </Notice>
       )}
       <Warnings of={warnings} />
       {file ? (
         <FileReview {...file} more={{ ...more, ...sourceFacts(request) }} withState={file.progress !== undefined} />
+      ) : call ? (
+        <CallTerms of={call} more={{ ...sourceFacts(request), ...more }} />
       ) : (
         <Terms of={request} more={more} />
       )}
@@ -115,12 +118,16 @@ function historyFacts(request: Schemas['Approval']): Record<string, ComponentChi
 
 function Decision({ request, reload }: Props): VNode {
   const { api, me, can } = useApp();
-  const { id, user, approvers, required, file } = request;
+  const { id, user, approvers, required, file, call } = request;
   const { busy, error, run } = useAction();
   const approve = async (): Promise<unknown> => {
     await api.unlock();
     return api
-      .call('post', '/v1/approvals/{id}/approve', { params: { id }, body: { wait: 0 }, signs: true })
+      .call('post', '/v1/approvals/{id}/approve', {
+        params: { id },
+        body: { wait: 0, callHash: call?.hash },
+        signs: true,
+      })
       .finally(reload);
   };
   useHeldView(busy);
@@ -129,11 +136,11 @@ function Decision({ request, reload }: Props): VNode {
   const missing = required.count - approvers.length;
   const waitsForOthers = missing > 0 && approvers.some((approver) => isSame(approver, me));
   return (
-    <div class={file ? 'stack decision' : 'stack'}>
+    <div class={file || call ? 'stack decision' : 'stack'}>
       {waitsForOthers && <Notice tone="good">Your approval is recorded.</Notice>}
       {error !== undefined && isInDoubt(error) && !waitsForOthers && (
         <Notice tone="warn" title="Outcome unknown">
-          Your approval may have arrived. Approve again to finish: nothing is paid twice.
+          Your approval may have arrived. Approve again to finish: nothing is {call ? 'signed' : 'paid'} twice.
         </Notice>
       )}
       <FileFailure error={error} />
@@ -146,7 +153,7 @@ function Decision({ request, reload }: Props): VNode {
                 ? 'Approve'
                 : file?.progress
                   ? 'Approve and pay the rest'
-                  : 'Approve and pay'}
+                  : `Approve and ${call ? 'sign' : 'pay'}`}
           </Button>
         )}
         {can.pay && (isOwn || isApprover || can.freeze) && (

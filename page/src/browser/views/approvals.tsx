@@ -1,6 +1,7 @@
 import { paidText } from '@quorum-operator/common/formats/file-outcome.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { problemOf } from '../api/errors.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Select } from '../ui/form.tsx';
@@ -8,6 +9,7 @@ import { Badge, Heading } from '../ui/layout.tsx';
 import { type Columns, PagedTable } from '../ui/table.tsx';
 import { Address, amountOf, counted, Person, Text, Time } from '../ui/text.tsx';
 import { plainAmounts } from '../ui/wording.ts';
+import { callTitle } from './call.tsx';
 
 const CLOSED = {
   signed: ['good', 'Approved'],
@@ -39,9 +41,9 @@ export function ApprovalBadge({ state, approvers, required, blocked, file }: Sch
 }
 
 const COLUMNS: Columns<Schemas['Approval']> = {
-  Reference: ({ id, file, reference }) => (
+  Reference: ({ id, file, call, reference }) => (
     <a href={`#/approvals/${id}`}>
-      <Text of={file ? (file.name ?? 'Payment file') : (reference ?? 'No reference')} />
+      <Text of={call ? callTitle(call) : file ? (file.name ?? 'Payment file') : (reference ?? 'No reference')} />
     </a>
   ),
   Requested: ({ user, requestedAt }) => (
@@ -52,15 +54,17 @@ const COLUMNS: Columns<Schemas['Approval']> = {
       </small>
     </>
   ),
-  Payee: ({ file, recipient, recipientName }) =>
-    file ? counted(file.count, 'payment') : <Address of={recipient} name={recipientName} />,
+  Payee: ({ file, call, recipient, recipientName }) =>
+    file ? counted(file.count, 'payment') : <Address of={call?.to ?? recipient} name={call?.toName ?? recipientName} />,
   Amount: (request) =>
-    (request.file?.totals ?? [request]).map((total) => (
-      <p key={total.token}>
-        {request.operation === 'mint' && 'Mint '}
-        {amountOf(total)}
-      </p>
-    )),
+    request.call
+      ? request.amount !== '0' && amountOf({ amount: request.amount })
+      : (request.file?.totals ?? [request]).map((total) => (
+          <p key={total.token}>
+            {request.operation === 'mint' && 'Mint '}
+            {amountOf(total)}
+          </p>
+        )),
   Status: (request) => (
     <>
       <ApprovalBadge {...request} />
@@ -84,8 +88,12 @@ export function Approvals(): VNode {
   const [shown, setShown] = useState('pending');
   const state = shown === 'pending' ? shown : undefined;
   const read = async (before: string | undefined) => {
-    const { approvals, next } = await api.call('get', '/v1/approvals', {
-      query: { state, before, all: `${can.readAll}` },
+    const list = (kind?: 'any') =>
+      api.call('get', '/v1/approvals', { query: { state, kind, before, all: `${can.readAll}` } });
+    const { approvals, next } = await list('any').catch((error: unknown) => {
+      // An older gateway has no calls, and refuses the parameter.
+      if (problemOf(error)?.reason !== 'invalid_params') throw error;
+      return list();
     });
     return { rows: approvals, next };
   };

@@ -188,8 +188,8 @@ export async function getBalance(chain: ChainClient, address: string, block: Blo
   return BigInt((await chain.call('eth_getBalance', [address, tagOf(block)])) as string);
 }
 
-export async function hasCode(chain: ChainClient, address: string, block: number): Promise<boolean> {
-  return (await chain.call('eth_getCode', [address, hex(block)])) !== '0x';
+export async function hasCode(chain: ChainClient, address: string, block: BlockTag): Promise<boolean> {
+  return (await chain.call('eth_getCode', [address, tagOf(block)])) !== '0x';
 }
 
 /** Returns a private transaction's calldata, or 0x if the node is no party or no longer has the key. */

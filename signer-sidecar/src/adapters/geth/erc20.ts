@@ -68,10 +68,16 @@ export function isExactTokenCall(data: string): boolean {
   return call !== undefined && tokenCallData(call, referenceIn(data)) === data;
 }
 
-const REVOCATION = new RegExp(`^${SELECTOR.approve}0{24}[0-9a-f]{40}0{64}$`);
+const APPROVE = new RegExp(`^${SELECTOR.approve}0{24}([0-9a-f]{40})([0-9a-f]{64})$`);
+
+/** Decodes calldata that is exactly `approve(spender, amount)`. The spender is the `recipient`. */
+export function allowanceCall(data: string): TokenCall | undefined {
+  const [, spender, amount] = APPROVE.exec(data) ?? [];
+  return spender === undefined ? undefined : { recipient: `0x${spender}`, amount: BigInt(`0x${amount}`) };
+}
 
 /** Whether the calldata is exactly `approve(spender, 0)`. */
-export const isRevocation = (data: string): boolean => REVOCATION.test(data);
+export const isRevocation = (data: string): boolean => allowanceCall(data)?.amount === 0n;
 
 /** Whether a call of a token spends the caller's allowance. */
 export const spendsAllowance = (data: string): boolean =>

@@ -9,11 +9,18 @@ export interface ApprovalRule {
   readonly expiresAfterMinutes: number;
 }
 
+export const callNotShown = (): RpcError =>
+  conflict(
+    'call_not_shown',
+    'this request is a contract call, and the approval does not name the call that the approver has read',
+    'Review the request on the payments page or with a current kubectl quorum. A program sends call.hash as callHash.',
+  );
+
 export const approvalRequired = (approval: ApprovalRule): RpcError =>
   forbidden(
     'approval_required',
-    `policy ${approval.policy}, approval: this transfer needs the approval of ${approval.count} other user${approval.count === 1 ? '' : 's'}; send it with POST /v1/transfers`,
-    'Send the transfer with POST /v1/transfers or kubectl quorum pay. For a mint, add operation "mint" or --mint. It then waits for its approvals. A contract call or creation with value cannot wait, and needs a policy that allows it without approval.',
+    `policy ${approval.policy}, approval: this transaction needs the approval of ${approval.count} other user${approval.count === 1 ? '' : 's'}; send a payment with POST /v1/transfers, and a contract call with POST /v1/calls`,
+    'Send a payment with POST /v1/transfers or kubectl quorum pay, and for a mint, add operation "mint" or --mint. Send an allowance, another call or a creation with POST /v1/calls or kubectl quorum call. It then waits for its approvals.',
     { policy: approval.policy, rule: 'approval', approval },
   );
 

@@ -90,6 +90,14 @@ export const notAToken = (
     { httpStatus: 422 },
   );
 
+export const notAContract = (address: string): RpcError =>
+  new RpcError(
+    codes.invalidParams,
+    `to: there is no contract at ${address}`,
+    { reason: 'not_a_contract', field: 'to', action: 'Check the address, and that the contract is deployed.' },
+    { httpStatus: 422 },
+  );
+
 // --- transactions
 
 /** The node refused a signed transaction, and its nonce is released. */

@@ -28,29 +28,29 @@ import {
   isFullyApproved,
   requestedTransfer,
 } from './state.ts';
-import { type ApprovalResponse, approvalResponse } from './views.ts';
+import type { Responder } from './views.ts';
 
 /**
  * Records the caller's approval, and signs with the caller's session once there are enough. If signing is refused, the
  * approval stays recorded, and repeating the call tries again.
  */
-export async function approve(
+export async function approve<Response>(
   context: ApprovalContext,
   found: CurrentApproval,
   caller: Caller,
   wait: number,
-): Promise<ApprovalResponse> {
+  respond: Responder<Response>,
+): Promise<Response> {
   const options = { wait, stopWaiting: caller.stopWaiting };
   const { id } = found;
   const approval = await vote(context, found, caller);
   if (approval.state !== 'pending' || !isFullyApproved(approval)) {
-    return approvalResponse(context, approval, options);
+    return respond.stored(approval, options);
   }
   let rule: Requirement;
   try {
     const { transfer, sent } = await sign(context, approval, caller);
-    if (!('needsApproval' in sent))
-      return await context.payments.awaitTransfer(transfer, sent, { ...options, approvalId: id });
+    if (!('needsApproval' in sent)) return await respond.signed(transfer, sent, { ...options, approvalId: id });
     rule = sent.needsApproval;
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
@@ -58,10 +58,10 @@ export async function approve(
     if (latest.state === 'pending') throw withNextStep(error, latest);
     // Another approver's request may have signed it meanwhile, and so have spent the funds or the limit.
     if (latest.state !== 'signed' || 'transaction' in error.data) throw error;
-    return approvalResponse(context, latest, options);
+    return respond.stored(latest, options);
   }
   await auditedChange(context, (queries) => setRequirement(queries, id, rule));
-  return approvalResponse(context, await findApproval(context, id), options);
+  return respond.stored(await findApproval(context, id), options);
 }
 
 /** A refusal's own advice is for the sender of a new transfer. */

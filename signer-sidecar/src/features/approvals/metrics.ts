@@ -27,6 +27,7 @@ const GAUGES = [
     name: 'quorum_signer_approved_files_stopped',
     help: 'Approved payment files that are unpaid or partly paid, and that no gateway is paying.',
   },
+  { count: 'pendingCalls', name: 'quorum_signer_calls_pending', help: 'Contract calls that wait for approval.' },
 ] as const;
 
 /**

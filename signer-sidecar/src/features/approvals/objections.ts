@@ -59,7 +59,9 @@ export async function objectionsTo({ store, organization }: ApprovalContext, app
   for (const { id, at, line, reason, ...user } of await rejectionsOf(store, approval)) {
     const shared =
       line === null
-        ? 'the same reference or recipient'
+        ? approval.call
+          ? 'the same call, or the same first address'
+          : 'the same reference or recipient'
         : `references or recipients of this file, first that of line ${line}`;
     warnings.push({
       reason: 'rejected_before',

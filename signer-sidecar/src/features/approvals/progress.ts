@@ -120,7 +120,7 @@ export function fileNextStep(
 /** Replaces the advice to change the transfer, because a request cannot be edited. */
 function remedyOf({ data: { reason, rule, policy, action } }: RpcError): string {
   if (reason === 'insufficient_funds') return 'Fund the account.';
-  if (reason === 'would_revert') return "Ask the token's issuer why the token refuses the transfer.";
+  if (reason === 'would_revert') return "Ask the contract's owner why the contract refuses it.";
   if (reason !== 'policy_refused' || policy === undefined) return action;
   const change = `an administrator of this signer to change policy ${policy}.`;
   if (rule === 'hours') return `Wait for the policy's hours, or ask ${change}`;

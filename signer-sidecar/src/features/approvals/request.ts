@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { ApprovalAction, AuditEntry, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Store } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import { type ApprovalRule, idempotencyConflict, throwDatabaseError, tooManyApprovals } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
@@ -11,6 +12,7 @@ import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import type { Warning } from '../payments/warnings.ts';
 import { isKeyInUse } from '../transactions/idempotency.ts';
 import { requireUpgraded } from '../upgrades/older-gateways.ts';
+import { CALL } from '../upgrades/older-rows.ts';
 import { checkReference } from './admission.ts';
 import type { ApprovalContext } from './context.ts';
 import {
@@ -25,13 +27,20 @@ import {
 import { insertWarnings } from './warning-rows.ts';
 
 export const MAX_PENDING_PER_USER = 1_000;
+/** A call has up to 128 KiB of data. */
+const MAX_PENDING_CALLS = 50;
 
 export function participantOf({ identity: { issuer, subject, roles = [] } }: Caller): Participant {
   return { issuer, subject, roles };
 }
 
+/** @throws RpcError older_gateway if an older gateway would misread the transfer's approval request */
+export async function requireUpgradedFor(store: Store, { call, sendReference }: Transfer): Promise<void> {
+  if (call ?? sendReference) await requireUpgraded(store, call ? 'call' : 'sendReference');
+}
+
 /**
- * Stores a transfer that needs approval, if it could be signed now. It takes no nonce, and reserves no funds and no part
+ * Stores a transfer or a call that needs approval, if it could be signed now. It takes no nonce, and reserves no funds and no part
  * of a daily limit.
  * @throws RpcError with nothing stored
  */
@@ -47,7 +56,7 @@ export function requestApproval(
   return context.authorization.auditingRefusals(caller, account, transferIntent(transfer), async () => {
     const rules = await context.authorization.authenticate(caller, account, transferIntent(transfer));
     await context.freezes.check(account);
-    if (transfer.sendReference) await requireUpgraded(context.store, 'sendReference').catch(throwDatabaseError);
+    await requireUpgradedFor(context.store, transfer).catch(throwDatabaseError);
     const intent = await context.payments.simulate(transfer);
     return lockedChange(context, account, async (locked, record) => {
       const { queries } = locked;
@@ -60,6 +69,8 @@ export function requestApproval(
       await locked.funds.check(context.chain, { native: intent.cost });
       const granted = await context.policies!.choose(locked, caller, account, intent);
       if ((await countPending(queries, identity)) >= MAX_PENDING_PER_USER) throw tooManyApprovals(MAX_PENDING_PER_USER);
+      if (transfer.call && (await countPending(queries, identity, CALL)) >= MAX_PENDING_CALLS)
+        throw tooManyApprovals(MAX_PENDING_CALLS, 'calls');
       const { expiresAfterMinutes, ...required } = granted.approval ?? rule;
       const parties = { address: account.address, requester: participantOf(caller) };
       const approval = { ...fields, ...parties, id: randomUUID(), required };
@@ -83,15 +94,24 @@ export function sameTransfer({ accounts }: ApprovalContext, approval: Approval, 
     reference,
     sendReference,
     privacy,
+    call,
   }: Omit<Transfer, 'account'>): string =>
-    canonicalJson({ operation, token, recipient, amount: String(amount), reference, sendReference, privacy });
+    canonicalJson({
+      operation,
+      token,
+      to: call ? [call.to, call.data] : recipient,
+      amount: String(amount),
+      reference,
+      sendReference,
+      privacy,
+    });
   const isSameAccount = accounts.lineage(transfer.account).some(({ address }) => address === approval.address);
   if (!isSameAccount || text(approval) !== text(transfer)) throw idempotencyConflict();
   return approval;
 }
 
 export function approvalEntry(
-  { units }: ApprovalContext,
+  { units, authorization }: ApprovalContext,
   action: ApprovalAction,
   {
     id,
@@ -103,6 +123,7 @@ export function approvalEntry(
     sendReference,
     privacy,
     file,
+    call,
     requester: { issuer, subject },
   }: NewApproval,
   account: Account,
@@ -111,7 +132,27 @@ export function approvalEntry(
   reason?: string,
 ): AuditEntry {
   const method =
-    action === 'request' ? `POST /v1/${file ? 'payment-files' : 'transfers'}` : `POST /v1/approvals/{id}/${action}`;
+    action === 'request'
+      ? `POST /v1/${call ? 'calls' : file ? 'payment-files' : 'transfers'}`
+      : `POST /v1/approvals/{id}/${action}`;
+  const origin = { who: identity, method, verdict };
+  const requester = { issuer, subject };
+  if (call !== undefined) {
+    const intent = transferIntent({ account, call, amount, privacy, token, recipient, reference });
+    const terms = {
+      to: call.to,
+      value: String(amount),
+      call: { ...authorization.recordedCall(intent), approvalId: id },
+    };
+    return auditEntry(origin, account, NO_DIGEST, {
+      kind: 'call-approval',
+      action,
+      ...terms,
+      ...privacy,
+      requester,
+      reason,
+    });
+  }
   const amountText = formatAmount(amount, units.known(token));
   const payment = {
     amountText,
@@ -124,6 +165,6 @@ export function approvalEntry(
     operation,
     ...privacy,
   };
-  const purpose = { kind: 'approval' as const, action, payment, requester: { issuer, subject }, reason, file };
-  return auditEntry({ who: identity, method, verdict }, account, NO_DIGEST, purpose);
+  const purpose = { kind: 'approval' as const, action, payment, requester, reason, file };
+  return auditEntry(origin, account, NO_DIGEST, purpose);
 }

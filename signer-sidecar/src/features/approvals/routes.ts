@@ -1,18 +1,27 @@
 import { paymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
-import { noSuchApproval, throwDatabaseError } from '../../base/errors.ts';
+import { callNotShown, noSuchApproval, throwDatabaseError } from '../../base/errors.ts';
 import { parseQuery } from '../../base/rest-input.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { isAdministrator, nextPage, pageQuery, reasonBody, unknownCursor } from '../../base/rest-shared.ts';
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { mayLearnState, mayNotListAll, readsAllPayments, restrictedSchema, wantsAll } from '../payments/access.ts';
+import { callHash } from '../payments/call-view.ts';
 import { waitSeconds } from '../payments/payment-fields.ts';
 import { approve, close } from './approvals.ts';
+import { callResponder, callResponses } from './call-views.ts';
 import type { ApprovalContext } from './context.ts';
 import { participantOf } from './request.ts';
-import { APPROVAL_STATES, approvalById } from './rows.ts';
+import { APPROVAL_KINDS, APPROVAL_STATES, approvalById } from './rows.ts';
 import { type CurrentApproval, findApproval, mayView, visibleApprovals, waitsFor } from './state.ts';
-import { approvalSchema, approvalView, approvalViews, transferResponses, transferResult } from './views.ts';
+import {
+  approvalSchema,
+  approvalView,
+  approvalViews,
+  paymentResponder,
+  transferResponses,
+  transferResult,
+} from './views.ts';
 
 const READ_SCOPE = 'rpc://eth_getTransactionByHash';
 const WRITE_SCOPE = 'rpc://eth_sendTransaction';
@@ -22,13 +31,24 @@ const MAX_COUNTED = 2_000;
 const params = z.object({ id: z.uuid().meta({ description: 'The id of the approval request.' }) });
 const listQuery = z.strictObject({
   state: z.enum(APPROVAL_STATES).optional().meta({ description: 'Return only requests in this state.' }),
+  kind: z
+    .enum(APPROVAL_KINDS)
+    .default('payment')
+    .meta({ description: 'Return payments and files, contract calls, or both.' }),
   ...pageQuery('requests'),
   all: z
     .enum(['true', 'false'])
     .default('false')
     .meta({ description: `Return all requests. Needs an administrator or the scope ${PAYMENTS_SCOPE}.` }),
 });
-const approveBody = z.strictObject({ wait: waitSeconds }).prefault({});
+const approveBody = z
+  .strictObject({
+    wait: waitSeconds,
+    callHash: z.string().max(64).optional().meta({
+      description: 'Required for a contract call: the `call.hash` of the request that the approver has read.',
+    }),
+  })
+  .prefault({});
 
 function idOf(request: RestRequest): string {
   const parsed = params.safeParse(request.params);
@@ -55,11 +75,18 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
         },
       },
       async handle({ query, caller }) {
-        const { state, limit, before, all } = parseQuery(listQuery, query);
+        const { state, kind, limit, before, all } = parseQuery(listQuery, query);
         const isAll = wantsAll(caller, all);
         if (isAll && !readsAllPayments(caller)) throw mayNotListAll();
         const addresses = context.accounts.known().map(({ address }) => address);
-        const page = { addresses, viewer: isAll ? undefined : participantOf(caller), state, before, limit: limit + 1 };
+        const page = {
+          addresses,
+          viewer: isAll ? undefined : participantOf(caller),
+          state,
+          kind,
+          before,
+          limit: limit + 1,
+        };
         if (before !== undefined && !(await approvalById(context.store, before).catch(throwDatabaseError)))
           throw unknownCursor();
         const approvals = await visibleApprovals(context, page).catch(throwDatabaseError);
@@ -78,12 +105,26 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
       scope: READ_SCOPE,
       enrolledOnly: true,
       summary: `Counts the requests that wait for the caller's approval, among their newest ${MAX_COUNTED} pending ones.`,
-      responses: { 200: { description: 'The number of requests.', body: z.strictObject({ waiting: z.int() }) } },
+      responses: {
+        200: {
+          description: 'The number of payments and files, and that of calls.',
+          body: z.strictObject({ waiting: z.int(), waitingCalls: z.int() }),
+        },
+      },
       async handle({ caller }) {
         const [viewer, addresses] = [participantOf(caller), context.accounts.known().map(({ address }) => address)];
-        const page = { addresses, viewer, state: 'pending', before: undefined, limit: MAX_COUNTED } as const;
+        const page = {
+          addresses,
+          viewer,
+          state: 'pending',
+          kind: 'any',
+          before: undefined,
+          limit: MAX_COUNTED,
+        } as const;
         const pending = await visibleApprovals(context, page).catch(throwDatabaseError);
-        return { status: 200, body: { waiting: pending.filter((each) => waitsFor(each, viewer)).length } };
+        const waiting = pending.filter((each) => waitsFor(each, viewer));
+        const waitingCalls = waiting.filter(({ call }) => call).length;
+        return { status: 200, body: { waiting: waiting.length - waitingCalls, waitingCalls } };
       },
     }),
     route({
@@ -117,20 +158,32 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
       quorum: 'notNeeded',
       scope: WRITE_SCOPE,
       enrolledOnly: true,
-      summary: "Approves another user's transfer. The last approval signs and sends it.",
+      summary: "Approves another user's transfer or call. The last approval signs and sends it.",
       note: "Also requires the user's session or password. If signing is refused, the approval stays recorded; repeat the request to try again. For a payment file, the response is that of POST /v1/payment-files: the gateway pays it to its end, and repeating the request follows its progress or continues it after a stop.",
       credentials: ['session', 'password'],
       params,
       body: approveBody,
       responses: {
-        200: { ...transferResponses[200], body: z.union([transferResponses[200].body, paymentFile]) },
-        202: { ...transferResponses[202], body: z.union([...transferResponses[202].body.options, paymentFile]) },
+        200: {
+          ...transferResponses[200],
+          body: z.union([transferResponses[200].body, paymentFile, callResponses[200].body]),
+        },
+        202: {
+          ...transferResponses[202],
+          body: z.union([...transferResponses[202].body.options, paymentFile, ...callResponses[202].body.options]),
+        },
         207: { description: 'A payment file is incomplete.', body: paymentFile },
       },
       async handle(request) {
         const found = await findApproval(context, idOf(request));
         if (found.file !== undefined) return approveFile(found, request);
-        return transferResult(context, await approve(context, found, request.caller, request.body.wait));
+        const { caller, body } = request;
+        const { call } = found;
+        if (call === undefined)
+          return transferResult(context, await approve(context, found, caller, body.wait, paymentResponder(context)));
+        // A released client shows a call as a payment of nothing.
+        if (body.callHash !== callHash({ ...found, call })) throw callNotShown();
+        return approve(context, found, caller, body.wait, callResponder(context));
       },
     }),
     closeRoute(context, 'reject', 'Rejects a pending request, as an approver or an administrator.'),

@@ -6,9 +6,10 @@ import type { PrivateArgs, PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
 import type { Transfer } from '../payments/transfer.ts';
 import { mayBeMined } from '../transactions/rows.ts';
-import { FILE, MINT, NATIVE } from '../upgrades/older-rows.ts';
+import { CALL, FILE, MINT, NATIVE } from '../upgrades/older-rows.ts';
 
 export const APPROVAL_STATES = ['pending', 'signed', 'rejected', 'withdrawn', 'expired'] as const;
+export const APPROVAL_KINDS = ['payment', 'call', 'any'] as const;
 export type ApprovalState = (typeof APPROVAL_STATES)[number];
 
 /** A user, with the roles that their token had when they acted. */
@@ -42,7 +43,7 @@ export interface Approval extends NewApproval {
   /** Oldest first. A vote is not `valid` if its user's state or password changed while the request was pending. */
   readonly votes: readonly (Participant & { readonly at: string; readonly valid: boolean })[];
   /** Set for `signed`. For a file, that of any row. */
-  readonly transaction: { id: string; hash: string; privateSend: PrivateSend | undefined } | undefined;
+  readonly transaction: { id: string; hash: string; nonce: number; privateSend: PrivateSend | undefined } | undefined;
   /** The token's unit when the request was signed. */
   readonly unit?: Unit | undefined;
   /** Whether a gateway is signing the rows of a pending file. */
@@ -54,7 +55,8 @@ export interface Approval extends NewApproval {
 }
 
 /** A file's approval covers one signature per row, whatever becomes of its transaction. */
-const SIGNED = `FROM payments p JOIN transactions t ON t.id = p.transaction_id
+const SIGNED = `FROM (SELECT transaction_id, approval_id, approvers, unit FROM payments
+    UNION ALL SELECT transaction_id, approval_id, approvers, NULL::jsonb FROM approved_calls) AS p JOIN transactions t ON t.id = p.transaction_id
   WHERE p.approval_id = a.id AND (a.token LIKE '${FILE}%' OR ${mayBeMined()}) AND NOT has_unsigned_rows(a.id) OFFSET 0`;
 
 /** SQL for approval request `a`. */
@@ -72,11 +74,18 @@ const IS_VALID_VOTE = `CASE
   WHEN a.closed IS NULL AND a.expires_at > now() THEN ${isEnabled('v.user_id')}
   ELSE v.user_id IS DISTINCT FROM '${REVOKED_VOTE}' END`;
 
-const SELECT = `SELECT * FROM (
-  SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.private_args AS private_send,
+/** Enough of a call's data for every rule of a policy, in hex digits. */
+const LISTED_DATA = 4_096;
+const WHOLE_CALL = "'data', data";
+const LISTED_CALL = `'data', left(data, ${LISTED_DATA}), 'dataBytes', octet_length(data) / 2 - 1`;
+
+const selectWith = (call: string): string => `SELECT * FROM (
+  SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.nonce, signed.private_args AS private_send,
     coalesce(signed.address, a.address) AS payer, signed.unit, ${isEnabled('a.user_id')} AS enabled,
     (SELECT true FROM sent_references WHERE approval_id = a.id) AS send_reference,
     (SELECT summary FROM approval_files WHERE approval_id = a.id) AS file,
+    CASE WHEN a.token = '${CALL}' THEN (SELECT json_strip_nulls(json_build_object('to', contract, 'creation', creation, ${call}))
+      FROM approval_calls WHERE approval_id = a.id) END AS call,
     (SELECT paying_until > clock_timestamp() FROM approval_runs WHERE approval_id = a.id) AS paying,
     (SELECT problem FROM approval_runs WHERE approval_id = a.id) AS run_problem,
     CASE WHEN signed.id IS NOT NULL THEN 'signed' WHEN a.closed IS NOT NULL THEN a.closed
@@ -84,7 +93,7 @@ const SELECT = `SELECT * FROM (
     (SELECT coalesce(json_agg(json_build_object('issuer', v.issuer, 'subject', v.subject, 'roles', v.roles,
        'at', v.created_at, 'valid', ${IS_VALID_VOTE}) ORDER BY v.created_at), '[]')
      FROM approval_votes v WHERE v.approval_id = a.id) AS votes
-  FROM approvals a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.private_args, p.approvers, p.unit ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
+  FROM approvals a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.nonce, t.private_args, p.approvers, p.unit ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
 
 interface Row {
   id: string;
@@ -96,6 +105,8 @@ interface Row {
   reference: string | null;
   send_reference: true | null;
   file: FileSummary | null;
+  call: Transfer['call'] | null;
+  nonce: string | number;
   paying: boolean | null;
   run_problem: string | null;
   private_args: string | null;
@@ -120,7 +131,7 @@ interface Row {
 }
 
 async function select(queries: Queries, rest: string, parameters: unknown[], name?: string): Promise<Approval[]> {
-  return (await queries.query<Row>(`${SELECT} ${rest}`, parameters, name)).map(approvalOf);
+  return (await queries.query<Row>(`${selectWith(WHOLE_CALL)} ${rest}`, parameters, name)).map(approvalOf);
 }
 
 function approvalOf(row: Row): Approval {
@@ -139,7 +150,8 @@ function approvalOf(row: Row): Approval {
   return {
     id,
     address,
-    token: token.endsWith(NATIVE) ? undefined : token.slice(-42),
+    call: row.call ?? undefined,
+    token: token.endsWith(NATIVE) || token === CALL ? undefined : token.slice(-42),
     file: row.file ?? undefined,
     operation: token.startsWith(MINT) ? 'mint' : undefined,
     recipient,
@@ -157,7 +169,9 @@ function approvalOf(row: Row): Approval {
     expiresAt: row.expires_at.toISOString(),
     votes: row.votes.map((vote) => ({ ...vote, at: new Date(vote.at).toISOString() })),
     transaction:
-      transactionId === null ? undefined : { id: transactionId, hash, privateSend: readPrivateSend(row.private_send) },
+      transactionId === null
+        ? undefined
+        : { id: transactionId, hash, nonce: Number(row.nonce), privateSend: readPrivateSend(row.private_send) },
     closedBy:
       row.closed_by_issuer === null ? undefined : { issuer: row.closed_by_issuer, subject: row.closed_by_subject },
     unit: row.unit ?? undefined,
@@ -186,16 +200,17 @@ export interface ApprovalPage {
   /** Selects what this user requested, voted on or has a stored role for. Absent for all requests. */
   readonly viewer: Participant | undefined;
   readonly state: ApprovalState | undefined;
+  readonly kind: (typeof APPROVAL_KINDS)[number];
   readonly before: string | undefined;
   readonly limit: number;
 }
 
 /** Newest first. */
-export function listApprovals(queries: Queries, page: ApprovalPage): Promise<Approval[]> {
-  const { addresses, viewer, state, before, limit } = page;
-  return select(
-    queries,
-    `WHERE address = ANY ($1::text[]) AND ($5::text IS NULL OR state = $5)
+export async function listApprovals(queries: Queries, page: ApprovalPage): Promise<Approval[]> {
+  const { addresses, viewer, state, before, limit, kind } = page;
+  const ofKind = kind === 'any' ? '' : `(token = '${CALL}') = ${kind === 'call'} AND`;
+  const rows = await queries.query<Row>(
+    `${selectWith(LISTED_CALL)} WHERE ${ofKind} address = ANY ($1::text[]) AND ($5::text IS NULL OR state = $5)
        AND ($5 IS DISTINCT FROM 'pending' OR (closed IS NULL AND expires_at > now()))
        AND ($2::text IS NULL OR (issuer = $2 AND subject = $3) OR required_roles && $4::text[] OR EXISTS (
          SELECT 1 FROM approval_votes v WHERE v.approval_id = a.id AND v.issuer = $2 AND v.subject = $3))
@@ -211,12 +226,13 @@ export function listApprovals(queries: Queries, page: ApprovalPage): Promise<App
       limit,
     ],
   );
+  return rows.map(approvalOf);
 }
 
 export async function countPending(
   queries: Queries,
   { issuer, subject }: AuditActor,
-  kind: '' | typeof FILE = '',
+  kind: '' | typeof FILE | typeof CALL = '',
 ): Promise<number> {
   const [row] = await queries.query<{ count: string | number }>(
     `SELECT count(*) AS count FROM approvals a
@@ -231,8 +247,10 @@ export async function insertApproval(
   organization: string,
   approval: NewApproval & { readonly idempotencyKey: string | undefined; readonly expiresAfterMinutes: number },
 ): Promise<void> {
-  const { id, address, recipient, amount, reference, privacy, requester, required } = approval;
-  const token = (approval.file ? FILE : approval.operation === 'mint' ? MINT : '') + (approval.token ?? NATIVE);
+  const { id, address, recipient, amount, reference, privacy, requester, required, call } = approval;
+  const token = call
+    ? CALL
+    : (approval.file ? FILE : approval.operation === 'mint' ? MINT : '') + (approval.token ?? NATIVE);
   await queries.query(
     `WITH sent AS (INSERT INTO sent_references SELECT $5::uuid WHERE $17)
      INSERT INTO approvals (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
@@ -246,6 +264,14 @@ export async function insertApproval(
       ...[approval.expiresAfterMinutes, approval.sendReference ?? null],
     ],
   );
+  if (call === undefined) return;
+  const creation = call.creation ? JSON.stringify(call.creation) : null;
+  await queries.query('INSERT INTO approval_calls VALUES ($1, $2, $3, $4::text::jsonb)', [
+    id,
+    call.to ?? null,
+    call.data,
+    creation,
+  ]);
 }
 
 export async function putVote(queries: Queries, organization: string, id: string, voter: Participant): Promise<void> {
@@ -294,6 +320,8 @@ export interface ApprovalCounts {
   readonly oldestPendingSeconds: number;
   /** Approved files with unpaid rows that no gateway is paying, until they are closed or expire. */
   readonly stoppedFiles: number;
+  /** The other counts leave out calls. */
+  readonly pendingCalls: number;
 }
 
 /** Counts the undecided approval requests of each account that has any, by the database's clock. A count of 0 can be null. */
@@ -303,12 +331,14 @@ export function countApprovals(queries: Queries): Promise<ApprovalCounts[]> {
        count(*) FILTER (WHERE expires_at > now() AND expires_at - now() < now() - created_at)::int AS expiring,
        count(*) FILTER (WHERE expires_at <= now())::int AS expired,
        coalesce(extract(epoch FROM now() - min(created_at) FILTER (WHERE expires_at > now())), 0)::int AS "oldestPendingSeconds"
-     FROM approvals a WHERE closed IS NULL AND expires_at > now() - interval '1 hour' AND NOT ${IS_SIGNED}
+     FROM approvals a WHERE closed IS NULL AND expires_at > now() - interval '1 hour' AND token <> '${CALL}' AND NOT ${IS_SIGNED}
      GROUP BY address) AS undecided FULL JOIN (
        SELECT address, count(*)::int AS "stoppedFiles" FROM approvals a LEFT JOIN approval_runs r ON r.approval_id = a.id
        WHERE closed IS NULL AND expires_at > now() AND token LIKE '${FILE}%' AND (has_failed_rows OR has_unsigned_rows(a.id))
          AND coalesce(paying_until <= now(), (SELECT true FROM payments WHERE approval_id = a.id LIMIT 1))
-       GROUP BY address) AS stopped USING (address)`,
+       GROUP BY address) AS stopped USING (address) FULL JOIN (
+       SELECT address, count(*)::int AS "pendingCalls" FROM approvals a
+       WHERE closed IS NULL AND expires_at > now() AND token = '${CALL}' AND NOT ${IS_SIGNED} GROUP BY address) AS calls USING (address)`,
     [],
     'approvals-count',
   );

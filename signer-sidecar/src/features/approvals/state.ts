@@ -5,7 +5,7 @@ import type { TransactionIntent } from '../../base/intent.ts';
 import { asTransfer, policyGroups } from '../payments/file.ts';
 import { candidateKeys } from '../payments/paying-key.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
-import { policiesOf } from '../policies/check.ts';
+import { allowsKindOfRequest, policiesOf } from '../policies/check.ts';
 import { DaySpending } from '../policies/spending.ts';
 import { approvalTerms } from '../policies/token-rules.ts';
 import type { ApprovalContext } from './context.ts';
@@ -60,12 +60,12 @@ export function mayView(approval: CurrentApproval, viewer: Participant): boolean
 export function requestedTransfer(context: ApprovalContext, approval: Approval): Transfer {
   const stored = context.accounts.known().find(({ address }) => address === approval.address);
   if (stored === undefined) throw noSuchApproval();
-  const { operation, token, recipient, amount, reference, sendReference, privacy } = approval;
+  const { operation, token, recipient, amount, reference, sendReference, privacy, call } = approval;
   // A pending request passes to the successor of a retired key.
   const keys =
-    approval.state === 'pending' ? candidateKeys(context, { account: stored, operation, recipient }) : [stored];
+    approval.state === 'pending' ? candidateKeys(context, { account: stored, operation, recipient, call }) : [stored];
   const account = keys.includes(stored) ? stored : keys[0]!;
-  return { account, operation, token, recipient, amount, reference, sendReference, privacy };
+  return { account, operation, token, recipient, amount, reference, sendReference, privacy, call };
 }
 
 /** @throws RpcError not_found */
@@ -98,9 +98,9 @@ export async function visibleApprovals(context: ApprovalContext, page: ApprovalP
 }
 
 function isApprover({ policies }: ApprovalContext, user: Participant): boolean {
-  return (policies?.engine.snapshot()?.policies ?? []).some(({ tokens, valueApproval }) => {
+  return (policies?.engine.snapshot()?.policies ?? []).some(({ tokens, valueApproval, callApproval }) => {
     const ofTokens = [...(tokens?.values() ?? [])].flatMap(({ approval, mint }) => [approval, mint?.approval]);
-    return [valueApproval, ...ofTokens].some((approval) => hasAnyRole(user, approval?.roles ?? []));
+    return [valueApproval, callApproval, ...ofTokens].some((approval) => hasAnyRole(user, approval?.roles ?? []));
   });
 }
 
@@ -158,10 +158,14 @@ function declaredRequirement(
   if (snapshot === undefined) return required;
   const intent = transferIntent(transfer);
   const named = snapshot.policies.filter(({ name }) => name === required.policy);
-  for (const policy of [...named, ...policiesOf(snapshot, { identity: requester }, transfer.account)]) {
-    const { approval, maxPerTransaction = transfer.amount } = approvalTerms(policy, intent);
+  // The approvers of other contracts must not inherit a call.
+  const others = policiesOf(snapshot, { identity: requester }, transfer.account).filter(
+    (policy) => policy.callApproval === undefined || allowsKindOfRequest(policy, intent),
+  );
+  for (const policy of [...named, ...others]) {
+    const { approval, amount, maxPerTransaction = amount } = approvalTerms(policy, intent);
     // The approvers of a lower tier must not inherit a larger payment.
-    if (approval === undefined || (!named.includes(policy) && transfer.amount > maxPerTransaction)) continue;
+    if (approval === undefined || (!named.includes(policy) && amount > maxPerTransaction)) continue;
     return { policy: policy.name, count: approval.count, roles: approval.roles };
   }
   return required;

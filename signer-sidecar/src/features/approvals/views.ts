@@ -1,8 +1,11 @@
+import { callView } from '@quorum-operator/common/contracts/call.ts';
 import { type RequestedFile, requestedFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
 import { approvalClosed, type RpcError, throwDatabaseError } from '../../base/errors.ts';
 import type { RestResponse } from '../../base/rest-route.ts';
 import { userSchema } from '../../base/rest-shared.ts';
+import { withCreatedAddress } from '../payments/call-response.ts';
+import { callSummary, reviewCall } from '../payments/call-view.ts';
 import { changedPayees } from '../payments/changed-payees.ts';
 import { countOf, rowView, totalViews } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
@@ -11,12 +14,14 @@ import { paymentFields } from '../payments/payment-fields.ts';
 import { review, reviewFields, unitView } from '../payments/readable.ts';
 import {
   type ResponseOptions,
+  type Sent,
   type TransferFields,
   type TransferResponse,
   transferFields,
   transferResponse,
 } from '../payments/response.ts';
 import { similarPaymentWarnings } from '../payments/similar-payments.ts';
+import type { Transfer } from '../payments/transfer.ts';
 import type { ReviewedTransfer, Warning } from '../payments/warnings.ts';
 import { NATIVE } from '../upgrades/older-rows.ts';
 import type { ApprovalContext } from './context.ts';
@@ -44,6 +49,9 @@ export const approvalSchema = z
       .string()
       .meta({ description: 'Empty for a payment file. `token` and `amount` are then one of `file.totals`.' }),
     file: requestedFile.optional(),
+    call: callView.optional().meta({
+      description: 'Set for a contract call. `recipient` is then empty, and `amount` is the coin that it sends.',
+    }),
     amount: z.string().meta({ description: 'Amount in base units, as a decimal string.' }),
     reference: z.string().optional(),
     sendReference: transferResponse.shape.sendReference,
@@ -86,6 +94,17 @@ export const awaitingApproval = z
 
 export type ApprovalResponse = TransferResponse | z.output<typeof awaitingApproval>;
 
+/** Writes the response to a request that is signed, or that is stored as an approval request in any state. */
+export interface Responder<Response> {
+  signed(transfer: Transfer, sent: Sent, options: ResponseOptions): Promise<Response>;
+  stored(approval: Approval, options: ResponseOptions): Promise<Response>;
+}
+
+export const paymentResponder = (context: ApprovalContext): Responder<ApprovalResponse> => ({
+  signed: context.payments.awaitTransfer,
+  stored: (approval, options) => approvalResponse(context, approval, options),
+});
+
 export async function approvalView(context: ApprovalContext, approval: CurrentApproval): Promise<ApprovalView> {
   return reviewed(context, approval, viewOf(approval, await obstacleOf(context, approval, true)), fileDetails);
 }
@@ -113,8 +132,23 @@ async function reviewed(
   view: ApprovalView,
   readFile: (context: ApprovalContext, approval: Approval) => Promise<Partial<RequestedFile> | undefined>,
 ): Promise<ApprovalView> {
-  const { id, file, token, unit } = approval;
+  const { id, file, call, token, unit } = approval;
   const objections = await objectionsTo(context, approval).catch(throwDatabaseError);
+  if (call !== undefined) {
+    const terms = { ...approval, call };
+    const isListed = call.dataBytes !== undefined;
+    const found = isListed
+      ? { call: await callSummary(context, terms), warnings: [] }
+      : await reviewCall(context, terms, approval.state === 'pending').catch(throwDatabaseError);
+    return {
+      ...view,
+      recipient: '',
+      // A client that knows no calls shows only this text.
+      amountText: found.call.summary,
+      call: withCreatedAddress(found.call, approval.address, approval.transaction?.nonce),
+      warnings: [...objections, ...found.warnings],
+    };
+  }
   if (file === undefined) {
     const { warnings, ...readable } = await review(context, { ...view, token, unit });
     const more = await pendingWarnings(context, approval).catch(throwDatabaseError);
@@ -155,7 +189,7 @@ async function pendingWarnings(context: ApprovalContext, approval: Approval): Pr
   return [...changed.values(), ...(await storedWarnings<Warning>(context.store, id)), ...similar];
 }
 
-/** Simulates only the requests that have all their approvals, and none after a node has failed, so that a list stays fast. */
+/** Simulates only the payments that have all their approvals, and none after a node has failed, so that a list stays fast. */
 export async function approvalViews(
   context: ApprovalContext,
   approvals: readonly CurrentApproval[],
@@ -163,7 +197,7 @@ export async function approvalViews(
   const views: ApprovalView[] = [];
   let hasNode = true;
   for (const approval of approvals) {
-    const obstacle = await obstacleOf(context, approval, hasNode && isFullyApproved(approval));
+    const obstacle = await obstacleOf(context, approval, hasNode && !approval.call && isFullyApproved(approval));
     if (obstacle !== undefined && obstacle.httpStatus >= 500) hasNode = false;
     views.push(viewOf(approval, obstacle));
   }

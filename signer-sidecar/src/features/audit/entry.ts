@@ -1,4 +1,4 @@
-/** An audit entry holds names, counts, hashes and decoded transfers, never a secret, message or other call data. */
+/** An audit entry holds names, counts, hashes and the arguments of calls and typed data, never a secret or a plain message. */
 
 import type {
   AuditActor,
@@ -6,6 +6,8 @@ import type {
   Gap,
   Payment,
   Purpose,
+  RecordedArguments,
+  RecordedCall,
   TypedDomain,
   Verdict,
 } from '@quorum-operator/common/formats/audit/entry.ts';
@@ -15,6 +17,12 @@ export interface Origin {
   who: AuditActor & Pick<AuditEntry, 'clientAddress'>;
   method: string;
   verdict: Verdict;
+}
+
+/** The contents of a transaction that its entry may record. */
+export interface Recorded {
+  payment?: Payment | undefined;
+  call?: RecordedCall | undefined;
 }
 
 /** @param policyVersion replaces the version of an earlier evaluation */
@@ -51,10 +59,10 @@ export function refusalEntry(
   account: { address: string; keyId: string },
   intent: Intent,
   rules: string[],
-  { policyVersion, payment }: { policyVersion?: string | undefined; payment?: Payment | undefined } = {},
+  { policyVersion, ...recorded }: Recorded & { policyVersion?: string | undefined } = {},
 ): AuditEntry {
   const origin: Origin = { who, method: intent.method, verdict: { policyVersion, result: 'refused', rules } };
-  return auditEntry(origin, account, NO_DIGEST, refusedPurpose(intent, payment));
+  return auditEntry(origin, account, NO_DIGEST, refusedPurpose(intent, recorded));
 }
 
 export function gapEntry(node: string, gap: Gap): AuditEntry {
@@ -62,7 +70,7 @@ export function gapEntry(node: string, gap: Gap): AuditEntry {
   return auditEntry(origin, { address: '', keyId: '' }, NO_DIGEST, { kind: 'gap', ...gap });
 }
 
-function refusedPurpose(intent: Intent, payment: Payment | undefined): Purpose {
+function refusedPurpose(intent: Intent, { payment, call }: Recorded): Purpose {
   switch (intent.kind) {
     case 'message':
       return { kind: 'refused', what: intent.kind };
@@ -87,6 +95,7 @@ function refusedPurpose(intent: Intent, payment: Payment | undefined): Purpose {
         dataBytes,
         private: intent.private,
         payment,
+        call,
       };
     }
   }
@@ -123,12 +132,13 @@ export function ownOrigin(
   return { who, method, verdict: { result: 'allowed', rules: [rule] } };
 }
 
-export function transactionPurpose(body: TransactionBody, nonce: number, payment?: Payment): Purpose {
+export function transactionPurpose(body: TransactionBody, nonce: number, { payment, call }: Recorded = {}): Purpose {
   const { type, chainId, to, value, gas, data } = body;
   const dataBytes = (data.length - 2) / 2;
   const isPrivate = body.type === 0 && body.private === true;
   return {
     // Keys are sorted, which speeds up canonicalJson.
+    call,
     chainId,
     dataBytes,
     gas: gas.toString(),
@@ -146,11 +156,15 @@ export function transactionPurpose(body: TransactionBody, nonce: number, payment
 const domainFields = ['name', 'version', 'chainId', 'verifyingContract', 'salt'] as const;
 const MAX_TEXT = 200;
 
-export function typedDataPurpose(primaryType: string, domain: Record<string, unknown>): Purpose {
+export function typedDataPurpose(
+  primaryType: string,
+  domain: Record<string, unknown>,
+  message: RecordedArguments,
+): Purpose {
   const truncated: TypedDomain = {};
   for (const field of domainFields) {
     const value = domain[field];
     if (value !== undefined && value !== null) truncated[field] = String(value).slice(0, MAX_TEXT);
   }
-  return { kind: 'typed-data', primaryType: primaryType.slice(0, MAX_TEXT), domain: truncated };
+  return { kind: 'typed-data', primaryType: primaryType.slice(0, MAX_TEXT), domain: truncated, ...message };
 }

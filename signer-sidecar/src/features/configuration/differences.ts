@@ -50,9 +50,10 @@ function treeOf(configuration: Configuration): Tree {
 function policyTree({ name: _name, tokens, roles, users, everyone, ...rules }: Policy): Tree {
   const otherwise =
     rules.receivers || rules.selectors ? 'limited only by receivers and selectors' : 'without limits or approval';
+  const unruled = rules.callApproval ? 'without limits, with the approval of a call' : otherwise;
   return {
     ...{ roles, users, everyone },
-    tokenPayments: tokens ? 'only listed tokens' : otherwise,
+    tokenPayments: tokens ? 'only listed tokens' : unruled,
     ...Object.fromEntries((tokens ?? []).map(({ address, ...own }) => [TOKEN + address.toLowerCase(), own])),
     ...rules,
   };

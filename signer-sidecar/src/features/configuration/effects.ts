@@ -1,7 +1,7 @@
 /** Puts into words who can newly move which asset, how much, and with how many approvals. */
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { allBypasses, describeBypass, MOVES_TOKENS } from '@quorum-operator/common/policies/bypasses.ts';
-import { type CompiledPolicy, selectorOf, type TokenRules } from '@quorum-operator/common/policies/compile.ts';
+import type { CompiledPolicy, TokenRules } from '@quorum-operator/common/policies/compile.ts';
 import { quoted } from '../../base/quoted.ts';
 import { type Configuration, compiledPolicies, policiesIn } from './configuration.ts';
 import { contentKey, type Group, type Line } from './lines.ts';
@@ -68,7 +68,7 @@ export async function describeEffects(
     // A contract counts as a token unless a node has shown that it has no decimals.
     units: new Map(read.filter(([each, unit]) => ruled.has(each!) || !unit || unit.decimals !== undefined)),
     payees: later.snapshot.payees.names,
-    signatures: new Map(declared.flatMap(({ selectors = [] }) => selectors.map((text) => [selectorOf(text), text]))),
+    signatures: later.snapshot.signatures,
     hasEarlier: earlier !== undefined,
   };
   const [known, bypasses] = [before, after].map(
@@ -142,14 +142,21 @@ function effectsOf({ policy, gains }: Gains, vocabulary: Vocabulary): Effect[] {
   const effects: Effect[] = [
     ...(policy.tokens
       ? moving.map((gain) => paymentEffect(policy, [gain], vocabulary))
-      : unruledEffects(moving, vocabulary)),
-    ...(byKind.has('coin') ? [paymentEffect(policy, of('coin'), vocabulary)] : []),
+      : unruledEffects(policy, moving, vocabulary)),
+    // The coin that a call sends can need other approvals than a plain transfer.
+    ...[...Map.groupBy(of('coin'), (gain) => rulesOf(policy, gain).approval === policy.valueApproval).values()].map(
+      (same) => paymentEffect(policy, same, vocabulary),
+    ),
     {
       group: 'new_permission',
-      ability: `call ${listed(calls, 'any function', 'any contract')}, without approval`,
+      ability: `call ${listed(calls, 'any function', 'any contract')}, ${approvalText(policy.callApproval)}`,
       gains: calls,
     },
-    { group: 'new_permission', ability: 'create contracts', gains: of('creation') },
+    {
+      group: 'new_permission',
+      ability: `create contracts, ${approvalText(policy.callApproval)}`,
+      gains: of('creation'),
+    },
     {
       group: mayPermit ? 'unlimited_access' : 'new_permission',
       ability: `sign typed data: ${listed(of('typedData'), 'any type', 'any contract')}`,
@@ -170,13 +177,13 @@ const tokenText = (token: string, { units }: Vocabulary): string =>
   token === ANY ? 'any other token' : `${units.get(token)?.symbol ?? 'the asset'} (token ${token})`;
 
 /** Describes the calls of tokens under a policy without token rules. */
-function unruledEffects(moving: readonly Gain[], vocabulary: Vocabulary): Effect[] {
+function unruledEffects({ callApproval }: CompiledPolicy, moving: readonly Gain[], vocabulary: Vocabulary): Effect[] {
   const byVerb = Map.groupBy(moving, ({ operation }) => (operation === MINT ? 'mint' : 'move'));
   return [...byVerb].map(([verb, gains]) => {
     const tokens = [...new Set(gains.map(({ contract }) => contract!))].sort().reverse();
     const names = tokens.map((token) => tokenText(token, vocabulary)).join(', ');
-    const ability = `${verb} any amount of ${names.replace(/^any other/, 'any')}, to any recipient, without approval`;
-    return { group: 'unlimited_access', ability, gains };
+    const ability = `${verb} any amount of ${names.replace(/^any other/, 'any')}, to any recipient, ${approvalText(callApproval)}`;
+    return { group: callApproval ? 'new_permission' : 'unlimited_access', ability, gains };
   });
 }
 
@@ -190,9 +197,12 @@ function paymentEffect(policy: CompiledPolicy, gains: readonly Gain[], vocabular
   const allowed = isCoin ? (receivers.includes(ANY) ? undefined : new Set(receivers)) : rules.recipients;
   const to = recipientsText(gain.recipients ?? allowed, vocabulary);
   const asset = isCoin ? 'the coin' : tokenText(gain.contract!, vocabulary);
-  const ability = `${isCoin || gain.operation === TRANSFER ? 'pay' : 'mint'} ${asset} to ${to}: ${termsText(rules, unit)}`;
+  const verb =
+    isCoin || gain.operation === TRANSFER ? 'pay' : gain.operation === MINT ? 'mint' : 'give an allowance of';
+  const ability = `${verb} ${asset} to ${to}: ${termsText(rules, unit)}`;
   if (gain.recipients) {
-    const arePayees = gain.recipients.every((address) => vocabulary.payees.has(address));
+    // A spender can pay any recipient.
+    const arePayees = !verb.startsWith('give') && gain.recipients.every((address) => vocabulary.payees.has(address));
     return { group: arePayees ? 'permissions' : 'new_permission', ability, gains };
   }
   const isUnlimited = (rules.approval ?? rules.maxPerDay ?? rules.maxPerUserAndDay ?? allowed) === undefined;
@@ -221,17 +231,19 @@ function termsText(rules: TokenRules, unit: Unit | undefined): string {
   const limits = Object.entries({ payment: maxPerTransaction, day: maxPerDay, 'user and day': maxPerUserAndDay })
     .filter(([, limit]) => limit !== undefined)
     .map(([period, limit]) => `${formatAmount(limit!, unit)} per ${period}`);
-  const approvals =
-    approval &&
-    `with ${approval.count} ${approval.count === 1 ? 'approval' : 'approvals'} by role ${approval.roles.map(quoted).join(' or ')}`;
   return [
     limits.length === 0 ? 'any amount' : `up to ${limits.join(' and ')}`,
-    approval
-      ? `${approvals}${approval.above > 0n ? ` above ${formatAmount(approval.above, unit)}` : ''}`
-      : 'without approval',
+    approvalText(approval, unit),
     (privateFor ?? privateFrom) && 'with fixed private parties',
     refuseRecipients && `never to ${refuseRecipients.join(' or ')}`,
   ]
     .filter(Boolean)
     .join(', ');
+}
+
+function approvalText(approval: TokenRules['approval'], unit?: Unit): string {
+  if (approval === undefined) return 'without approval';
+  const { count, roles, above } = approval;
+  const threshold = above > 0n ? ` above ${formatAmount(above, unit)}` : '';
+  return `with ${count} ${count === 1 ? 'approval' : 'approvals'} by role ${roles.map(quoted).join(' or ')}${threshold}`;
 }

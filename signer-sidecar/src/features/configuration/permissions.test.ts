@@ -32,11 +32,21 @@ const fields = {
   ]),
   receivers: maybe(some(ONE, TWO)),
   selectors: maybe(some('0x', TRANSFER, 'pause()')),
-  tokens: maybe(fc.tuple(fc.record({ address: fc.constantFrom(ONE, TWO), ...limits, mint: maybe(fc.record(limits)) }))),
+  tokens: maybe(
+    fc.tuple(
+      fc.record({
+        address: fc.constantFrom(ONE, TWO),
+        ...limits,
+        spenders: maybe(some(ONE, TWO)),
+        mint: maybe(fc.record(limits)),
+      }),
+    ),
+  ),
   contractCreation: fc.boolean(),
   privateTransactions: fc.boolean(),
   maxValuePerTransaction: limit,
   valueApproval: approval,
+  callApproval: maybe(fc.record({ count: fc.constantFrom(1, 2), roles: fc.constant(['approver']) })),
   hours: maybe(
     fc.constantFrom(
       [{ from: '08:00', to: '12:00' }],
@@ -55,7 +65,7 @@ function versionOf(list: readonly Fields[]): Version {
       ...each,
       name: `p${n}`,
       everyone: each.roles ? undefined : true,
-      valueApproval: each.tokens ? undefined : each.valueApproval,
+      ...(each.tokens && { valueApproval: undefined, callApproval: undefined }),
     }),
   );
   return { snapshot: compilePolicies(policies), accounts: ACCOUNTS };
@@ -77,7 +87,12 @@ const intents: Intent[] = SIGNING_METHODS.flatMap((method): Intent[] => {
         data: tokenCallData({ operation, recipient, amount }),
       })),
     ),
+    {
+      value: 0n,
+      data: tokenCallData({ recipient: ONE, amount }).replace(/^.{10}/, selectorOf('approve(address,uint256)')),
+    },
     { value: amount, data: '0x' },
+    { value: amount, data: selectorOf('pause()') },
   ]);
   return [ONE, TWO, UNLISTED, undefined].flatMap((to) =>
     [...calls, { value: 0n, data: selectorOf('pause()') }].flatMap((call) =>

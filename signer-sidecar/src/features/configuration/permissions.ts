@@ -13,7 +13,7 @@ import {
 import { within } from '@quorum-operator/common/policies/local-time.ts';
 import type { Intent } from '../../base/intent.ts';
 import { allowsKindOfRequest, mayUseAccount, type PolicyCaller, policiesOf } from '../policies/check.ts';
-import { ruledTransfer } from '../policies/token-rules.ts';
+import { approvalTerms, ruledSpending } from '../policies/token-rules.ts';
 import { type DeclaredAccount, isSame } from './configuration.ts';
 
 /** Stands for any contract, function or type that no policy lists. No policy can list it. */
@@ -122,7 +122,7 @@ function samplesOf(policy: CompiledPolicy, tokens: readonly string[]): Sample[] 
   const product = (kind: Sample['kind'], contracts: Iterable<string>, operations: Iterable<string>): Sample[] =>
     [...contracts].flatMap((contract) => [...operations].map((operation) => ({ kind, contract, operation })));
   const { receivers, selectors, verifyingContracts, primaryTypes } = policy;
-  const functions = policy.tokens ? [TRANSFER, MINT] : [...(selectors ?? [ANY, ...TOKEN_CALLS])];
+  const functions = policy.tokens ? TOKEN_CALLS : [...(selectors ?? [ANY, ...TOKEN_CALLS])];
   const calls = functions.filter((selector) => selector !== '0x');
   const samples: Sample[] = [
     ...product('call', policy.tokens?.keys() ?? receivers ?? [ANY], calls),
@@ -131,7 +131,7 @@ function samplesOf(policy: CompiledPolicy, tokens: readonly string[]): Sample[] 
       (policy.tokens ?? receivers) ? [] : tokens,
       calls.filter((each) => TOKEN_CALLS.includes(each)),
     ),
-    ...product('coin', receivers ?? [ANY], selectors ?? [ANY]),
+    ...product('coin', receivers ?? [ANY], selectors ?? ['0x', ANY]),
     { kind: 'coin' },
     { kind: 'creation' },
     ...product('typedData', verifyingContracts ?? [ANY, ...tokens], primaryTypes ?? [ANY]),
@@ -159,10 +159,11 @@ function allows(policy: CompiledPolicy, sample: Sample): boolean {
 
 /** Returns the limits, recipients and approvals under which the policy allows the sample. */
 export function rulesOf(policy: CompiledPolicy, sample: Sample): TokenRules {
-  if (sample.kind === 'call') return ruledTransfer(policy, intentOf(sample, ANY))?.rules ?? {};
-  if (sample.kind !== 'coin') return {};
+  const intent = intentOf(sample, ANY);
+  if (intent.kind !== 'transaction') return {};
+  if (sample.kind !== 'coin') return ruledSpending(policy, intent)?.rules ?? { approval: policy.callApproval };
   return {
-    approval: policy.valueApproval,
+    approval: approvalTerms(policy, intent).approval,
     maxPerTransaction: policy.maxValuePerTransaction,
     maxPerDay: policy.maxValuePerDay,
     maxPerUserAndDay: policy.maxValuePerUserAndDay,

@@ -35,6 +35,7 @@ export interface FeedQuery {
   /** A cursor, `now`, or undefined for the oldest event. */
   readonly after: string | undefined;
   readonly limit: number;
+  /** Defaults to all types but those of calls, which released readers do not expect. */
   readonly types?: readonly string[] | undefined;
 }
 
@@ -82,7 +83,9 @@ async function readPage(queries: Queries, { after, limit, types }: FeedQuery): P
   // The cursor's own event is read with its successors, which proves that none of them was deleted.
   const rows = await eventsFrom(queries, position, 1 + (types === undefined ? limit : FILTERED));
   if (after !== undefined && after !== 'now') checkCursor(after, position, head.feed, rows[0]);
-  const matching = rows.filter((row) => row.position > position && (types?.includes(row.type) ?? true));
+  const matching = rows.filter(
+    (row) => row.position > position && (types?.includes(row.type) ?? !row.type.startsWith('call.')),
+  );
   const stored = matching.slice(0, limit);
   const last = (matching.length > limit ? stored : rows).at(-1) ?? START;
   const terms = await readTerms(queries, [...new Set(stored.flatMap(({ subject }) => subject ?? []))]);

@@ -35,7 +35,10 @@ const eventsQuery = z.strictObject({
       'must list types such as payment.paid, or groups such as payment and funds, with commas between',
     )
     .optional()
-    .meta({ description: 'Return only these types or groups, such as "payment.paid,funds".' }),
+    .meta({
+      description:
+        'Return only these types or groups, such as "payment.paid,funds". Defaults to all but the group call.',
+    }),
 });
 
 export function eventRoutes(context: FeedContext): RestRoute[] {

@@ -4,7 +4,7 @@ import type { EventType, SignerEvent } from '@quorum-operator/common/contracts/e
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { FILE, MINT } from '../upgrades/older-rows.ts';
+import { CALL, FILE, MINT } from '../upgrades/older-rows.ts';
 
 export const RETENTION_DAYS = 30;
 const AT_ONCE = 5_000;
@@ -94,13 +94,14 @@ export async function readTerms(queries: Queries, ids: readonly string[]): Promi
   const rows = await queries.query<Terms & AuditActor & { expires: Date | null }>(
     `SELECT terms.* FROM unnest($1::uuid[]) AS wanted, LATERAL (
        SELECT transaction_id AS "transactionId", approval_id AS "approvalId", token, recipient, amount::text, reference,
-         operation, unit, issuer, subject, NULL AS expires, NULL::jsonb AS totals
+         operation, unit, issuer, subject, NULL AS expires, NULL::jsonb AS totals, NULL AS contract
        FROM payments LEFT JOIN (SELECT issuer, subject FROM transactions WHERE id = wanted
          UNION ALL SELECT issuer, subject FROM signed_transfers WHERE id = wanted LIMIT 1) AS sender ON true
        WHERE transaction_id = wanted
-       UNION ALL SELECT NULL, id, substring(token FROM '0x.*'), CASE WHEN token NOT LIKE '${FILE}%' THEN recipient END, amount::text, reference,
+       UNION ALL SELECT NULL, id, substring(token FROM '0x.*'), CASE WHEN token NOT LIKE '${FILE}%' AND token <> '${CALL}' THEN recipient END, amount::text, reference,
          CASE WHEN strpos(token, '${MINT}') > 0 THEN 'mint' END, NULL, issuer, subject, expires_at,
-         (SELECT summary -> 'totals' FROM approval_files WHERE approval_id = id)
+         (SELECT summary -> 'totals' FROM approval_files WHERE approval_id = id),
+         (SELECT contract FROM approval_calls WHERE approval_id = id)
        FROM approvals WHERE id = wanted LIMIT 1) AS terms`,
     [ids],
   );

@@ -7,6 +7,7 @@ import { throwDatabaseError } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
 import { signatureHex, signDigest } from '../accounts/sign.ts';
+import { messageArguments } from '../audit/arguments.ts';
 import { auditEntry, typedDataPurpose } from '../audit/entry.ts';
 import { approved } from '../policies/authorizer.ts';
 import type { Authorization } from '../signing/authorization.ts';
@@ -51,7 +52,8 @@ export async function signTypedData(context: MessageContext, params: unknown, ca
     ...(typeof verifyingContract === 'string' ? { verifyingContract: verifyingContract.toLowerCase() } : {}),
   };
   const digestOf = (): Uint8Array => typedDataDigest(typed);
-  const signature = await signed(context, caller, account, intent, typedDataPurpose(primaryType, domain), digestOf);
+  const purpose = typedDataPurpose(primaryType, domain, messageArguments(typed.types, primaryType, typed.message));
+  const signature = await signed(context, caller, account, intent, purpose, digestOf);
   const authorized = authorizationIn(typed, account.address);
   // The signature leaves the gateway only once statements can explain its debit.
   if (authorized)

@@ -1,11 +1,17 @@
 import { hex } from '@quorum-operator/common/base/hex.ts';
-import { type ChainClient, callContract } from '../../adapters/geth/chain.ts';
+import { type ChainClient, callContract, hasCode } from '../../adapters/geth/chain.ts';
 import { balanceOf, isTokenFailure } from '../../adapters/geth/erc20.ts';
 import { rethrowWithEvmVersion } from '../../adapters/geth/evm-version.ts';
 import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { revertOf, revertText } from '../../adapters/geth/revert.ts';
 import { batched } from '../../base/batched.ts';
-import { invalidParams, throwDatabaseError, tokenRefusesReference, wouldRevert } from '../../base/errors.ts';
+import {
+  invalidParams,
+  notAContract,
+  throwDatabaseError,
+  tokenRefusesReference,
+  wouldRevert,
+} from '../../base/errors.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import type { GasBounds } from '../gas/gas-bounds.ts';
 import { costOf, prepare } from '../gas/prepare.ts';
@@ -73,12 +79,15 @@ async function freeUnpaidReference(context: PaymentContext, { account, reference
 async function checkExecution({ chain, state, store, units }: PaymentContext, transfer: Transfer): Promise<void> {
   const { account, token, amount } = transfer;
   const request = requestOf(transfer);
-  if (request.private !== undefined && (await state?.kindOf(token!)) === 'public') {
-    throw invalidParams(`privateFor: ${token} is public, and a private transaction cannot change a public contract`, {
+  const { to } = request;
+  if (request.private !== undefined && to !== undefined && (await state?.kindOf(to)) === 'public') {
+    throw invalidParams(`privateFor: ${to} is public, and a private transaction cannot change a public contract`, {
       field: 'privateFor',
-      action: 'Remove privateFor, or use a token that was deployed with privateFor.',
+      action: 'Remove privateFor, or use a contract that was deployed with privateFor.',
     });
   }
+  // A call of an address without code succeeds, and does nothing.
+  if (transfer.call && to !== undefined && !(await hasCode(chain, to, 'latest'))) throw notAContract(to);
   const outflow = token === undefined ? { native: amount } : { native: 0n, token: { address: token, amount } };
   // A mint needs no funds, but its simulation would also succeed at an address without a contract.
   if (transfer.operation === 'mint') await balanceOf(chain, token!, account.address);

@@ -5,7 +5,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
 import { inLineage } from '../accounts/lineages.ts';
-import { STATUS } from '../transactions/rows.ts';
+import { ofApproval, STATUS } from '../transactions/rows.ts';
 
 /**
  * - `accepted`: the request was received. It is stored in the same commit as `signed`, so it cannot be lost in between.
@@ -94,7 +94,8 @@ export interface Page extends Filters {
 
 const COLUMNS = `id, hash, address, nonce, ${STATE} AS status, node, issuer, subject, accepted_at, created_at, sent_at, ended_at,
   block_number, coalesce(private_status, receipt_status) AS receipt_status, gas_used, private_args, error, policy_version,
-  token, recipient, amount::text, reference, approval_id, approvers, operation, unit, earlier_hashes, cancellation,
+  token, recipient, amount::text, reference, ${ofApproval('approval_id')} AS approval_id, ${ofApproval('approvers')} AS approvers,
+  operation, unit, earlier_hashes, cancellation,
   nullif(replaced_by, '') AS replaced_by, status = 'mined' AND replaced_by IS NOT NULL AS in_doubt`;
 
 /** Signed transfers with the columns of `transactions`, except those whose bytes the gateway has also sent. */

@@ -46,8 +46,10 @@ export async function withPayingKey<T>(
 /** Returns the keys that may pay the transfer, newest first, or else the key that it names. Needs no node. */
 export function candidateKeys(
   { accounts, policies }: ViewContext,
-  { account, operation, recipient }: Pick<Transfer, 'account' | 'operation' | 'recipient'>,
+  { account, operation, recipient, call }: Pick<Transfer, 'account' | 'operation' | 'recipient' | 'call'>,
 ): Account[] {
+  // Roles, ownership and allowances belong to one address.
+  if (call !== undefined) return [account];
   // A transfer between the account's own keys moves its funds, and means exactly the key that it names.
   if (operation !== 'mint' && accounts.lineage(account).some(({ address }) => address === recipient)) return [account];
   // The policies retire a key before the gateway restarts.

@@ -3,13 +3,14 @@ import type { TransactionIntent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { inTurn } from '../gas/simulate.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
+import { awaitCall, type SignedCall } from './call-response.ts';
 import { type PricedIntent, simulateTransfer } from './check.ts';
 import type { PaymentContext } from './context.ts';
 import { payingKey, withPayingKey } from './paying-key.ts';
 import { awaitTransfer, type ResponseOptions, type Sent, type TransferResponse } from './response.ts';
-import { requestOf, type Transfer } from './transfer.ts';
+import { type CallRequest, requestOf, type Transfer } from './transfer.ts';
 
-/** The operations that approvals and POST /v1/transfers build on. */
+/** The operations that approvals, POST /v1/transfers and POST /v1/calls build on. */
 export interface Payments {
   payingKey(transfer: Transfer, stop?: AbortSignal): Promise<Account>;
   withPayingKey<T>(transfer: Transfer, caller: Caller, pay: (transfer: Transfer) => Promise<T>): Promise<T>;
@@ -19,6 +20,7 @@ export interface Payments {
   /** `sendTransfer` in sending/send.ts. */
   send(transfer: Transfer, caller: Caller, approval?: TransactionIntent['approval']): Promise<Sent | NeedsApproval>;
   awaitTransfer(transfer: Transfer, sent: Sent, options: ResponseOptions): Promise<TransferResponse>;
+  awaitCall(request: CallRequest, sent: Sent, options: ResponseOptions): Promise<SignedCall>;
 }
 
 export function openPayments(context: PaymentContext, send: Payments['send']): Payments {
@@ -30,5 +32,6 @@ export function openPayments(context: PaymentContext, send: Payments['send']): P
       inTurn(context, requestOf(transfer), caller, (_, block) => simulateTransfer(context, transfer, block)),
     send,
     awaitTransfer: (...request) => awaitTransfer(context, ...request),
+    awaitCall: (...request) => awaitCall(context, ...request),
   };
 }

@@ -57,7 +57,7 @@ export type TransferResponse = z.output<typeof transferResponse> & { unit?: Unit
 
 let waiting = 0;
 
-export type Sent = Pick<StoredTransaction, 'id' | 'hash' | 'privateSend'> & { readonly fresh?: boolean };
+export type Sent = Pick<StoredTransaction, 'id' | 'hash' | 'nonce' | 'privateSend'> & { readonly fresh?: boolean };
 
 interface Finished extends TransferOutcome {
   /** Absent for a private transfer that no party has reported. */
@@ -192,9 +192,8 @@ async function awaitOutcome(
   stopWaiting: AbortSignal | undefined,
 ): Promise<Finished | undefined> {
   const chain = partyOf(context, payment.tessera);
-  if (chain === undefined || seconds === 0 || waiting >= MAX_WAITING) return undefined;
-  waiting += 1;
-  try {
+  if (chain === undefined || seconds === 0) return undefined;
+  return whileWaiting(async (): Promise<Finished | undefined> => {
     const outcome = await waitForOutcome(
       { ...context, chain },
       payment,
@@ -214,6 +213,15 @@ async function awaitOutcome(
       `the transaction ${hash} was ${state}: ${reason}`,
       'No funds were transferred. Send the transfer again.',
     );
+  });
+}
+
+/** Runs a wait for a receipt, or returns undefined at once if too many requests are waiting. */
+export async function whileWaiting<T>(wait: () => Promise<T>): Promise<T | undefined> {
+  if (waiting >= MAX_WAITING) return undefined;
+  waiting += 1;
+  try {
+    return await wait();
   } finally {
     waiting -= 1;
   }

@@ -22,6 +22,8 @@ const warningSchema = z
       'payee_changed',
       'rejected_before',
       'approval_revoked',
+      ...(['undecoded_call', 'contract_creation', 'unlimited_allowance', 'allowance'] as const),
+      ...(['role_change', 'new_owner', 'upgrade'] as const),
     ]),
     message: z.string(),
   })

@@ -1,4 +1,5 @@
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
+import { allowanceCall } from '../../adapters/geth/erc20.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { Transaction } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
@@ -48,7 +49,8 @@ export class PolicyAuthorizer {
    */
   async screen(caller: Caller, account: Account, intent: Intent, spending?: DaySpending): Promise<Granted> {
     // Messages and audit entries need the unit later, under the account's lock.
-    await this.#units.read(tokenTransferOf(intent)?.token);
+    const allowanceOf = intent.kind === 'transaction' && allowanceCall(intent.data) ? intent.to : undefined;
+    await this.#units.read(tokenTransferOf(intent)?.token ?? allowanceOf);
     const { snapshot, verdict } = this.#check(caller, account, intent);
     await this.history.store(snapshot).catch((error: unknown) => {
       if (verdict.kind === 'allowed') throw databaseError(error);
@@ -94,7 +96,7 @@ export function unlessUnapproved(granted: Granted): Granted | NeedsApproval {
   return approval === undefined ? granted : { needsApproval: approval, policyVersion };
 }
 
-/** Throws RpcError approval_required for a request that cannot wait. Only POST /v1/transfers can. */
+/** Throws RpcError approval_required for a request that cannot wait. Only POST /v1/transfers and POST /v1/calls can. */
 export function approved<T extends object>(result: T | NeedsApproval): T {
   if (!('needsApproval' in result)) return result;
   const error = approvalRequired(result.needsApproval);

@@ -18,6 +18,7 @@ import type { LocalMethod } from '../../base/methods.ts';
 import type { Signer } from '../../server/signer/signer.ts';
 import { approve, close } from '../approvals/approvals.ts';
 import { findApproval } from '../approvals/state.ts';
+import { paymentResponder } from '../approvals/views.ts';
 import { transferBody } from '../transfers/request.ts';
 import { transfer } from '../transfers/transfer.ts';
 import { PolicyEngine } from './engine.ts';
@@ -330,9 +331,13 @@ describe('one gateway', () => {
       const { signed } = sidecar.hsm;
       beforeLock(() => change(id));
       expect(
-        await approve(sidecar.signer.context, await findApproval(sidecar.signer.context, id), as('ben'), 0).catch(
-          (error) => error.data,
-        ),
+        await approve(
+          sidecar.signer.context,
+          await findApproval(sidecar.signer.context, id),
+          as('ben'),
+          0,
+          paymentResponder(sidecar.signer.context),
+        ).catch((error) => error.data),
       ).toMatchObject({
         state,
       });

@@ -2,7 +2,7 @@ import { COIN, formatAmount, type Unit, withToken } from '@quorum-operator/commo
 import type { CompiledPolicy } from '@quorum-operator/common/policies/compile.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
 import type { Intent, TransactionIntent } from '../../base/intent.ts';
-import { ruledTransfer } from './token-rules.ts';
+import { ruledSpending } from './token-rules.ts';
 
 /** A policy's limit, and the amount that one request counts against it. In wei, or in base units of `token`. */
 export interface Limit {
@@ -56,7 +56,7 @@ export function limitsOf(
   for (const rule of ['maxValuePerTransaction', 'maxValuePerDay', 'maxValuePerUserAndDay'] as const) {
     add(rule, policy[rule], intent.cost ?? intent.value);
   }
-  const ruled = ruledTransfer(policy, intent);
+  const ruled = ruledSpending(policy, intent);
   if (ruled === undefined) return limits;
   const { amount, token, operation } = ruled.transfer;
   for (const rule of ['maxPerTransaction', 'maxPerDay', 'maxPerUserAndDay'] as const) {

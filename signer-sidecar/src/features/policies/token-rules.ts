@@ -1,6 +1,6 @@
 import type { CompiledPolicy, TokenRules } from '@quorum-operator/common/policies/compile.ts';
 import { mistakenRecipient, RECIPIENT_NAMES } from '@quorum-operator/common/policies/recipients.ts';
-import { isExactTokenCall, isRevocation, type TokenCall, tokenCall } from '../../adapters/geth/erc20.ts';
+import { allowanceCall, isExactTokenCall, isRevocation, type TokenCall, tokenCall } from '../../adapters/geth/erc20.ts';
 import type { ApprovalRule } from '../../base/errors.ts';
 import type { Intent, TransactionIntent } from '../../base/intent.ts';
 
@@ -32,6 +32,15 @@ export function ruledTransfer(
   return transfer && rules && { transfer, rules };
 }
 
+/** Like `ruledTransfer`, and also for an allowance above zero, which counts as a transfer to its spender. */
+export function ruledSpending(policy: CompiledPolicy, intent: Intent): ReturnType<typeof ruledTransfer> {
+  const ruled = ruledTransfer(policy, intent);
+  if (ruled !== undefined || intent.kind !== 'transaction') return ruled;
+  const rules = policy.tokens?.get(intent.to ?? '')?.allowance;
+  const allowance = rules && allowanceCall(intent.data);
+  return allowance?.amount ? { transfer: { ...allowance, token: intent.to! }, rules: rules! } : undefined;
+}
+
 /** Contract creation, messages and other typed data remain possible only where the policy names them. */
 export function onlyTransfers({ tokens, primaryTypes }: CompiledPolicy, intent: Intent): Denial | undefined {
   if (tokens === undefined || intent.kind === 'message') return undefined;
@@ -48,10 +57,11 @@ export function onlyTransfers({ tokens, primaryTypes }: CompiledPolicy, intent: 
   const mayMint = tokens.get(intent.to)?.mint !== undefined;
   if (transfer?.operation === 'mint' && !mayMint) return denied(`the rule for ${intent.to} does not allow mint`);
   // Contracts differ in how they read extra bytes and a padded address. EIP-2771 takes the sender from the last 20.
-  return isExactTokenCall(intent.data) || isRevocation(intent.data)
+  const mayApprove = tokens.get(intent.to)?.allowance !== undefined;
+  return isExactTokenCall(intent.data) || (mayApprove ? allowanceCall(intent.data) : isRevocation(intent.data))
     ? undefined
     : denied(
-        `the only allowed calls are a well-formed transfer(address,uint256)${mayMint ? ' or mint(address,uint256)' : ''}, and approve(spender, 0)`,
+        `the only allowed calls are a well-formed transfer(address,uint256)${mayMint ? ' or mint(address,uint256)' : ''}, and ${mayApprove ? 'approve(address,uint256)' : 'approve(spender, 0)'}`,
       );
 }
 
@@ -60,22 +70,22 @@ export function tokenRecipients(
   intent: Intent,
   { account }: { account: string },
 ): Denial | undefined {
-  const ruled = ruledTransfer(policy, intent);
+  const ruled = ruledSpending(policy, intent);
   if (ruled === undefined) return undefined;
   const { transfer, rules } = ruled;
   const mistake = mistakenRecipient({ ...transfer, account });
   if (mistake !== undefined && rules.refuseRecipients?.includes(mistake)) {
     return { rule: 'refuseRecipients', message: `the recipient is ${RECIPIENT_NAMES[mistake]}` };
   }
-  return rules.recipients === undefined || rules.recipients.has(transfer.recipient)
-    ? undefined
-    : { rule: 'recipients', message: `${transfer.recipient} is not an allowed recipient` };
+  if (rules.recipients === undefined || rules.recipients.has(transfer.recipient)) return undefined;
+  const party = rules === policy.tokens!.get(transfer.token)!.allowance ? 'spender' : 'recipient';
+  return { rule: `${party}s`, message: `${transfer.recipient} is not an allowed ${party}` };
 }
 
 export function tokenParties(policy: CompiledPolicy, intent: Intent): Denial | undefined {
   if (intent.kind !== 'transaction') return undefined;
   // A party that misses a revocation would keep the allowance.
-  const rules = isRevocation(intent.data) ? policy.tokens?.get(intent.to ?? '') : ruledTransfer(policy, intent)?.rules;
+  const rules = isRevocation(intent.data) ? policy.tokens?.get(intent.to ?? '') : ruledSpending(policy, intent)?.rules;
   const { privateFor, privateFrom } = rules ?? {};
   if (privateFor !== undefined) {
     // A signature does not cover the parties. The caller of eth_sendRawPrivateTransaction chooses them.
@@ -97,12 +107,27 @@ export function approvalTerms(
   policy: CompiledPolicy,
   intent: TransactionIntent,
 ): Pick<TokenRules, 'approval' | 'maxPerTransaction'> & { amount: bigint } {
+  const { callApproval, valueApproval } = policy;
+  if (callApproval !== undefined && (intent.data !== '0x' || intent.to === undefined)) {
+    const hasValueRule = valueApproval !== undefined && intent.value > valueApproval.above;
+    // Every call is above the threshold of zero, even if it pays nothing.
+    return { amount: 1n, approval: hasValueRule ? bothOf(callApproval, valueApproval) : callApproval };
+  }
   // A policy with token rules allows no value, so at most one approval rule applies.
   if (intent.value > 0n)
-    return { amount: intent.value, approval: policy.valueApproval, maxPerTransaction: policy.maxValuePerTransaction };
-  const ruled = ruledTransfer(policy, intent);
+    return { amount: intent.value, approval: valueApproval, maxPerTransaction: policy.maxValuePerTransaction };
+  const ruled = ruledSpending(policy, intent);
   return { ...ruled?.rules, amount: ruled?.transfer.amount ?? 0n };
 }
+
+type Approval = NonNullable<TokenRules['approval']>;
+
+const bothOf = (call: Approval, value: Approval): Approval => ({
+  above: 0n,
+  count: Math.max(call.count, value.count),
+  roles: call.roles.filter((role) => value.roles.includes(role)),
+  expiresAfterMinutes: Math.min(call.expiresAfterMinutes, value.expiresAfterMinutes),
+});
 
 /** Returns the policy's approval rule, unless the transfer is small enough or has its approvals. */
 export function missingApproval(policy: CompiledPolicy, intent: Intent): ApprovalRule | undefined {

@@ -1,6 +1,6 @@
 /** SQL for transactions that are repriced, cancelled, or lose their nonce to another one (docs/adr/0064). */
 import type { Queries } from '../../adapters/store/store.ts';
-import { endTransaction, markMined, type TransactionStatus } from '../transactions/rows.ts';
+import { endTransaction, markMined, ofApproval, type TransactionStatus } from '../transactions/rows.ts';
 
 export interface ReplaceableRow {
   readonly id: string;
@@ -22,7 +22,7 @@ export interface ReplaceableRow {
 
 const SELECT = `SELECT id, address, nonce::float8 AS nonce, status, purpose, raw, hash, cancellation, issuer, subject, policy,
     coalesce(earlier_hashes, '{}') AS "earlierHashes", private_args AS "privateArgs",
-    p.transaction_id IS NOT NULL AS "isPayment", approval_id AS "approvalId"
+    p.transaction_id IS NOT NULL AS "isPayment", ${ofApproval('approval_id')} AS "approvalId"
   FROM transactions t LEFT JOIN payments p ON p.transaction_id = t.id`;
 
 const IS_LIVE = "status IN ('signed', 'sent', 'mined')";

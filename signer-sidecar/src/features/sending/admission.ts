@@ -38,7 +38,8 @@ export async function admit(
     const granted = await context.policies?.charge(locked, id, caller, account, { ...intent, cost: outflow.native });
     if (granted && 'needsApproval' in granted) return granted;
     const { policy, policyVersion } = granted ?? {};
-    const record = { policy, policyVersion, ...context.authorization.recorded(caller, account, intent) };
+    const approvedCall = intent.isCall && intent.approval;
+    const record = { policy, policyVersion, approvedCall, ...context.authorization.recorded(caller, account, intent) };
     locked.funds.take(id, outflow);
     locked.record(id, record);
     return { ...record, body, rules: granted ? [granted.rule] : [] };

@@ -19,7 +19,7 @@ export interface SigningRequest {
   readonly account: Account;
   readonly caller: Caller;
   readonly intent: TransactionIntent;
-  /** Set for POST /v1/transfers and for an approved request. */
+  /** Set for POST /v1/transfers, POST /v1/calls and an approved request. */
   readonly transfer?: Transfer;
 }
 

@@ -72,6 +72,7 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Stor
   const privateSend =
     prepared.privateSend &&
     withTransferFlag(prepared.privateSend, authorization.recorded(caller, account, intent).payment);
+  const call = authorization.recordedCall(intent);
   const { identity, idempotencyKey, turn } = caller;
   const { issuer, subject } = identity;
   const terms = {
@@ -100,7 +101,7 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Stor
     const unsigned = unsignedTransaction(body, nonce);
 
     // 3. Audit. The entry is committed before the HSM is called (ADR 0025).
-    const purpose = transactionPurpose(body, nonce, payment);
+    const purpose = transactionPurpose(body, nonce, { payment, call });
     await allocation.audit(auditEntry(withRules(origin, rules, policyVersion), account, unsigned.digest, purpose));
 
     // 4. Sign.

@@ -43,7 +43,7 @@ export async function signTransactionOnly(context: SendContext, params: unknown,
     }));
     const unsigned = unsignedTransaction(body, nonce);
     const { payment, unit } = context.authorization.recorded(caller, account, intent);
-    const purpose = transactionPurpose(body, nonce, payment);
+    const purpose = transactionPurpose(body, nonce, { payment, call: context.authorization.recordedCall(intent) });
     const allowed = withRules(origin, granted ? [granted.rule] : [], granted?.policyVersion);
     const entry = auditEntry(allowed, account, unsigned.digest, purpose);
     const sign = (hsm: HsmClient) => signUnsigned(hsm, account, unsigned);

@@ -1,12 +1,14 @@
 /** Decides whether a caller may have a request signed, and audits the refusals. */
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
-import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Payment, RecordedCall } from '@quorum-operator/common/formats/audit/entry.ts';
+import { isExactTokenCall } from '../../adapters/geth/erc20.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import type { ApprovalHold, Caller } from '../../base/caller.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
+import { callArguments } from '../audit/arguments.ts';
 import { type Origin, refusalEntry } from '../audit/entry.ts';
 import type { RefusalLog } from '../audit/refusals.ts';
 import type { Freezes } from '../freezes/freezes.ts';
@@ -147,11 +149,30 @@ export class Authorization {
     };
   }
 
+  /** Returns what the audit log may record about a call. The entry of a plain payment needs nothing beside `payment`. */
+  recordedCall(intent: Intent): RecordedCall | undefined {
+    if (intent.kind !== 'transaction' || intent.replaces) return undefined;
+    const { to, data, value, approval, isCall } = intent;
+    if (!isCall && to !== undefined && (data === '0x' || (value === 0n && isExactTokenCall(data)))) return undefined;
+    const { settings, signatures = new Map() } = this.#parts.policies?.engine.snapshot() ?? {};
+    const approvers = approval?.approvers.map(({ issuer, subject }) => ({ issuer, subject }));
+    const approved = approval && { approvalId: approval.id, approvers };
+    return intent.private && !settings?.recordPrivateCalls
+      ? approved
+      : { ...callArguments(intent, signatures), ...approved };
+  }
+
   #writeRefusal(caller: Caller, account: Account, intent: Intent, { data }: RpcError): Promise<void> {
     const { policies, refusals } = this.#parts;
     const rules = [...caller.rules, ...((data.refusals as string[] | undefined) ?? [data.reason])];
     const policyVersion = (data.policyVersion as string | undefined) ?? policies?.engine.snapshot()?.hash;
     const { payment } = this.recorded(caller, account, intent);
-    return refusals.write(refusalEntry(caller.identity, account, intent, rules, { policyVersion, payment }));
+    return refusals.write(
+      refusalEntry(caller.identity, account, intent, rules, {
+        policyVersion,
+        payment,
+        call: this.recordedCall(intent),
+      }),
+    );
   }
 }

@@ -8,7 +8,7 @@ import { clientPrivateFields, MAX_PRIVATE_DATA_BYTES, type PrivateArgs, privateA
 import { describeIssue, shortened } from '../../base/schema-issues.ts';
 
 /** GoQuorum's highest transaction size limit. */
-const MAX_PUBLIC_DATA_BYTES = 128 * 1024;
+export const MAX_PUBLIC_DATA_BYTES = 128 * 1024;
 const DATA_TOO_LONG = `must be at most ${MAX_PUBLIC_DATA_BYTES} bytes, or ${MAX_PRIVATE_DATA_BYTES} in a private transaction`;
 
 /** An execution API quantity: hex without leading zeros. */

@@ -2,6 +2,7 @@ import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Payment } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { MinedTransaction } from '../../adapters/geth/receipts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import type { TransactionIntent } from '../../base/intent.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
 import type { Charge } from '../policies/spending-rows.ts';
@@ -13,6 +14,8 @@ export interface TransactionRecord {
   policyVersion?: string | undefined;
   policy?: string | undefined;
   payment?: Payment | undefined;
+  /** Set for a call that was signed for an approval request. */
+  approvedCall?: TransactionIntent['approval'];
   /** The unit of the payment's token, if a node supplied it. */
   unit?: Unit | undefined;
   /** Not stored in the row. After a failover, they are charged again with the restored transaction. */
@@ -80,6 +83,10 @@ export const insertPayments = (json: string): string => `
     AS p (id uuid, token text, recipient text, amount numeric, reference text, "approvalId" uuid, approvers jsonb,
       operation text, unit jsonb)`;
 
+/** SQL: a column of `payments` that `approved_calls` has for a call. It needs the tables `t` and `p`. */
+export const ofApproval = (column: 'approval_id' | 'approvers'): string =>
+  `coalesce(p.${column}, (SELECT c.${column} FROM approved_calls c WHERE c.transaction_id = t.id))`;
+
 export async function insertTransactions(
   queries: Queries,
   rows: NewTransaction[],
@@ -121,6 +128,15 @@ export async function insertTransactions(
     ],
     'transactions-insert',
   );
+  for (const { id, approvedCall } of rows) {
+    if (approvedCall === undefined) continue;
+    const approvers = JSON.stringify(approvedCall.approvers.map(({ issuer, subject }) => ({ issuer, subject })));
+    await queries.query('INSERT INTO approved_calls VALUES ($1, $2, $3::text::jsonb)', [
+      id,
+      approvedCall.id,
+      approvers,
+    ]);
+  }
 }
 
 /**

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { databaseError, RpcError } from '../../base/errors.ts';
 import { checkReference } from '../approvals/admission.ts';
+import { requireUpgradedFor } from '../approvals/request.ts';
 import { remainingLimit, remainingLimits } from '../balances/remaining-limits.ts';
 import { dependsOnState } from '../gas/simulate.ts';
 import { unlockedAccount } from '../nonces/locked.ts';
@@ -9,9 +10,8 @@ import { rethrowWithHolder } from '../payments/holder.ts';
 import { matchesField, paymentFields } from '../payments/payment-fields.ts';
 import { reviewFields } from '../payments/readable.ts';
 import { transferFields, transferResponse } from '../payments/response.ts';
-import { transferIntent } from '../payments/transfer.ts';
+import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import type { Granted } from '../policies/authorizer.ts';
-import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { type TransferBody, type TransferContext, transferOf } from './request.ts';
 
 /** Other errors say nothing about the transfer, and are passed on. */
@@ -22,26 +22,31 @@ const VERDICTS = new Set([
   'insufficient_funds',
   'would_revert',
   'not_a_token',
+  'not_a_contract',
   'rejected',
   'private_refused',
   'retired_account',
   'older_gateway',
 ]);
 
+export const verdictFields = {
+  dryRun: z.literal(true),
+  verdict: z.enum(['allowed', 'needs_approval', 'refused']),
+  policy: z.string().optional().meta({ description: 'The deciding policy.' }),
+  rule: z.string().optional().meta({
+    description: 'The rule that refuses or needs approval, or else the allowing rule as the audit log names it.',
+  }),
+  reason: z.string().optional().meta({ description: 'The reason of the error that the transfer would get.' }),
+  message: z.string(),
+  policyVersion: z.string().optional(),
+  approval: z.strictObject({ count: z.int(), roles: z.array(z.string()) }).optional(),
+  limits: z.array(remainingLimit).meta({ description: 'The limits of the deciding policy.' }),
+};
+
 export const dryRunResponse = z
   .strictObject({
-    dryRun: z.literal(true),
-    verdict: z.enum(['allowed', 'needs_approval', 'refused']),
-    policy: z.string().optional().meta({ description: 'The deciding policy.' }),
-    rule: z.string().optional().meta({
-      description: 'The rule that refuses or needs approval, or else the allowing rule as the audit log names it.',
-    }),
-    reason: z.string().optional().meta({ description: 'The reason of the error that the transfer would get.' }),
+    ...verdictFields,
     matches: matchesField,
-    message: z.string(),
-    policyVersion: z.string().optional(),
-    approval: z.strictObject({ count: z.int(), roles: z.array(z.string()) }).optional(),
-    limits: z.array(remainingLimit).meta({ description: 'The limits of the deciding policy.' }),
     ...transferResponse.pick({
       account: true,
       receiver: true,
@@ -59,14 +64,24 @@ export type DryRun = z.output<typeof dryRunResponse>;
 type Decision = Pick<
   DryRun,
   'verdict' | 'policy' | 'rule' | 'reason' | 'matches' | 'message' | 'policyVersion' | 'approval'
->;
+> & { revert?: unknown };
 
-/** Runs a transfer's checks without the account's lock. Signs, reserves and audits nothing. */
 export async function dryRun(context: TransferContext, body: TransferBody, caller: Caller): Promise<DryRun> {
-  const { policies, freezes } = context;
   const requested = await transferOf(context, body, undefined);
   const account = await context.payments.payingKey(requested, caller.stopWaiting);
   const transfer = { ...requested, account };
+  const { revert: _, ...verdict } = await dryRunVerdict(context, transfer, caller);
+  return { ...verdict, ...transferFields(transfer) };
+}
+
+/** Runs the checks of a transfer or a call without the account's lock. Signs, reserves and audits nothing. */
+export async function dryRunVerdict(
+  context: TransferContext,
+  transfer: Transfer,
+  caller: Caller,
+): Promise<Decision & Pick<DryRun, 'dryRun' | 'limits'>> {
+  const { policies, freezes } = context;
+  const { account } = transfer;
   const intent = transferIntent(transfer);
   if (caller.access !== undefined) await context.authorization.authenticate(caller, account, intent);
   const unlocked = unlockedAccount(context, account);
@@ -78,7 +93,7 @@ export async function dryRun(context: TransferContext, body: TransferBody, calle
     await checkReference(unlocked, priced).catch((error) => rethrowWithHolder(context, caller, error));
     await unlocked.funds.check(context.chain, { native: priced.cost });
     granted = await policies?.choose(unlocked, caller, account, priced);
-    if (granted?.approval && transfer.sendReference) await requireUpgraded(context.store, 'sendReference');
+    if (granted?.approval) await requireUpgradedFor(context.store, transfer);
     return allowed(granted);
   };
   try {
@@ -88,7 +103,7 @@ export async function dryRun(context: TransferContext, body: TransferBody, calle
       unlocked,
       policies?.engine.limits(decision.policy, caller, intent) ?? [],
     );
-    return { dryRun: true, ...decision, limits, ...transferFields(transfer) };
+    return { dryRun: true, ...decision, limits };
   } catch (error) {
     throw databaseError(error);
   }
@@ -123,6 +138,7 @@ function refused(error: unknown, granted: Granted | undefined): Decision {
     policyVersion = granted?.policyVersion,
     reason,
     matches,
+    revert,
   } = error.data as Partial<Decision>;
-  return { verdict: 'refused', policy, rule, reason, matches, message: error.message, policyVersion };
+  return { verdict: 'refused', policy, rule, reason, matches, revert, message: error.message, policyVersion };
 }

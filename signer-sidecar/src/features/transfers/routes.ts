@@ -12,9 +12,9 @@ import { dryRunResponse } from './dry-run.ts';
 import { type TransferContext, transferBody } from './request.ts';
 import { transfer } from './transfer.ts';
 
-const idempotencyKey = z.string().min(1).max(200).regex(IDEMPOTENCY_KEY).optional().meta({
+export const idempotencyKey = z.string().min(1).max(200).regex(IDEMPOTENCY_KEY).optional().meta({
   description:
-    'Makes the request safe to retry: requests with the same key and body result in one transfer. Keys are per user; use `reference` across users. 1 to 200 visible ASCII characters.',
+    'Makes the request safe to retry: requests with the same key and body result in one transaction. Keys are per user; use `reference` across users. 1 to 200 visible ASCII characters.',
 });
 
 export function transferRoutes(context: TransferContext): RestRoute[] {

@@ -27,6 +27,12 @@ const FEATURES = {
     problem: 'the approval request was not stored: an older gateway shares the database and cannot show its rows',
     action: 'Finish the upgrade of the nodes, then send the file again.',
   },
+  call: {
+    migration: 41,
+    problem:
+      'the approval request was not stored: an older gateway shares the database and would show the call as a payment',
+    action: 'Finish the upgrade of the nodes, then repeat the request.',
+  },
   sendReference: {
     migration: 31,
     problem:

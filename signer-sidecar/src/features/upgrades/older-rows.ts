@@ -14,6 +14,9 @@ export const MINT = 'mint:';
 /** Like `MINT`, for a payment file. */
 export const FILE = 'file:';
 
+/** Like `MINT`, for a contract call. No address follows it. */
+export const CALL = 'call:';
+
 /** Stands for the coin where earlier releases require a token: in `approvals.token`, and in an approval request's view. */
 export const NATIVE = 'native';
 

@@ -6,6 +6,7 @@ import type { CheckpointKey } from '../../features/audit/checkpoints.ts';
 import { auditRoutes } from '../../features/audit/routes.ts';
 import { assetRoute } from '../../features/balances/asset-route.ts';
 import { balanceRoutes } from '../../features/balances/routes.ts';
+import { callRoutes } from '../../features/calls/routes.ts';
 import { withoutQuorum } from '../../features/changes/guard.ts';
 import { Quorum } from '../../features/changes/quorum.ts';
 import { type ChangeServices, changeRoutes } from '../../features/changes/routes.ts';
@@ -56,6 +57,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     [assetRoute(context)],
     auditRoutes(store),
     named(balanceRoutes(context)),
+    named(callRoutes(context)),
     quorum ? named(changeRoutes(changes, quorum)) : [],
     users ? named(credentialRoutes(users, authenticate)) : [],
     databaseRoutes(context),

@@ -1,0 +1,67 @@
+import { command, INCOMPLETE, type Runnable } from '../base/command-line.ts';
+import { outputOption } from '../base/options.ts';
+import { table } from '../base/table.ts';
+import { explainMissingRoute } from '../gateway/client.ts';
+import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
+import { proofOptions } from '../gateway/proof.ts';
+import type { DryRun } from '../gateway/responses.ts';
+import { renderWarnings } from './amounts.ts';
+import { readArtifact } from './artifact.ts';
+import { callRows } from './call-text.ts';
+import { DRY_RUN_EXIT, dryRun, reportDryRun } from './dry-run.ts';
+import { partyFields, partyOptions } from './parties.ts';
+import { idempotencyKeyOf, reportOutcome, sendOnce, waitOf, waitOption } from './send.ts';
+
+const PATH = '/v1/calls';
+
+const renderTerms = ({ call, warnings }: DryRun): string => (call ? table(callRows(call, warnings)) : '');
+
+export const call: Runnable = command({
+  name: 'call',
+  usage: ['CONTRACT SIGNATURE [ARGUMENT...] [options]', '--create ARTIFACT [ARGUMENT...] [options]'],
+  description: `Call a contract's function or create a contract from a signer's account. If a policy requires approval, the call waits for it. See docs/issue-a-token.md.
+
+Arguments are written as for cast send: 1000 or 1e18, true, 0xff, [1,2] for an array and (1,true) for a tuple. Amounts are in base units. An address can be a payee's name, and a role its name, such as MINTER_ROLE. Put -- before the arguments if one starts with a dash.
+
+Exit codes: 0 if the call is mined and succeeded, 1 if it is refused or reverted, 3 if it waits for approval, 4 if it is sent but not mined yet, 5 if its outcome is unknown. After 4 or 5, repeat the command with the same idempotency key. A dry run exits with 0 (allowed), 1 (refused) or 3 (needs approval).
+
+Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the scope rpc://eth_sendTransaction.`,
+  examples: {
+    'Grant a role': '"$ERC20" "grantRole(bytes32,address)" MINTER_ROLE "$MINTER" -n demo-alpha --token-file token.jwt',
+    'Check a deployment': '--create Token.json "Euro Token" EURT 6 --dry-run -n demo-alpha --token-file token.jwt',
+  },
+  arguments: '[arguments...]',
+  once: ['create', 'value'],
+  options: {
+    '--create <ARTIFACT>': "Deploy the contract in a Foundry or Hardhat artifact. The arguments are its constructor's",
+    '--value <WEI>': "Amount of the chain's coin to send with the call",
+    '--account <ACCOUNT>': 'Name or address of the calling account. Default: the only account',
+    '--dry-run': 'Show the decoded call and the verdict of the policies. Needs no password, and signs nothing',
+    '--idempotency-key <KEY>': 'Runs with the same key result in one call. Default: a new key, printed before sending',
+    ...waitOption,
+    ...partyOptions,
+    ...outputOption,
+    ...proofOptions,
+    ...signerGatewayOptions,
+  },
+  async run(values, given) {
+    const { create, account, value, output } = values;
+    const [to, signature, ...rest] = given;
+    if (create === undefined && signature === undefined) return INCOMPLETE;
+    const terms =
+      create === undefined ? { to, signature, arguments: rest } : { ...(await readArtifact(create)), arguments: given };
+    const body = { ...terms, account, value, wait: waitOf(values.wait), ...partyFields(values) };
+    const idempotencyKey = idempotencyKeyOf(values);
+    const explain = explainMissingRoute('contract calls');
+    if (values['dry-run']) {
+      const running = withGateway(values, (gateway) => dryRun(gateway, PATH, body).catch(explain));
+      return DRY_RUN_EXIT[(await reportDryRun(running, output, renderTerms)).verdict];
+    }
+    const sending = withGateway(values, async (gateway) => {
+      const sent = await sendOnce(values, gateway, PATH, body, idempotencyKey).catch(explain);
+      process.stderr.write(renderWarnings(sent.warnings));
+      return sent;
+    });
+    return reportOutcome(sending, { output, idempotencyKey, noun: 'call' });
+  },
+});

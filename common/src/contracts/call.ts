@@ -1,0 +1,36 @@
+/** A contract call or creation, as the signer has decoded it from the bytes that it signs. */
+import { z } from 'zod';
+
+export const callArgument = z.strictObject({
+  name: z.string().meta({ description: 'The name or position, with the path for an element or a nested call.' }),
+  type: z.string(),
+  value: z.string(),
+  text: z.string().optional().meta({ description: "A payee's, account's or role's name, or an amount with its unit." }),
+});
+export type CallArgument = z.output<typeof callArgument>;
+
+export const callView = z
+  .strictObject({
+    summary: z.string().meta({ description: 'The call in a few words.' }),
+    to: z.string().optional().meta({ description: 'The contract. Absent for a creation.' }),
+    toName: z
+      .string()
+      .optional()
+      .meta({ description: "The contract's name as a payee, or the symbol that it claims." }),
+    function: z.string().optional().meta({ description: 'The signature, if the signer knows it.' }),
+    value: z.string().meta({ description: 'The coin that is sent, in wei.' }),
+    dataBytes: z.int(),
+    arguments: z.array(callArgument).optional().meta({ description: 'Absent in a list, like the following fields.' }),
+    data: z.string().optional().meta({ description: 'The calldata or creation code that is signed.' }),
+    codeHash: z
+      .string()
+      .optional()
+      .meta({ description: "Keccak-256 of the creation code, without the constructor's arguments." }),
+    hash: z.string().optional().meta({ description: 'Identifies all terms of the call. An approval must repeat it.' }),
+    contractAddress: z
+      .string()
+      .optional()
+      .meta({ description: 'The address of a created contract, once the creation is signed.' }),
+  })
+  .meta({ id: 'Call' });
+export type CallView = z.output<typeof callView>;

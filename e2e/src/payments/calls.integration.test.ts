@@ -1,0 +1,205 @@
+/** Contract calls that wait for approval, as programs and the plugin see them. */
+import { writeFileSync } from 'node:fs';
+import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
+import { AGENT_CREATION, marketCall, marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
+import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
+import { keccak256, MaxUint256, ZeroAddress } from 'ethers';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { FeedReader } from './feed.ts';
+import { type CallOptions, CHAIN, Treasury, type User } from './treasury.ts';
+
+const ACME = `0x${'ac'.repeat(20)}`;
+const APPROVE = 'approve(address,uint256)';
+
+describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)`, { timeout: 120_000 }, () => {
+  const treasury = new Treasury();
+  let token: string;
+  treasury.follows = true;
+  beforeAll(() => treasury.start(), 240_000);
+  afterAll(() => treasury.stop(), 60_000);
+
+  const declare = (rules: object = {}) =>
+    treasury.declare(
+      [
+        {
+          ...{ name: 'contracts', roles: ['payer'], contractCreation: true, callApproval: { roles: ['approver'] } },
+          methods: ['eth_sendTransaction', 'eth_signTransaction', 'eth_signTypedData_v4'],
+          ...rules,
+        },
+      ],
+      { payees: [{ name: 'Acme', address: ACME }] },
+    );
+  beforeEach(async () => {
+    token = await treasury.sendFromOutside(null, marketTokenCreation());
+    await declare();
+  }, 60_000);
+
+  const call = async (body: object, options?: CallOptions): Promise<Reply['body']> =>
+    (await treasury.call('alice', '/v1/calls', { to: token, signature: APPROVE, wait: 30, ...body }, options)).body;
+  const request = (amount: unknown, options?: CallOptions) => call({ arguments: ['Acme', String(amount)] }, options);
+  const approve = async ({ id, call: { hash } }: Reply['body'], user: User = 'carol', gateway = 1) =>
+    (await treasury.call(user, `/v1/approvals/${id}/approve`, { callHash: hash, wait: 30 }, { gateway })).body;
+  const get = async (path: string, user: User = 'carol') => (await treasury.call(user, path)).body;
+  const allowance = async (): Promise<bigint> => {
+    const words = [treasury.account, ACME].map((address) => address.slice(2).padStart(64, '0'));
+    return BigInt(await treasury.chain.call({ to: token, data: `0xdd62ed3e${words.join('')}` }));
+  };
+  async function audited(field: string, value: string): Promise<Reply['body'][]> {
+    const sql = `SELECT entry::jsonb -> 'purpose' AS purpose FROM audit WHERE entry::jsonb #>> '{purpose,${field}}' = $1 ORDER BY entry::jsonb ->> 'time'`;
+    return (await treasury.store.query<{ purpose: object }>(sql, [value])).map(({ purpose }) => purpose);
+  }
+
+  test('signs once after two approvals, survives a restart, and records who gained', async () => {
+    await declare({ callApproval: { roles: ['approver'], count: 2 } });
+    const nonce = await treasury.nextNonce();
+    const waiting = await request(MaxUint256, { key: token });
+    expect(waiting).toMatchObject({
+      state: 'awaiting_approval',
+      call: { to: token, function: APPROVE, arguments: [{ value: ACME, text: 'payee "Acme"' }, { name: 'amount' }] },
+      warnings: [{ reason: 'unlimited_allowance' }],
+    });
+    expect((await request(MaxUint256, { key: token, gateway: 1 })).id).toBe(waiting.id);
+    expect((await request(1, { key: token })).reason).toBe('idempotency_conflict');
+    expect((await approve(waiting)).state).toBe('awaiting_approval');
+    await treasury.restartGateways();
+    expect(await allowance()).toBe(0n);
+
+    const results = await Promise.all([approve(waiting, 'dave', 0), approve(waiting, 'bob', 1)]);
+    const { hash } = results.find(({ state }) => state === 'mined');
+    expect(await request(MaxUint256, { key: token })).toMatchObject({ state: 'mined', hash, approvalId: waiting.id });
+    expect([await allowance(), await treasury.nextNonce()]).toEqual([MaxUint256, nonce + 1]);
+    const gained = [
+      { name: 'spender', value: ACME },
+      { name: 'amount', value: String(MaxUint256) },
+    ];
+    const entries = await audited('to', token);
+    expect(entries[0]).toMatchObject({ kind: 'call-approval', action: 'request', call: { arguments: gained } });
+    expect(entries.filter(({ kind }) => kind === 'transaction')).toMatchObject([
+      { call: { function: APPROVE, arguments: gained, approvalId: waiting.id } },
+    ]);
+    expect(await get(`/v1/transactions/${hash}`)).toMatchObject({ approvalId: waiting.id, state: 'mined' });
+  });
+
+  test('released clients neither list nor approve a call, and get no event or metric for it', async () => {
+    const reader = new FeedReader(treasury);
+    const waiting = await request(5);
+    const listed = async (query: string) =>
+      (await get(`/v1/approvals?state=pending${query}`)).approvals.map(({ id }: Reply['body']) => id);
+    expect([await listed(''), await listed('&kind=call'), await listed('&kind=any')]).toEqual([
+      [],
+      [waiting.id],
+      [waiting.id],
+    ]);
+    expect(await get('/v1/me/approvals')).toEqual({ waiting: 0, waitingCalls: 1 });
+    const metric = async (name: string) =>
+      new RegExp(`^quorum_signer_${name}\\S* (\\d+)`, 'm').exec((await treasury.ops(0, '/metrics')).text)?.[1];
+    await expect.poll(() => metric('calls_pending'), { timeout: 30_000 }).toBe('1');
+    expect(await metric('approvals_pending')).toBe('0');
+    const blind = await treasury.call('carol', `/v1/approvals/${waiting.id}/approve`, {});
+    expect([blind.body.reason, (await get(`/v1/approvals/${waiting.id}`)).approvers]).toEqual(['call_not_shown', []]);
+
+    await approve(waiting);
+    const types = async (query: Record<string, string>) =>
+      (await reader.get('/v1/events', query)).body.events
+        .filter(({ data }: Reply['body']) => data.approvalId === waiting.id)
+        .map(({ type }: Reply['body']) => type);
+    await expect
+      .poll(() => types({ types: 'call' }), { timeout: 30_000 })
+      .toEqual(['call.requested', 'call.approved', 'call.signed']);
+    expect([await types({}), await types({ types: 'approval,payment' })]).toEqual([[], []]);
+    expect((await get('/v1/transactions?payments=true&all=true', 'adele')).transactions).toEqual([]);
+  });
+
+  test('JSON-RPC signs neither a call nor a creation, and a typed message records its arguments', async () => {
+    const from = treasury.account;
+    const fields = { from, gas: '0x100000', gasPrice: '0x0' };
+    for (const transaction of [{ to: token, data: marketCall('approve', ACME, 1) }, { data: AGENT_CREATION }]) {
+      const sent = await treasury.rpc('alice', 'eth_sendTransaction', [{ ...fields, ...transaction }]);
+      const signed = await treasury.rpc('alice', 'eth_signTransaction', [{ ...fields, ...transaction, nonce: '0x40' }]);
+      expect([sent, signed].map(({ error }) => error.data.reason)).toEqual(['approval_required', 'approval_required']);
+    }
+    const types = { Permit: [{ name: 'spender', type: 'address' }] };
+    const message = { spender: ACME, unsigned: 'text' };
+    const domain = { verifyingContract: token };
+    await treasury.rpc('alice', 'eth_signTypedData_v4', [from, { types, primaryType: 'Permit', domain, message }]);
+    expect(await audited('kind', 'typed-data')).toMatchObject([{ arguments: [{ name: 'spender', value: ACME }] }]);
+  });
+
+  test('a freeze, a revoked approval and a rejection stop a call', async () => {
+    await declare({ callApproval: { roles: ['approver'], count: 2 } });
+    const waiting = await request(7);
+    await approve(waiting);
+    await treasury.setEnabled('carol', false);
+    await treasury.setEnabled('carol', true);
+    expect(await approve(waiting, 'dave')).toMatchObject({
+      state: 'awaiting_approval',
+      warnings: [{ reason: 'approval_revoked' }, { reason: 'allowance' }],
+    });
+    await treasury.call('adele', '/v1/accounts/default/freeze', {});
+    expect((await approve(waiting)).reason).toBe('account_frozen');
+    await treasury.call('adele', '/v1/accounts/default/unfreeze', {});
+    await treasury.call('dave', `/v1/approvals/${waiting.id}/reject`, { reason: 'unknown spender' });
+    expect((await approve(waiting)).reason).toBe('approval_closed');
+    const again = await request(8);
+    expect(again.warnings[0].reason).toBe('rejected_before');
+    await treasury.call('alice', `/v1/approvals/${again.id}/withdraw`, {});
+    expect(await allowance()).toBe(0n);
+  });
+
+  test("decodes by the policy's signatures, and not by the requester's", async () => {
+    const agent = await treasury.sendFromOutside(null, AGENT_CREATION);
+    const nested = (data: string) =>
+      call({ to: agent, signature: 'arm(address harmless,bytes)', arguments: [token, data], dryRun: true });
+    const reasons = ({ warnings }: Reply['body']) => warnings.map(({ reason }: Reply['body']) => reason);
+    const unknown = await nested('0x');
+    expect([unknown.call.function, unknown.call.arguments, reasons(unknown)]).toEqual([
+      undefined,
+      [],
+      ['undecoded_call'],
+    ]);
+    await declare({ selectors: ['arm(address,bytes)'] });
+    expect(reasons(await nested(marketCall('approve', ACME, MaxUint256)))).toEqual(['unlimited_allowance']);
+    expect(reasons(await nested(`${marketCall('approve', ACME, 0)}00`))).toEqual(['undecoded_call']);
+  });
+
+  test('a call that would fail is refused before any approver sees it', async () => {
+    const overdraw = { signature: 'transfer(address,uint256)', arguments: [ACME, '1'] };
+    expect(await call({ ...overdraw, dryRun: true })).toMatchObject({
+      verdict: 'refused',
+      reason: 'would_revert',
+      revert: { kind: 'panic' },
+    });
+    expect((await call(overdraw)).reason).toBe('would_revert');
+    expect((await call({ to: ACME, arguments: [ACME, '1'] })).reason).toBe('not_a_contract');
+    expect(await call({ arguments: [ACME, '1.5'] })).toMatchObject({ argument: '2', argumentType: 'uint256' });
+    expect((await call({ arguments: ['Acmee', '1'] })).argument).toBe('1');
+  });
+
+  test('a transfer that waits as a call is paid once, also through POST /v1/transfers', async () => {
+    await treasury.sendFromOutside(token, marketCall('move', ZeroAddress, treasury.account, 100, 1));
+    const asCall = await call({ signature: 'transfer(address,uint256)', arguments: ['Acme', '3'] });
+    expect((await approve(asCall)).state).toBe('mined');
+    const { body } = await treasury.pay('alice', { token, receiver: 'Acme', amount: '4' });
+    expect(body.state).toBe('awaiting_approval');
+    await treasury.call('carol', `/v1/approvals/${body.id}/approve`, { wait: 30 });
+    expect((await treasury.transfersOnChain(token)).map(({ amount }) => amount)).toEqual([3n, 4n]);
+  });
+
+  test("the plugin deploys Foundry's artifact, and points to a waiting call in the list of payments", async () => {
+    const file = treasury.pki.file('Agent.json');
+    writeFileSync(file, `\uFEFF${JSON.stringify({ abi: [], bytecode: { object: AGENT_CREATION } })}`);
+    const requested = await quorum('call', '--create', file, '-o', 'json', ...(await treasury.login('alice')));
+    const { id, call: view } = JSON.parse(requested.stdout);
+    expect([requested.code, view.codeHash]).toEqual([3, keccak256(AGENT_CREATION)]);
+    const carol = await treasury.login('carol');
+    const [payments, calls] = [await quorum('approvals', ...carol), await quorum('approvals', '--kind=call', ...carol)];
+    expect([payments.stdout.includes(id), payments.stderr.includes('--kind call'), calls.stdout.includes(id)]).toEqual([
+      false,
+      true,
+      true,
+    ]);
+    const approved = await quorum('approvals', 'approve', id, '--yes', '-o', 'json', ...carol);
+    expect(await treasury.chain.getCode(JSON.parse(approved.stdout).call.contractAddress)).toMatch(/^0x60/);
+  });
+});

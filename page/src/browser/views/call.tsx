@@ -1,0 +1,91 @@
+/** A contract call that needs approval, as the signer has decoded it. */
+import { statusOf } from '@quorum-operator/common/contracts/payment-status.ts';
+import type { ComponentChildren, VNode } from 'preact';
+import type { Schemas } from '../api/types.ts';
+import { useApp } from '../ui/app.ts';
+import { useLoad } from '../ui/hooks.ts';
+import { Facts, Loaded, Notice, type Tone } from '../ui/layout.tsx';
+import { Address, amountOf, Text } from '../ui/text.tsx';
+import { plainAmounts, sentences } from '../ui/wording.ts';
+
+type Call = Schemas['Call'];
+
+export const callTitle = ({ summary }: Call): string => summary[0]!.toUpperCase() + summary.slice(1);
+
+export function CallTerms({ of: call, more }: { of: Call; more: Record<string, ComponentChildren> }): VNode {
+  const { to, toName, contractAddress, codeHash, value, data, dataBytes } = call;
+  return (
+    <>
+      <section class="card stack">
+        <h2>
+          <Text of={callTitle(call)} />
+        </h2>
+        <Facts
+          of={{
+            Contract: (to ?? contractAddress) && <Address of={to ?? contractAddress} name={toName} />,
+            Function: call.function && <Address of={call.function} />,
+            'Code hash': codeHash && <Address of={codeHash} />,
+            'Coin sent': value === '0' ? 'None' : amountOf({ amount: value }),
+          }}
+        />
+        {Boolean(call.arguments?.length) && <h2>Arguments</h2>}
+        {/* Two arguments can have the same name, so they are no object's keys. */}
+        <dl>
+          {call.arguments?.map(({ name, type, value: given, text }, at) => (
+            <div key={at}>
+              <dt>
+                <Text of={name} />
+                <small>{type}</small>
+              </dt>
+              <dd>
+                <Address of={type === 'string' ? JSON.stringify(given) : given} name={text && plainAmounts(text)} />
+              </dd>
+            </div>
+          ))}
+        </dl>
+        <details>
+          <summary>All data, {dataBytes.toLocaleString('en')} bytes</summary>
+          <code class="whole">{data}</code>
+        </details>
+      </section>
+      <section class="card">
+        <Facts of={more} />
+      </section>
+    </>
+  );
+}
+
+type Found = Schemas['Transaction'] | Schemas['PaymentState'];
+
+/** A call that moves tokens has a payment's outcome. Any other call has only its receipt. */
+function statusFor(found: Found): readonly [Tone, string, string] {
+  const status = statusOf(found);
+  const receipt = 'receipt' in found ? found.receipt?.status : undefined;
+  if (['accepted', 'signed', 'sent'].includes(status))
+    return ['note', 'In progress', 'The network has not confirmed the call yet. This view updates by itself.'];
+  if (status === 'reverted' || status === 'not_moved') return ['bad', 'Not executed', 'The contract refused the call.'];
+  if (found.state === 'mined' && receipt === 'success')
+    return ['good', 'Executed', 'The network has confirmed the call.'];
+  return ['warn', 'Outcome unknown', "Check the contract's state before you request the call again."];
+}
+
+export function CallOutcome({ id }: { id: string }): VNode {
+  const { api } = useApp();
+  const transaction = useLoad(
+    () => api.call('get', '/v1/transactions/{id}', { params: { id } }),
+    (found) => ({ note: 1, warn: 10 })[statusFor(found)[0] as 'note'] ?? false,
+  );
+  return (
+    <Loaded from={transaction} what="the transaction">
+      {(found) => {
+        const [tone, title, explanation] = statusFor(found);
+        return (
+          <Notice tone={tone} title={title}>
+            {sentences(explanation, 'revert' in found ? found.revert?.text : undefined)}
+            {'hash' in found && <Address of={found.hash} />}
+          </Notice>
+        );
+      }}
+    </Loaded>
+  );
+}
