@@ -91,13 +91,14 @@ export async function deployToken(
   chain: Pick<TestChain, 'rpc'>,
   holder: string,
   data = tokenCreation(holder, 10n ** 9n),
+  nonce = 0,
 ): Promise<string> {
   const wallet = new Wallet(`0x${'51'.repeat(32)}`);
-  const fields = { nonce: 0, chainId: CHAIN_ID, gasLimit: 3_000_000, gasPrice: 0, type: 0 };
+  const fields = { nonce, chainId: CHAIN_ID, gasLimit: 3_000_000, gasPrice: 0, type: 0 };
   const raw = await wallet.signTransaction({ ...fields, data });
   const hash = await chain.rpc('eth_sendRawTransaction', [raw]);
   await until(async () => (await chain.rpc('eth_getTransactionReceipt', [hash])) !== null);
-  return getCreateAddress({ from: wallet.address, nonce: 0 }).toLowerCase();
+  return getCreateAddress({ from: wallet.address, nonce }).toLowerCase();
 }
 
 /** Runs `kubectl quorum` in this process, because starting a process takes seconds. */

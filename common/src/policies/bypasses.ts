@@ -160,7 +160,7 @@ function kindsOf(limited: Policy, other: Policy): Bypass['kind'][] {
       other.methods.includes('eth_signTransaction') &&
       overlap(callable(other), contracts),
     unlimitedCalls:
-      callsFreely &&
+      (callsFreely || allowsPayments(other)) &&
       limited.tokens !== undefined &&
       other.tokens === undefined &&
       signsTransactions(other) &&
@@ -170,6 +170,10 @@ function kindsOf(limited: Policy, other: Policy): Bypass['kind'][] {
   };
   return (Object.keys(found) as Bypass['kind'][]).filter((kind) => found[kind]);
 }
+
+/** With its own approvers, such a policy replaces the limits and the approvers of a token rule. */
+const allowsPayments = ({ selectors }: Policy): boolean =>
+  overlap(selectors?.map(selectorOf), ['transfer(address,uint256)', 'mint(address,uint256)'].map(selectorOf));
 
 /** A token rule's own calls are a deliberate exception, because they have its limits. */
 function allowsSameCalls(limited: Policy, other: Policy): boolean {

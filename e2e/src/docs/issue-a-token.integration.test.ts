@@ -1,15 +1,16 @@
 /** Follows the issuer's page with the administrator quorum on, and then tries the token alone. The chain is the oracle. */
 import { execFile } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { allBypasses } from '@quorum-operator/common/policies/bypasses.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
-import { AGENT_CREATION, marketCall } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
+import { marketCall, marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { launcher } from '@quorum-operator/tools/demo/workstation.ts';
-import { getBytes, Interface, id, MaxUint256, ZeroHash } from 'ethers';
+import { getBytes, Interface, id, MaxUint256, ZeroAddress, ZeroHash } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { Administrators } from '../payments/administrators.ts';
@@ -17,10 +18,20 @@ import { alertsOf } from '../payments/books.ts';
 import { FeedReader } from '../payments/feed.ts';
 import { CHAIN, Treasury, type User } from '../payments/treasury.ts';
 import { blocksUnder } from './page.ts';
-import { stepsOf, withoutRunValues } from './steps.ts';
+import { type Step, stepsOf, withoutRunValues } from './steps.ts';
 
 const PAGE = 'issue-a-token.md';
 const [PAYEE, THIEF] = ['ac', '66'].map((byte) => `0x${byte.repeat(20)}`) as [string, string];
+
+/** Delivery versus payment: the seller delivers an asset, and takes the buyer's cash in the same transaction. */
+const SETTLEMENT = `
+interface Token { function transferFrom(address from, address to, uint256 amount) external; }
+contract Settlement {
+  function settle(Token asset, uint256 quantity, Token cash, uint256 price, address buyer) external {
+    asset.transferFrom(msg.sender, buyer, quantity);
+    cash.transferFrom(buyer, msg.sender, price);
+  }
+}`;
 
 describe.skipIf(!postgresBinaries())(`${PAGE} on ${CHAIN} (Postgres)`, { timeout: 240_000 }, () => {
   const treasury = new Treasury();
@@ -83,9 +94,9 @@ describe.skipIf(!postgresBinaries())(`${PAGE} on ${CHAIN} (Postgres)`, { timeout
 
   test('the commands print what the page shows, and issue, pay and pause the token', async () => {
     const [compile, deploy, approval, grant, mint, pay, pause, dryRun] = stepsOf(PAGE);
-    const expectShown = (output: string, { shown }: { shown: string }) =>
-      expect.soft(withoutRunValues(output), output).toBe(withoutRunValues(shown));
-    const run = async (step: (typeof compile & {}) | undefined) => {
+    const expectShown = (output: string, { shown }: Step) =>
+      expect(withoutRunValues(output)).toBe(withoutRunValues(shown));
+    const run = async (step: Step | undefined) => {
       const result = await shell('alice', step!.command);
       if (step!.shown) expectShown(result.output, step!);
       return result;
@@ -156,7 +167,9 @@ describe.skipIf(!postgresBinaries())(`${PAGE} on ${CHAIN} (Postgres)`, { timeout
       ['eth_sign', [from, ZeroHash]],
       ['personal_sign', [ZeroHash, from]],
     ] as const)
-      expect((await treasury.rpc('bob', method, [...params])).error.data.reason).toBe('policy_refused');
+      expect((await treasury.rpc('bob', method, [...params], { scopes: `rpc://${method}` })).error.data.reason).toBe(
+        'policy_refused',
+      );
     expect([await treasury.nextNonce(), await treasury.chain.getTransactionCount(from, 'pending')]).toEqual([
       nonce,
       nonce,
@@ -166,7 +179,14 @@ describe.skipIf(!postgresBinaries())(`${PAGE} on ${CHAIN} (Postgres)`, { timeout
 
   test('a settlement contract draws on an approved allowance, which counts as a payment and raises no alert', async () => {
     const reader = new FeedReader(treasury);
-    const agent = await treasury.sendFromOutside(null, AGENT_CREATION);
+    const solc = createRequire(join(home, 'examples/token/'))('solc');
+    const settings = { evmVersion: 'istanbul', outputSelection: { '*': { Settlement: ['abi', 'evm.bytecode'] } } };
+    const input = { language: 'Solidity', sources: { dvp: { content: SETTLEMENT } }, settings };
+    const { abi, evm } = JSON.parse(solc.compile(JSON.stringify(input))).contracts.dvp.Settlement;
+    const agent = await treasury.sendFromOutside(null, `0x${evm.bytecode.object}`);
+    const bond = await treasury.sendFromOutside(null, marketTokenCreation());
+    await treasury.sendFromOutside(bond, marketCall('move', ZeroAddress, treasury.outsider, 60, 1));
+    await treasury.sendFromOutside(bond, marketCall('approve', agent, 60));
     policies[1]!.tokens![0]!.spenders = [agent];
     await confirmPolicies();
     await reader.statement(token);
@@ -187,8 +207,9 @@ describe.skipIf(!postgresBinaries())(`${PAGE} on ${CHAIN} (Postgres)`, { timeout
       warnings: [{ reason: 'allowance' }],
       limits: [{ rule: 'maxPerDay', remaining: '9750000000' }],
     });
-    const draw = marketCall('transferFrom', treasury.account, treasury.outsider, 60_000_000_000n);
-    await treasury.sendFromOutside(agent, marketCall('run', token, draw, true));
+    const trade = [bond, 60, token, 60_000_000_000n, treasury.account];
+    await treasury.sendFromOutside(agent, new Interface(abi).encodeFunctionData('settle', trade));
+    expect(await read('balanceOf', treasury.outsider)).toBe(60_000_000_000n);
     await reader.until('funds.debited', { token, amount: '60000000000' });
     const { entries, reconciled } = await reader.statement(token);
     expect([reconciled, entries.at(-1)]).toMatchObject([

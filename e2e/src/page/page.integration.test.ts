@@ -1,8 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
+import { deployToken } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { ProxyProcess } from '@quorum-operator/cli/test/proxy/clients.ts';
 import { PAYEES_FILE } from '@quorum-operator/common/policies/document.ts';
 import { accountFrozen } from '@quorum-operator/signer-sidecar/base/errors.ts';
 import { Signatures } from '@quorum-operator/signer-sidecar/features/signing/signatures.ts';
+import { marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
 import { parseEther, toQuantity } from 'ethers';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -468,10 +470,11 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
   });
 
   test('shows an approver the decoded call and its warning, and signs it from a phone', async () => {
-    const { token, chain } = bank;
+    const { chain } = bank;
+    const token = await deployToken(chain, '', marketTokenCreation(), 1);
     bank.declare({ name: 'contracts', roles: ['payer'], selectors: [APPROVE], callApproval: { roles: ['approver'] } });
     onTestFinished(() => bank.declare());
-    const body = { to: token, signature: APPROVE, arguments: [ACME, '900000e18'] };
+    const body = { to: token, signature: APPROVE, arguments: [ACME, '900000e2'] };
     await expect
       .poll(async () => (await bank.rest('paula', '/v1/calls', { ...body, dryRun: true })).verdict)
       .toBe('needs_approval');
@@ -485,14 +488,14 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await approver.sees('Call of approve');
     await approver.audit('approvals-with-call');
     await approver.press('Call of approve');
-    await approver.sees(token, APPROVE, addressOf(ACME), '900,000.00 EURT', 'nor a freeze');
+    await approver.sees(token, APPROVE, addressOf(ACME), '900,000.00 tokens', 'nor a freeze');
     expect((await approver.button('Approve and sign').boundingBox())!.y).toBeLessThan(PHONE.height);
     await approver.audit('call');
     expect(await allowance()).toBe(0n);
     await approver.pressAndSign('Approve and sign');
     await approver.sees('Executed');
     await approver.audit('call-executed');
-    expect(await allowance()).toBe(parseEther('900000'));
+    expect(await allowance()).toBe(90_000_000n);
   });
 
   test('shows a change in token units, which applies after the second administrator, as an unfreeze does', async () => {

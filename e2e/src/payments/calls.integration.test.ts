@@ -4,19 +4,24 @@ import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { AGENT_CREATION, marketCall, marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
 import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import { keccak256, MaxUint256, ZeroAddress } from 'ethers';
+import { keccak256, MaxUint256, toQuantity, ZeroAddress } from 'ethers';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { FeedReader } from './feed.ts';
+import { PricedChain } from './priced-chain.ts';
 import { type CallOptions, CHAIN, Treasury, type User } from './treasury.ts';
 
 const ACME = `0x${'ac'.repeat(20)}`;
 const APPROVE = 'approve(address,uint256)';
 
 describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)`, { timeout: 120_000 }, () => {
-  const treasury = new Treasury();
+  const treasury = new Treasury(process.env.GOQUORUM_BIN ? new PricedChain() : undefined);
   let token: string;
   treasury.follows = true;
-  beforeAll(() => treasury.start(), 240_000);
+  beforeAll(async () => {
+    await treasury.start();
+    const { account, chain, priced } = treasury;
+    await (priced ? treasury.fund(account) : chain.send('anvil_setBalance', [account, '0x100']));
+  }, 240_000);
   afterAll(() => treasury.stop(), 60_000);
 
   const declare = (rules: object = {}) =>
@@ -113,7 +118,7 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
 
   test('JSON-RPC signs neither a call nor a creation, and a typed message records its arguments', async () => {
     const from = treasury.account;
-    const fields = { from, gas: '0x100000', gasPrice: '0x0' };
+    const fields = { from, gas: '0x100000', gasPrice: toQuantity(treasury.priced?.minimum ?? 0) };
     for (const transaction of [{ to: token, data: marketCall('approve', ACME, 1) }, { data: AGENT_CREATION }]) {
       const sent = await treasury.rpc('alice', 'eth_sendTransaction', [{ ...fields, ...transaction }]);
       const signed = await treasury.rpc('alice', 'eth_signTransaction', [{ ...fields, ...transaction, nonce: '0x40' }]);
@@ -176,14 +181,25 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
     expect((await call({ arguments: ['Acmee', '1'] })).argument).toBe('1');
   });
 
-  test('a transfer that waits as a call is paid once, also through POST /v1/transfers', async () => {
+  test('a transfer that waits as a call is paid once, also as a payment or a file', async () => {
     await treasury.sendFromOutside(token, marketCall('move', ZeroAddress, treasury.account, 100, 1));
     const asCall = await call({ signature: 'transfer(address,uint256)', arguments: ['Acme', '3'] });
     expect((await approve(asCall)).state).toBe('mined');
     const { body } = await treasury.pay('alice', { token, receiver: 'Acme', amount: '4' });
     expect(body.state).toBe('awaiting_approval');
     await treasury.call('carol', `/v1/approvals/${body.id}/approve`, { wait: 30 });
-    expect((await treasury.transfersOnChain(token)).map(({ amount }) => amount)).toEqual([3n, 4n]);
+    const rows = [{ recipient: 'Acme', amount: '0.05', reference: token }];
+    const file = (await treasury.call('alice', '/v1/payment-files', { token, rows })).body;
+    expect(file.state).toBe('awaiting_approval');
+    await treasury.call('carol', `/v1/approvals/${file.approval.id}/approve`, { wait: 30 });
+    expect((await treasury.transfersOnChain(token)).map(({ amount }) => amount)).toEqual([3n, 4n, 5n]);
+  });
+
+  test('a creation that sends the coin needs the approvals of both rules', async () => {
+    await declare({ valueApproval: { above: '4', count: 2, roles: ['approver'] } });
+    const waiting = await call({ to: undefined, signature: undefined, code: '0x00', value: '5' });
+    expect(await approve(waiting)).toMatchObject({ state: 'awaiting_approval', call: { value: '5' } });
+    expect(await treasury.chain.getBalance((await approve(waiting, 'dave')).call.contractAddress)).toBe(5n);
   });
 
   test("the plugin deploys Foundry's artifact, and points to a waiting call in the list of payments", async () => {

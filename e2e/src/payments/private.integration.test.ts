@@ -4,6 +4,7 @@ import { policy } from '@quorum-operator/common/api/policies.ts';
 import { type PolicySettings, policiesDocument, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { referenceIn } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
+import { marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { post, rpc, testSigner } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { noonZone } from '@quorum-operator/signer-sidecar/test/gateway/noon-zone.ts';
@@ -37,9 +38,11 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     return call('payer', '/', rpc('eth_sendTransaction', [{ from, to: token, data, privateFor: [] }]));
   };
 
-  async function declare(rules: object, settings?: PolicySettings) {
+  async function declare(rules: object, settings?: PolicySettings, more: object = {}) {
     const tokens = [{ address: token, ...rules }];
-    const list = [policy.parse({ name: 'p', everyone: true, privateTransactions: true, tokens, timeZone: noonZone() })];
+    const list = [
+      policy.parse({ name: 'p', everyone: true, privateTransactions: true, tokens, timeZone: noonZone(), ...more }),
+    ];
     const payeesFile = organization.pki.file('payees.json');
     if (settings?.payees) writeFileSync(payeesFile, JSON.stringify(settings.payees));
     else rmSync(payeesFile, { force: true });
@@ -225,6 +228,36 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     await expect
       .poll(() => call('payer', `/v1/transactions/${id}`), { timeout: 60_000 })
       .toMatchObject({ operation: 'mint', amount: '20', outcome: 'moved' });
+  });
+
+  test('signs an approved call with its parties, and audits its arguments only on request', async () => {
+    const calls = { tokens: undefined, contractCreation: true, callApproval: { roles: ['approver'] } };
+    const sign = async (body: object) => {
+      const { id, call: shown } = await call('payer', '/v1/calls', { ...body, privateFor: [] });
+      expect(await call('approver', `/v1/approvals/${id}`)).toMatchObject({
+        private: true,
+        privateFor: [],
+        call: shown,
+      });
+      return call('approver', `/v1/approvals/${id}/approve`, { callHash: shown.hash, wait: 60 });
+    };
+    const result = async (method: string, ...params: unknown[]) =>
+      (await call('payer', '/', rpc(method, params))).result;
+    const audited = async () => JSON.stringify(await organization.store.query('SELECT entry FROM audit'));
+    const spender = `0x${'5e'.repeat(20)}`;
+
+    await declare({}, {}, calls);
+    const to = (await sign({ code: marketTokenCreation() })).call.contractAddress;
+    const allow = (amount: string) => sign({ to, signature: 'approve(address,uint256)', arguments: [spender, amount] });
+    const { hash } = await allow('7');
+    const data = `0xdd62ed3e${[from, spender].map((each) => each.slice(2).padStart(64, '0')).join('')}`;
+    expect(BigInt(await result('eth_call', { to, data }, 'latest'))).toBe(7n);
+    expect((await result('eth_getTransactionByHash', hash)).input).not.toContain(spender.slice(2));
+    expect(await audited()).not.toMatch(new RegExp(`${spender.slice(2)}|approve\\(`));
+
+    await declare({}, { recordPrivateCalls: true }, calls);
+    expect((await allow('8')).state).toBe('mined');
+    expect(await audited()).toContain(spender);
   });
 
   test('discards a message signature that a freeze overtook in the HSM', async () => {

@@ -11,8 +11,20 @@ const OTHER = `0x${'0e'.repeat(20)}`;
 const TYPED = ['eth_sendTransaction', 'eth_signTypedData_v4'];
 const bySelector = { name: 'pay', roles: ['payer'], receivers: [TOKEN], selectors: ['transfer(address,uint256)'] };
 const byToken = { name: 'pay', roles: ['payer'], tokens: [{ address: TOKEN }] };
+const callApproval = { roles: ['approver'] };
+const calls = { name: 'calls', roles: ['payer'], selectors: ['pause()'], contractCreation: true, callApproval };
 
 test.each<[string, object[], string[]]>([
+  ['calls with approval', [calls, byToken], []],
+  ['the same call without approval', [calls, { ...bySelector, selectors: ['pause()'] }], ['unapprovedCalls']],
+  ['another call without approval', [calls, bySelector], []],
+  ['typed data beside calls with approval', [{ ...calls, methods: TYPED }], ['unapprovedSignatures']],
+  [
+    'eth_sign beside calls with approval',
+    [calls, { name: 'q', everyone: true, methods: ['eth_sign'] }],
+    ['unapprovedSignatures'],
+  ],
+  ['approved calls of any function of the token', [{ ...calls, selectors: undefined }, byToken], ['unlimitedCalls']],
   ['selectors alone', [bySelector], []],
   ['tokens alone', [byToken], []],
   ['a policy without selectors', [{ name: 'p', everyone: true, methods: TYPED, contractCreation: true }], []],
@@ -108,6 +120,16 @@ test('names both tiers and the token, although one tier names its recipient as a
 const gateway = (controls?: object): GatewayPolicies => ({
   node: 'n',
   signing: { accounts: [], hsmReady: true, ...(controls && { controls }) },
+});
+
+test('writes rules that release 0.6.0 cannot read to a file of their own, and stricter ones for that release', () => {
+  const files = policyFiles(signer({ policies: [calls], audit: { recordPrivateCalls: true } }).spec);
+  expect(files['policies.json']).not.toMatch(/callApproval|recordPrivateCalls|pause/);
+  expect(parsePolicies(files['current-policies.json']!)).toMatchObject({
+    policies: [{ callApproval }],
+    settings: { recordPrivateCalls: true },
+  });
+  expect(policyFiles(signer({ policies: [byToken] }).spec)).not.toHaveProperty(['current-policies.json']);
 });
 
 test('writes settings to the ConfigMap only if they differ from the defaults, and hashes them', () => {

@@ -1,6 +1,6 @@
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
-import type { PolicySettings } from '@quorum-operator/common/policies/document.ts';
+import { forOlderGateways, type PolicySettings } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
 import { mintData, tokenCallData, transferData } from '../../adapters/geth/erc20.ts';
 import type { Intent, TransactionIntent } from '../../base/intent.ts';
@@ -253,3 +253,48 @@ test('prefers the approval tier with the lower limit in wei for the coin', () =>
     permits: [{ policy: 'lower' }, { policy: 'coin' }],
   });
 });
+
+const allow = (spender: string, amount: bigint) =>
+  send(0n, { data: `0x095ea7b3${transferData(spender, amount).slice(10)}` });
+const approval = { above: '10', roles: ['approver'] };
+
+test.each<[object, Intent, string]>([
+  [{}, allow(PAYEE, 1n), 'tokens'],
+  [{ spenders: [OTHER] }, allow(PAYEE, 1n), 'spenders'],
+  [{ spenders: [OTHER], maxPerTransaction: '0', approval: { ...approval, above: '0' } }, allow(PAYEE, 0n), 'allowed'],
+  [{ spenders: [upper(PAYEE)], recipients: [OTHER], approval }, allow(PAYEE, 10n), 'allowed'],
+  [{ spenders: [PAYEE], approval }, allow(PAYEE, 11n), 'needs approval'],
+  [{ spenders: [PAYEE], maxPerTransaction: '10' }, allow(PAYEE, 11n), 'maxPerTransaction'],
+  [{ spenders: [PAYEE], privateFor: [] }, allow(PAYEE, 1n), 'privateFor'],
+  [{ spenders: [PAYEE] }, { ...allow(PAYEE, 1n), data: `${allow(PAYEE, 1n).data}00` }, 'tokens'],
+  [{ spenders: [PAYEE], recipients: [OTHER] }, send(), 'recipients'],
+])('under the rule %j, allowance %# is decided by: %s', (rules, intent, expected) => {
+  expect(outcome([payments(rules)], intent)).toBe(expected);
+});
+
+const contracts = { name: 'calls', roles: ['payer'], contractCreation: true, callApproval: { roles: ['approver'] } };
+
+test.each<[string, Intent, string]>([
+  ['a call', allow(PAYEE, 0n), 'needs approval'],
+  ['a call of one byte', send(0n, { data: '0x00' }), 'needs approval'],
+  ['a creation without code', send(0n, { to: undefined, data: '0x' }), 'needs approval'],
+  ['a transfer of the coin', send(0n, { data: '0x', value: 1n }), 'allowed'],
+])('under callApproval, decides %s', (_, intent, expected) => {
+  expect(outcome([contracts], intent)).toBe(expected);
+});
+
+test.each([[undefined], [['0x', 'approve(address,uint256)']], [['approve(address,uint256)']]])(
+  'the policies for older gateways allow nothing that waits or is refused here, with the selectors %j',
+  (selectors) => {
+    const list = [{ ...contracts, selectors }, payments({ spenders: [PAYEE], recipients: [OTHER] })];
+    const [older] = forOlderGateways(
+      list.map((each) => policy.parse(each)),
+      {},
+    );
+    expect(JSON.stringify(older)).not.toMatch(/callApproval|spenders/);
+    const intents = [allow(PAYEE, 1n), send(), send(0n, { to: undefined }), send(0n, { to: undefined, data: '0x' })];
+    expect(intents.map((intent) => outcome(older, intent)).filter((each) => /allowed|approval/.test(each))).toEqual([]);
+    const coin = send(0n, { to: PAYEE, data: '0x', value: 1n });
+    expect(outcome(older, coin) === 'allowed').toBe(outcome(list, coin) === 'allowed');
+  },
+);
