@@ -1,6 +1,7 @@
 /** Contract calls that wait for approval, as programs and the plugin see them. */
 import { writeFileSync } from 'node:fs';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
+import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
 import { AGENT_CREATION, marketCall, marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
 import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
@@ -217,5 +218,12 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
     ]);
     const approved = await quorum('approvals', 'approve', id, '--yes', '-o', 'json', ...carol);
     expect(await treasury.chain.getCode(JSON.parse(approved.stdout).call.contractAddress)).toMatch(/^0x60/);
+  });
+
+  test('the audit log with these entries verifies', async () => {
+    const { text } = await treasury.call('adele', '/v1/audit?tail=true');
+    const { publicKey } = treasury.hsm.record.keys[0]!;
+    expect(text).toContain('"call-approval"');
+    expect(await verifyAudit(text.trimEnd().split('\n'), { publicKey })).toMatchObject({ ok: true });
   });
 });

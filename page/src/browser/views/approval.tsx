@@ -136,7 +136,7 @@ function Decision({ request, reload }: Props): VNode {
   const missing = required.count - approvers.length;
   const waitsForOthers = missing > 0 && approvers.some((approver) => isSame(approver, me));
   return (
-    <div class={file || call ? 'stack decision' : 'stack'}>
+    <div class={file ? 'stack decision' : 'stack'}>
       {waitsForOthers && <Notice tone="good">Your approval is recorded.</Notice>}
       {error !== undefined && isInDoubt(error) && !waitsForOthers && (
         <Notice tone="warn" title="Outcome unknown">

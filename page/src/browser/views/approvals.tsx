@@ -54,8 +54,10 @@ const COLUMNS: Columns<Schemas['Approval']> = {
       </small>
     </>
   ),
-  Payee: ({ file, call, recipient, recipientName }) =>
-    file ? counted(file.count, 'payment') : <Address of={call?.to ?? recipient} name={call?.toName ?? recipientName} />,
+  Payee: ({ file, call, recipient, recipientName }) => {
+    if (call) return call.to ? <Address of={call.to} name={`Contract ${call.toName ?? ''}`} /> : 'New contract';
+    return file ? counted(file.count, 'payment') : <Address of={recipient} name={recipientName} />;
+  },
   Amount: (request) =>
     request.call
       ? request.amount !== '0' && amountOf({ amount: request.amount })

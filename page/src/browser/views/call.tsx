@@ -48,7 +48,8 @@ export function CallTerms({ of: call, more }: { of: Call; more: Record<string, C
           <code class="whole">{data}</code>
         </details>
       </section>
-      <section class="card">
+      <section class="card stack">
+        <h2>Request</h2>
         <Facts of={more} />
       </section>
     </>

@@ -40,7 +40,7 @@ export async function readVersions(transaction: QuorumTransaction): Promise<Vers
 }
 
 /**
- * Lists all users, because a disabled or invited user keeps a name that nobody has confirmed yet. The terms cover no
+ * Lists all users, because a disabled or invited user keeps a name that is not confirmed yet. The terms cover no
  * password, which any user could change to end the vote.
  * @param outdated the administrators whom the change disables
  */

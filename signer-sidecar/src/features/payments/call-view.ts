@@ -126,7 +126,7 @@ function warningOf(
   const { spender, amount, approved, role, account, newOwner, newAdmin, implementation } = given;
   if (spender !== undefined && name !== 'decreaseAllowance' && amount !== '0' && approved !== 'false') {
     const isUnlimited = amount === undefined || BigInt(amount) >= UNLIMITED;
-    const message = `The spender ${named(spender)} can then take ${isUnlimited ? 'the whole balance, now and in future' : 'up to this amount'}, at any time and for any recipient. Neither a policy's recipients and hours nor a freeze stops the spender.`;
+    const message = `The spender ${named(spender)} can then take ${isUnlimited ? 'the whole balance, now and in future' : 'up to the amount of this allowance'}, at any time and for any recipient. Neither a policy's recipients and hours nor a freeze stops the spender.`;
     return { reason: isUnlimited ? 'unlimited_allowance' : 'allowance', message };
   }
   if (role !== undefined) {
