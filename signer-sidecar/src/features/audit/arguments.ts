@@ -12,7 +12,8 @@ const MAX_DATA_BYTES = 2_048;
 function recorded(values: readonly { name: string; value: string }[]): RecordedArguments {
   // Postgres refuses a NUL and half of a surrogate pair in JSON.
   const cut = (text: string): string => text.slice(0, MAX_TEXT).replace(/[\p{Cc}\p{Cs}]/gu, '\ufffd');
-  const isCut = values.length > MAX_ARGUMENTS || values.some(({ value }) => value.length > MAX_TEXT);
+  const isCut =
+    values.length > MAX_ARGUMENTS || values.some(({ name, value }) => Math.max(name.length, value.length) > MAX_TEXT);
   const kept = values.slice(0, MAX_ARGUMENTS).map(({ name, value }) => ({ name: cut(name), value: cut(value) }));
   return { arguments: kept, ...(isCut && { cut: true }) };
 }

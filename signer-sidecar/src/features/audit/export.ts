@@ -14,7 +14,7 @@ export interface ExportOptions {
   limit?: number;
   /** Whether to append the entries after the last checkpoint. Such a file cannot be concatenated with the next. */
   tail?: boolean;
-  /** Rows per query. Defaults to 1000. */
+  /** Rows per query. Defaults to 200, because an entry with a call's arguments can have 100 KB. */
   rowsAtOnce?: number;
   /** Called for each head of a checkpoint. If it resolves to true, the chain's entries up to that head are left out. */
   skip?: (head: Head) => Promise<boolean>;
@@ -32,7 +32,7 @@ export class UnknownCheckpointError extends Error {
 export async function exportAudit(
   store: Queries,
   write: (line: string) => unknown,
-  { after = 0, limit = Number.MAX_SAFE_INTEGER, tail = false, rowsAtOnce = 1_000, skip }: ExportOptions = {},
+  { after = 0, limit = Number.MAX_SAFE_INTEGER, tail = false, rowsAtOnce = 200, skip }: ExportOptions = {},
 ): Promise<{ next: number; complete: boolean }> {
   let covered = await headsAt(store, after);
   const line = async (value: ExportLine) => write(`${canonicalJson(value)}\n`);
