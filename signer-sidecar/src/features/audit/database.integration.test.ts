@@ -150,7 +150,7 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
     });
   });
 
-  test('records the caller, purpose and rules, but no message or call data', async () => {
+  test('records the caller, purpose, arguments and rules, but no plain message', async () => {
     const before = new Set(await lines(store));
     const secret = Buffer.from('the secret message').toString('hex');
     await one.request('personal_sign', [`0x${secret}`, hsm.account.address]);
@@ -170,7 +170,12 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
       digest: expect.stringMatching(/^0x[0-9a-f]{64}$/),
     });
     const domain = { name: 'Shop', version: '1', chainId: `${CHAIN_ID}` };
-    expect(data.purpose).toEqual({ kind: 'typed-data', primaryType: 'Order', domain });
+    expect(data.purpose).toEqual({
+      kind: 'typed-data',
+      primaryType: 'Order',
+      domain,
+      arguments: [{ name: 'amount', value: '424242' }],
+    });
     expect(transaction).toMatchObject({ ...common, who: { subject: 'bob' }, writer: `n1/${hsm.account.address}` });
     expect(transaction.purpose).toEqual({
       kind: 'transaction',
@@ -182,8 +187,9 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
       gas: '65535',
       selector: '0xa9059cbb',
       dataBytes: 5,
+      call: { arguments: [], data: '0xa9059cbb00' },
     });
-    expect(all.join()).not.toMatch(new RegExp(`the secret|${secret}|424242|a9059cbb00`));
+    expect(all.join()).not.toMatch(new RegExp(`the secret|${secret}`));
   });
 
   test('commits the entry before requesting the signature', async () => {
