@@ -11,10 +11,14 @@ export interface StallLimit {
   readonly report?: string;
 }
 
-/** Lists or kills a process and its descendants. Each is stopped before it is killed, so that no new child escapes. */
+/**
+ * Lists or kills a process and its descendants. Each is stopped before it is killed, so that no new child escapes. A
+ * running process first finishes the fork that it has begun, so its children are listed only once it no longer runs.
+ */
 const FAMILY = `children() { grep -ls "^PPid:.$1\\$" /proc/[0-9]*/status | cut -d/ -f3; }
 family() { echo "$1"; for child in $(children "$1"); do family "$child"; done; }
-kill_family() { kill -STOP "$1"; for child in $(children "$1"); do kill_family "$child"; done; kill -KILL "$1"; }`;
+stop() { kill -STOP "$1" && while grep -qs '^State:.R' "/proc/$1/status"; do :; done; }
+kill_family() { stop "$1"; for child in $(children "$1"); do kill_family "$child"; done; kill -KILL "$1"; }`;
 
 /** Prints the bytes that the program and its descendants have read and written, through files and sockets. */
 const MOVED = `moved() {
