@@ -6,6 +6,7 @@ import { identityKey, isSameUser } from '../../base/identity.ts';
 import { contentKey, type Line } from '../configuration/lines.ts';
 import { formerHolders, withName } from '../users/names.ts';
 import { namedText, timeText, userText } from '../users/people.ts';
+import { notAdministrator } from '../users/refusals.ts';
 import { findInvitation, findUser, type UserRecord, userById } from '../users/rows.ts';
 import { sessionExists } from '../users/session-rows.ts';
 import { type Rule, removedBy, sentence } from './changes.ts';
@@ -150,8 +151,11 @@ export const removal =
 
 /** Administrators confirm with their sessions, so revoking those would delay the vote on the caller's removal. */
 export const revokeSession: Rule = async ({ queries, organization, administrators, origin }, { params }) => {
+  const owner = await findUser(queries, organization, origin.who);
+  if (owner && (await sessionExists(queries, organization, params.id!, owner.user.id))) return undefined;
+  // The caller's removal may have been applied while this request waited for the lock.
   const caller = administrators.find((each) => isSameUser(each, origin.who));
-  if (caller === undefined || (await sessionExists(queries, organization, params.id!, caller.id))) return undefined;
+  if (caller === undefined) throw notAdministrator();
   if (!(await waitingChanges(queries, organization)).some((change) => removedBy(change) === caller.id))
     return undefined;
   throw changeRefused(
