@@ -953,7 +953,7 @@ spec:
                               maxLength: 42
                               pattern: ^0x[0-9a-fA-F]{40}$
                             recipients:
-                              description: Addresses, or names from spec.payees, that may be paid. If omitted, any address is allowed.
+                              description: Addresses, or names from spec.payees, that may be paid. Without this field and confirmedPayees, any address is allowed.
                               type: array
                               minItems: 1
                               maxItems: 1024
@@ -963,6 +963,9 @@ spec:
                                 minLength: 1
                                 maxLength: 70
                                 pattern: ^(0x[0-9a-fA-F]{40}|0|([^0]|0[^xX]).*)$
+                            confirmedPayees:
+                              description: Adds every confirmed payee to recipients, also later ones, and refuses all other addresses.
+                              type: boolean
                             refuseRecipients:
                               description: "Recipients to refuse, even if recipients lists them: the token contract, the zero address, or the paying account. OwnAccount does not apply to a mint."
                               type: array
@@ -1356,6 +1359,9 @@ spec:
                         minLength: 42
                         maxLength: 42
                         pattern: ^0x[0-9a-fA-F]{40}$
+                selfServicePayees:
+                  description: Lets users propose payees, which administrators confirm. They are kept in the signer's database, and form one list with `payees`. While this is off, they are kept but not used.
+                  type: boolean
                 sessions:
                   description: Signing sessions. A user opens a session with their password, then signs without sending the password again.
                   type: object

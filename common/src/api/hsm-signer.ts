@@ -147,6 +147,12 @@ const specShape = z.strictObject({
     .describe(
       'Names for addresses. A name works wherever a recipient is typed, and a payment to any other address gets a warning. Payees are loaded and versioned with the policies.',
     ),
+  selfServicePayees: z
+    .boolean()
+    .optional()
+    .describe(
+      "Lets users propose payees, which administrators confirm. They are kept in the signer's database, and form one list with `payees`. While this is off, they are kept but not used.",
+    ),
   sessions: z
     .strictObject({
       defaultMinutes: integer(1, 10_080)

@@ -3,7 +3,7 @@ import { address, listMap, rules, text } from './common.ts';
 
 /** As for the creditor of a SEPA transfer. */
 const MAX_NAME_LENGTH = 70;
-const MAX_PAYEES = 2_000;
+export const MAX_PAYEES = 2_000;
 
 /** Also matches a mistyped or shortened address, and an address inside a name. */
 export const ADDRESS_LIKE = /^0[xX]|0[xX][0-9a-fA-F]{4}|[0-9a-fA-F]{32}/;
@@ -23,7 +23,7 @@ const name = rules(
   },
 );
 
-const payee = z.strictObject({
+export const payee = z.strictObject({
   name: name.describe('Name of the payee, such as Acme GmbH. Users may type it in any letter case.'),
   address: address.describe('Address of the payee. A mixed-case address must have a valid EIP-55 checksum.'),
 });

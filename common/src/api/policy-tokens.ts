@@ -47,7 +47,13 @@ const token = z.strictObject({
   address: address.describe('Address of the ERC-20 contract.'),
   recipients: recipients
     .optional()
-    .describe('Addresses, or names from spec.payees, that may be paid. If omitted, any address is allowed.'),
+    .describe(
+      'Addresses, or names from spec.payees, that may be paid. Without this field and confirmedPayees, any address is allowed.',
+    ),
+  confirmedPayees: z
+    .boolean()
+    .optional()
+    .describe('Adds every confirmed payee to recipients, also later ones, and refuses all other addresses.'),
   refuseRecipients: listSet(z.array(z.enum(MISTAKEN_RECIPIENTS)).min(1).max(MISTAKEN_RECIPIENTS.length))
     .optional()
     .describe(

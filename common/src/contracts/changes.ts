@@ -30,7 +30,7 @@ export const change = z
     id: z.uuid(),
     kind: z.enum([
       ...['configuration', 'database', 'quorum', 'recovery'],
-      ...['invite', 'rename', 'enable', 'disable', 'delete', 'pin', 'unfreeze', 'settle'],
+      ...['invite', 'rename', 'enable', 'disable', 'delete', 'pin', 'unfreeze', 'settle', 'payees'],
     ] as const),
     state: z.enum(['pending', 'applied', 'rejected', 'withdrawn', 'expired']),
     summary: z.string().meta({ description: 'One line for a list of changes.' }),

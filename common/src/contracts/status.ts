@@ -147,12 +147,14 @@ export interface ControlsObservation {
 }
 
 export interface PolicyFileStatus {
-  /** Hash of the policies in force. Absent until any are loaded. */
+  /** Hash of the policies in force, without the organization's own payees. Absent until any are loaded. */
   hash?: string;
   count: number;
   /** Load time, RFC 3339. */
   loadedAt?: string;
   error?: string;
+  /** The first names in `spec.payees` that conflict with the organization's own payees. */
+  conflictingPayees?: string[];
 }
 
 /** Whether the service login can sign for accounts. `shared` names the accounts that it signed for. */

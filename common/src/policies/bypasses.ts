@@ -2,6 +2,7 @@
 import type { Policy } from '../api/policies.ts';
 import type { PolicyToken } from '../api/policy-tokens.ts';
 import { selectorOf } from './compile.ts';
+import { ALL_PAYEES, recipientsOf } from './payees.ts';
 
 /** Typed data that authorizes a transfer: EIP-2612 and Permit2, EIP-3009, and meta-transactions (EIP-2771). */
 export const MOVES_TOKENS = /Permit|WithAuthorization|ForwardRequest|MetaTransaction/;
@@ -80,12 +81,12 @@ export function findSplitting(policies: readonly Policy[]): Bypass[] {
 
 function tiersOf(policy: Policy): Tier[] {
   const ofTokens = policy.tokens?.flatMap(({ address, mint, ...rules }) => [
-    { ...rules, policy, payments: `transfers of ${address.toLowerCase()}` },
+    { ...rules, recipients: recipientsOf(rules), policy, payments: `transfers of ${address.toLowerCase()}` },
     ...(mint
       ? [
           {
             ...mint,
-            recipients: mint.recipients ?? rules.recipients,
+            recipients: mint.recipients ?? recipientsOf(rules),
             policy,
             payments: `mints of ${address.toLowerCase()}`,
           },
@@ -116,7 +117,9 @@ function isLowerTier(lower: Tier, upper: Tier): boolean {
     (lower.approval?.count ?? 0) < (upper.approval?.count ?? 0) &&
     sharesAccount(upper.policy, lower.policy) &&
     sharesUsers(upper.policy, lower.policy) &&
-    overlap(lower.recipients, upper.recipients)
+    // Any listed recipient can become a payee.
+    ([lower, upper].some(({ recipients }) => recipients?.includes(ALL_PAYEES)) ||
+      overlap(lower.recipients, upper.recipients))
   );
 }
 

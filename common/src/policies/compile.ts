@@ -10,6 +10,8 @@ import type { MistakenRecipient } from './recipients.ts';
 export interface TokenRules {
   /** Lowercase addresses. */
   recipients?: ReadonlySet<string> | undefined;
+  /** Set if `recipients` has every payee, and so grows with the list of payees. */
+  hasAllPayees?: true | undefined;
   refuseRecipients?: readonly MistakenRecipient[] | undefined;
   privateFor?: ReadonlySet<string> | undefined;
   privateFrom?: string | undefined;
@@ -69,7 +71,8 @@ export interface PolicySnapshot {
 /** @throws PoliciesInvalidError for what the schema cannot detect, such as an unknown time zone */
 export function compilePolicies(list: readonly Policy[], settings: PolicySettings = {}): PolicySnapshot {
   const document = canonicalPolicies(list, settings);
-  const policies = withAddresses(list, settings.payees).map(compile);
+  const payees = payeeBook(settings.payees);
+  const policies = withAddresses(list, settings.payees).map((policy) => compile(policy, payees));
   const declared = list.flatMap(({ selectors = [] }) => selectors.filter((text) => !text.startsWith('0x')));
   const signatures = new Map(declared.map((text) => [selectorOf(text), text]));
   return {
@@ -77,12 +80,12 @@ export function compilePolicies(list: readonly Policy[], settings: PolicySetting
     document,
     policies,
     settings,
-    payees: payeeBook(settings.payees),
+    payees,
     signatures,
   };
 }
 
-function compile(policy: Policy): CompiledPolicy {
+function compile(policy: Policy, payees: PayeeBook): CompiledPolicy {
   const { name, timeZone, hours = [], maxValuePerTransaction, maxValuePerDay, maxValuePerUserAndDay } = policy;
   try {
     localTime(new Date(0), timeZone);
@@ -106,7 +109,7 @@ function compile(policy: Policy): CompiledPolicy {
     methods: new Set(policy.methods),
     receivers: lowered(policy.receivers),
     selectors: policy.selectors && new Set(policy.selectors.map(selectorOf)),
-    tokens: policy.tokens && compileTokens(name, policy.tokens),
+    tokens: policy.tokens && compileTokens(name, policy.tokens, payees),
     contractCreation: policy.contractCreation,
     privateTransactions: policy.privateTransactions,
     verifyingContracts: lowered(policy.verifyingContracts),
@@ -124,7 +127,7 @@ function compile(policy: Policy): CompiledPolicy {
   };
 }
 
-function compileTokens(policy: string, tokens: readonly PolicyToken[]): Map<string, TokenRules> {
+function compileTokens(policy: string, tokens: readonly PolicyToken[], payees: PayeeBook): Map<string, TokenRules> {
   const compiled = new Map<string, TokenRules>();
   for (const { address, refuseRecipients, privateFor, privateFrom, mint, spenders, ...transfer } of tokens) {
     if (compiled.has(address.toLowerCase())) {
@@ -139,15 +142,24 @@ function compileTokens(policy: string, tokens: readonly PolicyToken[]): Map<stri
       );
     }
     const shared = { refuseRecipients, privateFor: privateFor && new Set(privateFor), privateFrom };
+    const toPayees = transfer.confirmedPayees && {
+      recipients: lowered([...(transfer.recipients ?? []), ...payees.names.keys()]),
+      hasAllPayees: true as const,
+    };
     compiled.set(address.toLowerCase(), {
       ...shared,
       ...compileLimits(transfer),
+      ...toPayees,
       allowance: spenders && {
         ...shared,
         refuseRecipients: undefined,
         ...compileLimits({ ...transfer, recipients: spenders }),
       },
-      mint: mint && { ...shared, ...compileLimits({ ...mint, recipients: mint.recipients ?? transfer.recipients }) },
+      mint: mint && {
+        ...shared,
+        ...compileLimits({ ...mint, recipients: mint.recipients ?? transfer.recipients }),
+        ...(!mint.recipients && toPayees),
+      },
     });
   }
   return compiled;

@@ -39,6 +39,9 @@ export function parseStatementTokens(text: string): string[] {
 /** Holds `spec.payees`, which is part of the policies' hash. Older gateways ignore the file. Absent if the list is empty. */
 export const PAYEES_FILE = 'payees.json';
 
+/** Replaces payees.json with `spec.selfServicePayees`. An older gateway would miss a conflict, so it must resolve no name. */
+export const CURRENT_PAYEES_FILE = 'current-payees.json';
+
 /** @throws PoliciesInvalidError */
 export function parsePayees(text: string): Payee[] {
   const { data: list } = payees.safeParse(parseJson(text));
@@ -73,6 +76,7 @@ const settingsSchema = z.object({
   policyDefault: z.literal('Deny').optional(),
   recordPrivateTransfers: z.literal(true).optional(),
   recordPrivateCalls: z.literal(true).optional(),
+  selfServicePayees: z.literal(true).optional(),
 });
 
 export type PolicySettings = z.output<typeof settingsSchema> & { payees?: readonly Payee[] | undefined };
@@ -83,11 +87,13 @@ export function policySettings(spec: {
   policyDefault?: string | undefined;
   audit?: Partial<Record<'recordPrivateTransfers' | 'recordPrivateCalls', boolean | undefined>> | undefined;
   payees?: readonly Payee[] | undefined;
+  selfServicePayees?: boolean | undefined;
 }): PolicySettings {
   return {
     policyDefault: spec.policyDefault === 'Deny' ? 'Deny' : undefined,
     recordPrivateTransfers: spec.audit?.recordPrivateTransfers || undefined,
     recordPrivateCalls: spec.audit?.recordPrivateCalls || undefined,
+    selfServicePayees: spec.selfServicePayees || undefined,
     payees: spec.payees?.length ? spec.payees : undefined,
   };
 }
@@ -99,23 +105,33 @@ export function needsPaymentControls(list: readonly Policy[], { payees: _, ...se
   return hasSettings(settings) || list.some((each) => each.tokens ?? each.primaryTypes ?? each.valueApproval);
 }
 
-/** Returns the policies for gateways of release 0.6.0 and earlier, which allow no allowance and no call that needs approval. */
+/** An empty list of receivers or recipients is invalid. */
+const NOBODY = [`0x${'0'.repeat(40)}`];
+
+/**
+ * Returns the policies for gateways of release 0.6.0 and earlier. They allow no allowance, no call that needs approval,
+ * and no recipient that only `confirmedPayees` allows.
+ */
 export function forOlderGateways(
   list: readonly Policy[],
-  { recordPrivateCalls: _, ...settings }: PolicySettings,
+  { recordPrivateCalls: _, selfServicePayees, ...settings }: PolicySettings,
 ): [list: Policy[], settings: PolicySettings] {
   const withoutCalls = ({ selectors }: Policy): Partial<Policy> => ({
     selectors: ['0x'],
     contractCreation: false,
     // The policy must still name its accounts, which would otherwise be open to every user.
-    ...(selectors && !selectors.includes('0x') && { receivers: [`0x${'0'.repeat(40)}`], maxValuePerTransaction: '0' }),
+    ...(selectors && !selectors.includes('0x') && { receivers: NOBODY, maxValuePerTransaction: '0' }),
   });
   const older = list.map(({ callApproval, ...policy }) => ({
     ...policy,
     ...(callApproval && withoutCalls(policy)),
-    tokens: policy.tokens?.map(({ spenders: _, ...token }) => token),
+    tokens: policy.tokens?.map(({ spenders: _, confirmedPayees, ...token }) =>
+      confirmedPayees && !token.recipients ? { ...token, recipients: NOBODY, maxPerTransaction: '0' } : token,
+    ),
   }));
-  return [older, settings];
+  return selfServicePayees
+    ? [[...withAddresses(older, settings.payees)], { ...settings, payees: undefined }]
+    : [older, settings];
 }
 
 /** The text that the hash covers: the list, or with settings an object that contains it. */

@@ -2,6 +2,7 @@
 import { isAddress } from 'ethers';
 import { ADDRESS_LIKE, type Payee } from '../api/payees.ts';
 import type { Policy } from '../api/policies.ts';
+import type { PolicyToken } from '../api/policy-tokens.ts';
 
 /** Addresses are in lower case. */
 export interface PayeeBook {
@@ -81,6 +82,15 @@ function firstPair(payees: readonly Payee[], keyOf: (payee: Payee) => string): s
   const pair = [...Map.groupBy(payees, keyOf).values()].find((group) => group.length > 1);
   return pair && `"${pair[0]!.name}" and "${pair[1]!.name}"`;
 }
+
+export const ALL_PAYEES = 'every confirmed payee';
+
+/** Returns a token rule's `recipients`, with `ALL_PAYEES` in place of its `confirmedPayees`. */
+export const recipientsOf = ({
+  recipients,
+  confirmedPayees,
+}: Pick<PolicyToken, 'recipients' | 'confirmedPayees'>): string[] | undefined =>
+  confirmedPayees ? [...(recipients ?? []), ALL_PAYEES] : recipients;
 
 /** Replaces the payees' names in `recipients` and `spenders` with addresses, which gateways of every release can read. An unknown name stays. */
 export function withAddresses(list: readonly Policy[], payees: readonly Payee[] | undefined): readonly Policy[] {

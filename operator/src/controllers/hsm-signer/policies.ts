@@ -4,6 +4,7 @@ import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import {
   ACCOUNTS_FILE,
   accountsDocument,
+  CURRENT_PAYEES_FILE,
   CURRENT_POLICIES_FILE,
   forOlderGateways,
   needsPaymentControls,
@@ -48,7 +49,9 @@ export function policyFiles(spec: HsmSigner['spec']): Record<string, string> {
   return {
     [POLICIES_FILE]: older,
     ...(current !== older && { [CURRENT_POLICIES_FILE]: current }),
-    ...(settings.payees && { [PAYEES_FILE]: JSON.stringify(settings.payees) }),
+    ...(settings.payees && {
+      [settings.selfServicePayees ? CURRENT_PAYEES_FILE : PAYEES_FILE]: JSON.stringify(settings.payees),
+    }),
     [ACCOUNTS_FILE]: accountsDocument(spec.keys),
     ...(tokens.length > 0 && { [STATEMENT_TOKENS_FILE]: JSON.stringify(tokens) }),
   };
@@ -83,7 +86,8 @@ export function policyStatus(
   const lagOf = (loaded: string | undefined): string => {
     if (loaded !== undefined && loaded === withoutPayees)
       return 'enforces the policies, but has not loaded spec.payees, which release 0.4.0 and earlier ignore';
-    const older = ', or is of release 0.6.0 or earlier, and refuses the calls of callApproval and spenders';
+    const older =
+      ', or is of release 0.6.0 or earlier, and refuses what needs callApproval, spenders, confirmedPayees or selfServicePayees';
     return `has not loaded them yet${loaded === stricter ? older : ''}`;
   };
   // `rotate account` waits for this list, which must not show a key before the gateway knows its predecessor.
@@ -142,6 +146,12 @@ export function policiesCondition(
     return { type, status: 'False', reason: reasons.GatewayOutdated, message };
   }
   const others = gateways.filter(({ hash, message }) => hash !== status.hash || message !== undefined);
+  const conflicting = new Set(observed.flatMap(({ policies }) => policies?.conflictingPayees ?? []));
+  if (others.length === 0 && conflicting.size > 0) {
+    const names = [...conflicting].slice(0, 8).map((name) => JSON.stringify(name));
+    const message = `spec.payees: the organization's own payees have the name, a similar name or the address of ${names.join(', ')}. Neither entry is used until one of them is removed. The other rules are in force.`;
+    return { type, status: 'False', reason: reasons.PoliciesInvalid, message };
+  }
   if (others.length === 0) {
     const message = `${gateways.length === 1 ? 'The gateway enforces' : `All ${gateways.length} gateways enforce`} the ${status.count} ${status.count === 1 ? 'policy' : 'policies'} in spec.policies.`;
     return { type, status: 'True', reason: reasons.PoliciesLoaded, message };
