@@ -54,6 +54,16 @@ export const change = z
     closedAt: z.iso.datetime().optional(),
     reason: z.string().optional(),
     nextStep: z.string().optional().meta({ description: 'Set while the change waits.' }),
+    // The invitee is a field of its own, because responses give each user their current name.
+    invitation: z
+      .strictObject({
+        user: actor,
+        name: z.string().optional(),
+        role: z.enum(['user', 'administrator']),
+        seconds: z.int(),
+      })
+      .optional()
+      .meta({ description: 'The request of a waiting invitation, which its requester repeats at POST /v1/users.' }),
   })
   .meta({ id: 'Change' });
 export type ChangeView = z.output<typeof change>;

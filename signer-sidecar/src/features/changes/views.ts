@@ -48,7 +48,13 @@ export async function changeView(queries: Queries, change: Change): Promise<Chan
     closedAt: change.closedAt?.toISOString(),
     reason: change.reason ?? undefined,
     nextStep: change.isWaiting ? nextStepOf(change) : undefined,
+    invitation: change.isWaiting && kind === 'invite' ? invitationOf(change) : undefined,
   };
+}
+
+function invitationOf({ terms }: Change): ChangeView['invitation'] {
+  const { issuer, subject, name, role, seconds } = JSON.parse(terms).body;
+  return { user: { issuer, subject }, name, role, seconds };
 }
 
 /** Whether an administrator has spoken against the change, by a veto or a further freeze. */
