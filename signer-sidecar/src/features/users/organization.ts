@@ -40,7 +40,7 @@ import { type Attempt, pinThrottle, Throttle, type ThrottleOptions } from './thr
 import { WrongPasswordCache } from './wrong-password-cache.ts';
 
 /** Audit chain for credential events. */
-const LANE = 'credentials';
+export const LANE = 'credentials';
 const NIL_USER_ID = '00000000-0000-0000-0000-000000000000';
 
 export interface OrganizationParts {

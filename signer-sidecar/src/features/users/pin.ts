@@ -34,6 +34,18 @@ export interface PinChange {
   changedAtToken: boolean;
 }
 
+export interface PinStatus {
+  readonly state: 'known' | 'fixed' | 'interrupted' | 'random';
+  readonly isSoftHsm: boolean;
+}
+
+/** Returns undefined before the first bootstrap. */
+export function pinStatusOf([active, pending]: readonly AllowedCredential[]): PinStatus | undefined {
+  if (active === undefined) return undefined;
+  const settled = active.random ? 'random' : active.isFixed ? 'fixed' : 'known';
+  return { state: pending ? 'interrupted' : settled, isSoftHsm: active.archive !== undefined };
+}
+
 /** Returns the version of the now active credential. After an RpcError, the old credential stays active. */
 export function changePin(
   organization: Organization,

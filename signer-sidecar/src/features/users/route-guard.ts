@@ -25,7 +25,9 @@ export function guardRoute(route: RestRoute, organization: Directory, disabled: 
     const hasAdminScope = identity.scopes.has(ADMIN_SCOPE);
     const isReader = readerScope !== undefined && identity.scopes.has(readerScope);
     // Ignoring all=true would pass the caller's own records off as those of all users.
-    const isAdministrative = hasAdminScope && !isReader && (route.scope === ADMIN_SCOPE || query.get('all') === 'true');
+    const mustBeAdministrator = hasAdminScope && route.administrator !== 'notRequired';
+    const isAdministrative =
+      mustBeAdministrator && !isReader && (route.scope === ADMIN_SCOPE || query.get('all') === 'true');
     // Payments are read from the database anyway. Other routes must survive its outage, and use the cached list.
     const needsDatabase = isAdministrative || route.enrolledOnly || readerScope !== undefined;
     const status =
@@ -43,7 +45,7 @@ export function guardRoute(route: RestRoute, organization: Directory, disabled: 
     if (status?.user === 'deleted') throw userDeleted();
     if (status?.user === 'unenrolled' && route.enrolledOnly && !isReader) throw notEnrolled();
     return route.handle(
-      hasAdminScope ? { ...request, caller: { ...caller, identity: withoutAdminScope(identity) } } : request,
+      mustBeAdministrator ? { ...request, caller: { ...caller, identity: withoutAdminScope(identity) } } : request,
     );
   };
   return { ...route, handle };

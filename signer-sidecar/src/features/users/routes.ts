@@ -1,8 +1,9 @@
+import { actor } from '@quorum-operator/common/contracts/actor.ts';
 import { z } from 'zod';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import type { Organization } from './organization.ts';
-import { changePin } from './pin.ts';
+import { changePin, pinStatusOf } from './pin.ts';
 import {
   DAY_SECONDS,
   flagSchema,
@@ -16,9 +17,10 @@ import {
   USER_SCOPE,
   userName,
 } from './route-shared.ts';
-import type { UserRecord } from './rows.ts';
+import type { OpenInvitation, UserRecord } from './rows.ts';
 import { sessionRoutes } from './session-routes.ts';
 import type { Sessions } from './sessions.ts';
+import { setupRoute } from './setup-route.ts';
 import type { Users } from './users.ts';
 
 const MIN_NEW_PASSWORD = 12;
@@ -59,11 +61,29 @@ const userSchema = z
   })
   .meta({ id: 'User' });
 
+const openInvitationSchema = z
+  .strictObject({ userId: z.uuid(), role, invitedBy: actor.optional(), expiresAt: time })
+  .meta({ id: 'OpenInvitation' });
+
+const pinStatusSchema = z
+  .strictObject({
+    state: z.enum(['known', 'fixed', 'interrupted', 'random']).meta({
+      description:
+        '"known": a person supplied it. "fixed": the HSM has also refused a random one. "interrupted": repeat POST /v1/pin.',
+    }),
+    isSoftHsm: z.boolean().meta({
+      description: "Set once a SoftHSM token's PIN has changed. The initial PIN still opens the token in its Secret.",
+    }),
+  })
+  .meta({ id: 'PinStatus', description: "The account token's PIN." });
+
 const userListSchema = z.strictObject({
   users: z.array(userSchema),
   credentialVersion: z
     .int()
     .meta({ description: '0 before the first bootstrap. Each bootstrap and PIN change raises it.' }),
+  pin: pinStatusSchema.optional(),
+  invitations: z.array(openInvitationSchema).optional().meta({ description: 'The codes that can still be redeemed.' }),
 });
 
 const invitationSchema = z
@@ -85,6 +105,12 @@ const userJson = ({ user, state, enrolled, createdAt, changedAt }: UserRecord): 
   changedAt: changedAt.toISOString(),
 });
 
+const invitationJson = ({ invitedBy, expiresAt, ...rest }: OpenInvitation): z.output<typeof openInvitationSchema> => ({
+  ...rest,
+  invitedBy: invitedBy ?? undefined,
+  expiresAt: new Date(Number(expiresAt)).toISOString(),
+});
+
 export interface CredentialServices {
   organization: Organization;
   users: Users;
@@ -101,9 +127,10 @@ export function credentialRoutes(
   return [
     ...sessionRoutes(sessions),
     ...enrolmentRoutes(users),
-    ...userRoutes(users, authenticate),
+    ...userRoutes(organization, users, authenticate),
     ...userStateRoutes(users),
     pinRoute(organization),
+    setupRoute(organization),
   ];
 }
 
@@ -164,7 +191,7 @@ function enrolmentRoutes(users: Users): RestRoute[] {
   ];
 }
 
-function userRoutes(users: Users, authenticate: Authenticate): RestRoute[] {
+function userRoutes(organization: Organization, users: Users, authenticate: Authenticate): RestRoute[] {
   return [
     route({
       method: 'POST',
@@ -225,11 +252,16 @@ function userRoutes(users: Users, authenticate: Authenticate): RestRoute[] {
       scope: ADMIN_SCOPE,
       // Before the bootstrap, the scope alone allows listing users, to show that there is no administrator.
       administrator: 'requiredIfAnyExists',
-      summary: "Lists the organization's users.",
+      summary: "Lists the organization's users and open invitations, and the state of the PIN.",
       responses: { 200: { description: 'All users.', body: userListSchema } },
       async handle() {
         const credentialVersion = await users.credentialVersion();
-        return { status: 200, body: { users: (await users.list()).map(userJson), credentialVersion } };
+        const pin = pinStatusOf(await organization.guarded(() => organization.credentials()));
+        const invitations = (await users.invitations()).map(invitationJson);
+        return {
+          status: 200,
+          body: { users: (await users.list()).map(userJson), credentialVersion, pin, invitations },
+        };
       },
     }),
   ];

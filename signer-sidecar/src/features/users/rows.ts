@@ -319,6 +319,26 @@ export async function findInvitation(
   };
 }
 
+export interface OpenInvitation {
+  readonly userId: string;
+  readonly role: UserRole;
+  /** Null if an older gateway made the invitation. */
+  readonly invitedBy: AuditActor | null;
+  /** Unix time in milliseconds. */
+  readonly expiresAt: string | number;
+}
+
+/** @param now Unix time in milliseconds */
+export function openInvitations(queries: Queries, organization: string, now: number): Promise<OpenInvitation[]> {
+  return queries.query(
+    `SELECT i.user_id AS "userId", i.role, i.expires_ms AS "expiresAt",
+       (SELECT json_build_object('issuer', issuer, 'subject', subject) FROM users WHERE id = i.invited_by) AS "invitedBy"
+     FROM invitations i JOIN users u ON u.id = i.user_id
+     WHERE u.organization = $1 AND i.expires_ms > $2 ORDER BY i.created_at`,
+    [organization, now],
+  );
+}
+
 /** @returns false if the invitation has been used meanwhile */
 export async function useInvitation(queries: Queries, codeHash: string): Promise<boolean> {
   const used = await queries.query('DELETE FROM invitations WHERE code_hash = $1 RETURNING user_id', [codeHash]);

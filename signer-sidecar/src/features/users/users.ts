@@ -18,6 +18,8 @@ import {
   insertUser,
   listUsers,
   lockOrganization,
+  type OpenInvitation,
+  openInvitations,
   putCredential,
   putInvitation,
   putWrap,
@@ -46,6 +48,11 @@ export class Users {
   list(): Promise<UserRecord[]> {
     const { store, name } = this.#organization;
     return this.#organization.guarded(() => listUsers(store, name));
+  }
+
+  invitations(): Promise<OpenInvitation[]> {
+    const { store, name, now } = this.#organization;
+    return this.#organization.guarded(() => openInvitations(store, name, now()));
   }
 
   /** Returns 0 before the first bootstrap. Each bootstrap and PIN change increments the version. */
