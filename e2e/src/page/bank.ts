@@ -27,6 +27,7 @@ const ROLES = {
   nina: ['payer'],
   adele: ['admin'],
   boris: ['admin'],
+  clara: ['admin'],
   accountant: ['books'],
 };
 const PAYEES = ['Acme Supplies', 'Example Freight', 'Example Energy'];
@@ -36,6 +37,7 @@ const units = (amount: string): string => String(parseEther(amount));
 
 export type Bank = Awaited<ReturnType<typeof startBank>>;
 
+type SignerChanges = Parameters<typeof tokenSigner>[1];
 type Chain = Pick<TestChain, 'url' | 'rpc' | 'stop'>;
 
 /** Starts the gateway without users. It owns `pki` and `chain`. */
@@ -44,6 +46,7 @@ export async function startPageGateway(
   pki: TestPki,
   chain: Chain,
   signIn: Parameters<typeof testConfig>[1],
+  signer: SignerChanges = {},
 ) {
   const hsm = await makeTestToken();
   stack.defer(async () => {
@@ -69,7 +72,7 @@ export async function startPageGateway(
   const config = testConfig(pki, {
     ...signIn,
     upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
-    signer: tokenSigner(hsm, { policiesFile }),
+    signer: tokenSigner(hsm, { policiesFile, ...signer }),
   });
   const gateway = await startGateway(config, createLogger('silent', 'door'));
   stack.defer(() => gateway.stop());
@@ -86,7 +89,8 @@ export async function startPageGateway(
   return { url, port, hsm, token, declare, watch };
 }
 
-export async function startBank(stack: AsyncDisposableStack) {
+/** Starts a bank that has no administrator yet. */
+export async function startNewBank(stack: AsyncDisposableStack, signer?: SignerChanges) {
   const [pki, chain] = await Promise.all([TestPki.create(), TestChain.start('istanbul')]);
   const provider = await startProvider(stack, pki, ROLES);
   const { issuer, keys } = provider;
@@ -95,10 +99,16 @@ export async function startBank(stack: AsyncDisposableStack) {
     { roles: ['admin'], scopes: ['signer:admin'] },
     { roles: ['books'], scopes: ['signer:payments:read'] },
   ];
-  const { url, port, hsm, token, declare, watch } = await startPageGateway(stack, pki, chain, {
-    issuers: [{ issuer, audience: AUDIENCE, jwks: { keys }, grants }],
-    page: { issuer, clientId: CLIENT_ID, scopes: ['payments'] },
-  });
+  const { url, port, hsm, token, declare, watch } = await startPageGateway(
+    stack,
+    pki,
+    chain,
+    {
+      issuers: [{ issuer, audience: AUDIENCE, jwks: { keys }, grants }],
+      page: { issuer, clientId: CLIENT_ID, scopes: ['payments'] },
+    },
+    signer,
+  );
   provider.register(url);
 
   /** Sends a POST if there is a body. */
@@ -112,16 +122,19 @@ export async function startBank(stack: AsyncDisposableStack) {
     if (reply.status >= 300) throw new Error(`${path} was refused: ${reply.text}`);
     return reply.body;
   };
-  const session = await bootstrapAndOpenSession(
-    port,
-    pki,
-    await provider.token('adele'),
-    readFileSync(hsm.pinFile, 'utf8').trim(),
-  );
+  const pin = readFileSync(hsm.pinFile, 'utf8').trim();
+  return { url, port, pin, pki, chain, token, provider, rest, declare, watch };
+}
+
+export async function startBank(stack: AsyncDisposableStack) {
+  const bank = await startNewBank(stack);
+  const { port, pki, pin, provider, rest } = bank;
+  const { issuer } = provider;
+  const session = await bootstrapAndOpenSession(port, pki, await provider.token('adele'), pin);
   const invite = async (subject: string, role?: string): Promise<string> =>
     (await rest('adele', '/v1/users', { issuer, subject, role }, { 'quorum-session': session })).code;
   for (const user of ['paula', 'anna'])
     await rest(user, '/v1/enrolments', { code: await invite(user), password: PASSWORD });
 
-  return { url, pki, chain, token, provider, rest, invite, declare, watch };
+  return { ...bank, invite };
 }

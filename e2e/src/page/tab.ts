@@ -61,8 +61,9 @@ export class Tab {
   }
 
   /** Activates a button or a link. */
-  async press(name: string): Promise<void> {
-    await this.#tabTo(this.button(name).or(this.page.getByRole('link', { name, exact: true })));
+  async press(name: string, within: Locator | Page = this.page): Promise<void> {
+    const button = within.getByRole('button', { name, exact: true, disabled: false });
+    await this.#tabTo(button.or(within.getByRole('link', { name, exact: true })));
     await this.page.keyboard.press('Enter');
   }
 
@@ -79,7 +80,7 @@ export class Tab {
   async signIn(user: string): Promise<this> {
     await this.press('Sign in');
     await this.submit({ User: user });
-    await this.page.getByRole('banner').getByText(user).waitFor();
+    await this.page.getByRole('contentinfo').getByText(`User ID: ${user}`).waitFor();
     return this;
   }
 

@@ -90,8 +90,10 @@ export class Api {
       if (input.once || renewed.includes(reason)) throw error;
       if (reason === 'invalid_token' && this.#token) this.#token.discard(token);
       else if (reason === 'session_invalid' && this.#session) this.#session.discard(session);
-      else throw error;
-      return this.#send(method, path, input, [...renewed, reason]);
+      // Some requests need a session only while the administrator quorum is on.
+      else if (reason !== 'session_required' || !this.#session) throw error;
+      const signs = input.signs || reason === 'session_required';
+      return this.#send(method, path, { ...input, signs }, [...renewed, reason]);
     }
   }
 }

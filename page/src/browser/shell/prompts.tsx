@@ -46,7 +46,7 @@ export function askForPassword(api: Api): Promise<Schemas['NewSession']> {
             type="password"
             autocomplete="current-password"
             required
-            hint="The password that you set with your invitation."
+            hint="The password that you set on this page, not that of your sign-in."
           />
         </Form>
       </Dialog>

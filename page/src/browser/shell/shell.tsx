@@ -11,12 +11,16 @@ import { Accounts } from '../views/accounts.tsx';
 import { Approval } from '../views/approval.tsx';
 import { Approvals } from '../views/approvals.tsx';
 import { Change } from '../views/change.tsx';
-import { Changes, WaitingChanges } from '../views/changes.tsx';
+import { Changes } from '../views/changes.tsx';
 import { PayFile } from '../views/file.tsx';
-import { Invitation, OwnId } from '../views/invitation.tsx';
+import { Invitation } from '../views/invitation.tsx';
+import { ChangePassword } from '../views/password.tsx';
 import { Pay } from '../views/pay.tsx';
 import { Payment, Payments } from '../views/payments.tsx';
+import { Setup } from '../views/setup.tsx';
 import { Statement } from '../views/statement.tsx';
+import { Users } from '../views/users.tsx';
+import { AdministratorNotices, SetupNotice } from './notices.tsx';
 import type { Connection } from './sign-in.tsx';
 
 interface Section {
@@ -36,8 +40,16 @@ function sectionsOf({ can }: App): Section[] {
     { path: 'payments', label: 'History', isAllowed: can.payments, View: Payments, Item: Payment },
     { path: 'statement', label: 'Statement', isAllowed: can.readAll, View: Statement },
     { path: 'changes', label: 'Changes', isAllowed: can.changes, View: Changes, Item: Change },
+    { path: 'users', label: 'Users', isAllowed: can.users, View: Users },
+    { path: 'setup', label: 'Setup', isAllowed: can.setup, View: Setup },
   ].filter(({ isAllowed }) => isAllowed);
 }
+
+/** The footer links to this view. */
+const PASSWORD: Section = { path: 'password', label: 'Change your password', isAllowed: true, View: ChangePassword };
+
+/** The header has room for this many sections beside the user's name. */
+const MAX_INLINE_SECTIONS = 7;
 
 async function loadApp({ api, readOnly }: Connection): Promise<App> {
   // If the gateway refuses a token that was just issued, signing in again would only hide why.
@@ -58,7 +70,17 @@ export function Shell(connection: Connection): VNode {
   useWindowEvent('offline', setLastEvent);
   const app = loading.value;
   const sections = app ? sectionsOf(app) : [];
-  const [, path = sections[0]?.path, id] = /^#\/([^/]+)(?:\/(.+))?/.exec(location.hash) ?? [];
+  const home = app?.can.setup && !app.can.users ? 'setup' : sections[0]?.path;
+  const [, path = home, id] = /^#\/([^/]+)(?:\/(.+))?/.exec(location.hash) ?? [];
+  const hasPassword = app?.can.enrol && app.me.enrolled;
+  const section = [...sections, ...(hasPassword ? [PASSWORD] : [])].find((each) => each.path === path);
+  // A newcomer who follows a link redeems their invitation in its place, and then sees the item.
+  const mustEnrol =
+    !section &&
+    app?.can.enrol &&
+    !app.me.enrolled &&
+    app.me.signerHasAdministrator !== false &&
+    (path === 'approvals' || (path === 'changes' && app.can.setup));
   // A count in the background must neither renew the sign-in nor ask for one.
   const count = useLoad(
     async () => {
@@ -76,7 +98,7 @@ export function Shell(connection: Connection): VNode {
   };
   return (
     <>
-      <header>
+      <header class={sections.length > MAX_INLINE_SECTIONS ? 'two-rows' : undefined}>
         <span class="brand">
           <img src="icon.svg" alt="" width="28" height="28" /> Payments
         </span>
@@ -113,15 +135,15 @@ export function Shell(connection: Connection): VNode {
             What you see may be out of date.
           </Notice>
         )}
-        {path === 'invitation' || (path === 'approvals' && app?.can.enrol && !app.me.enrolled && !app.can.approvals) ? (
+        {path === 'invitation' || mustEnrol ? (
           <Invitation api={api} subject={app?.me.subject} onEnrolled={onEnrolled} />
         ) : (
           <Loaded from={loading} what="your profile">
             {(loaded) => (
               <Content
                 key={`${path}/${id}`}
-                app={{ ...loaded, recount: count.reload }}
-                section={sections.find((each) => each.path === path)}
+                app={{ ...loaded, recount: count.reload, refresh: loading.reload }}
+                section={section}
                 id={id}
               />
             )}
@@ -139,6 +161,7 @@ export function Shell(connection: Connection): VNode {
         {(app?.can.enrol ?? problemOf(loading.error)?.reason === 'user_deleted') && (
           <a href="#/invitation">Redeem an invitation</a>
         )}
+        {hasPassword && <a href="#/password">{PASSWORD.label}</a>}
       </footer>
     </>
   );
@@ -149,13 +172,8 @@ function Content({ app, section, id }: { app: App; section: Section | undefined;
   const { View = Unavailable, Item = Unavailable } = section ?? {};
   return (
     <AppContext.Provider value={app}>
-      {!me.enrolled && can.enrol && me.scopes.includes('rpc://eth_sendTransaction') && (
-        <Notice tone="note">
-          To pay or approve, <a href="#/invitation">redeem your invitation</a>.
-          <OwnId subject={me.subject} />
-        </Notice>
-      )}
-      {me.scopes.includes('signer:admin') && View !== Changes && <WaitingChanges />}
+      {View !== Setup && <SetupNotice />}
+      {can.users && <AdministratorNotices path={id === undefined ? section?.path : undefined} />}
       {View !== Pay && openAttempt(me).read() && (
         <Notice tone="warn">
           The outcome of your last payment is unknown. <a href="#/pay">Check it</a>

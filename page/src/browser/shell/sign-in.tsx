@@ -26,6 +26,12 @@ export interface Connection {
 /** `hash` is the view that the user asked for, such as a link to one request. */
 const pendingFlow = tabStore<Flow & { hash: string }>('sign-in');
 
+const LINKED: Readonly<Record<string, string>> = {
+  approvals: 'review this request',
+  changes: 'review this change',
+  payments: 'see this payment',
+};
+
 /** Time for the gateway, before the sign-out goes on to the provider. */
 const REVOKE_MS = 5_000;
 
@@ -50,7 +56,7 @@ export function SignIn({ provider, error }: { provider: IdentityProvider; error?
       <SignedOut provider={provider} />
       <p>
         Sign in with your organization's account to{' '}
-        {location.hash.startsWith('#/approvals/') ? 'review this request' : 'make, approve and follow payments'}.
+        {LINKED[/^#\/(\w+)\/./.exec(location.hash)?.[1] ?? ''] ?? 'make, approve and follow payments'}.
       </p>
       <Failure error={error} />
       <Form submit="Sign in" onSubmit={begin} />

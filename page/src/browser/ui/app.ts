@@ -5,11 +5,24 @@ import type { Schemas } from '../api/types.ts';
 
 /** Decides only what the page shows. The gateway checks every request. */
 export type Permissions = Record<
-  'balances' | 'pay' | 'payments' | 'approvals' | 'readAll' | 'changes' | 'freeze' | 'enrol',
+  | 'balances'
+  | 'pay'
+  | 'payments'
+  | 'approvals'
+  | 'readAll'
+  | 'changes'
+  | 'freeze'
+  | 'enrol'
+  | 'users'
+  | 'setup'
+  | 'administer',
   boolean
 >;
 
-export function permissionsOf({ scopes, enrolled }: Schemas['Caller'], readOnly = false): Permissions {
+export function permissionsOf(
+  { scopes, enrolled, hasAdminScope = false }: Schemas['Caller'],
+  readOnly = false,
+): Permissions {
   const has = (scope: string): boolean => scopes.includes(scope);
   const isReader = has('signer:payments:read');
   return {
@@ -21,6 +34,9 @@ export function permissionsOf({ scopes, enrolled }: Schemas['Caller'], readOnly 
     changes: has('signer:admin') || has('audit:read'),
     freeze: !readOnly && has('signer:admin'),
     enrol: !readOnly && has('rpc://eth_accounts'),
+    users: has('signer:admin'),
+    setup: has('signer:admin') || hasAdminScope,
+    administer: !readOnly && has('signer:admin'),
   };
 }
 
@@ -31,6 +47,8 @@ export interface App {
   readonly accounts: readonly { name: string; address: string }[];
   /** Counts the waiting requests again. */
   recount?(): void;
+  /** Reads the user's profile and the administrators' notices again. */
+  refresh?(): void;
 }
 
 export const AppContext = createContext<App>(undefined as never);

@@ -2,7 +2,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { problemOf } from '../api/errors.ts';
 import { type Loading, useId } from './hooks.ts';
-import { useHeldView } from './navigation.ts';
+import { pushView, useHeldView } from './navigation.ts';
 import { counted } from './text.tsx';
 import { adviceOf, sentences } from './wording.ts';
 
@@ -120,5 +120,18 @@ export function Dialog({ title, onClose, children }: Parent & { title: string; o
         {children}
       </div>
     </dialog>
+  );
+}
+
+/** An open dialog would undo an ordinary link, as it undoes Back. */
+export function DialogLink({ path, children }: Parent & { path: string }): VNode {
+  const follow = (event: Event): void => {
+    event.preventDefault();
+    pushView(path);
+  };
+  return (
+    <a href={`#/${path}`} onClick={follow}>
+      {children}
+    </a>
   );
 }

@@ -36,3 +36,8 @@ export function replaceView(path: string): void {
   history.replaceState(null, '', `#/${path}`);
   dispatchEvent(new Event('hashchange'));
 }
+
+export function pushView(path: string): void {
+  history.pushState(null, '');
+  replaceView(path);
+}

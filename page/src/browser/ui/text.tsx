@@ -31,6 +31,9 @@ export function Person({ of: { issuer, subject, name } }: { of: Schemas['Actor']
   return name === undefined ? <Text of={id} /> : <Address of={id} name={name} />;
 }
 
+export const isSamePerson = (one: Schemas['Actor'], other: Schemas['Actor'] | undefined): boolean =>
+  one.issuer === other?.issuer && one.subject === other.subject;
+
 const TIME = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
 
 export const timeText = (time: string): string => TIME.format(new Date(time));

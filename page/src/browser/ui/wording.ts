@@ -8,7 +8,10 @@ const FIELDS: Readonly<Record<string, string>> = {
   code: 'the code',
   file: 'the file',
   fileName: "the file's name",
+  name: 'the name',
+  newPassword: 'the new password',
   password: 'the password',
+  pin: 'the PIN',
   privateFor: 'each private party',
   privateFrom: 'the private sender',
   reason: 'the reason',
@@ -17,6 +20,7 @@ const FIELDS: Readonly<Record<string, string>> = {
   reference: 'the reference',
   sendReference: 'sending the reference',
   since: 'the first day',
+  subject: 'the user ID',
   token: 'the token',
   until: 'the last day',
 };
@@ -63,7 +67,7 @@ export function sentences(...messages: (string | undefined)[]): string {
 }
 
 const FOR_PROGRAMMERS =
-  /\/v1\b|Idempotency-Key|`|kubectl quorum payees|\bspec\.|\beth_|decimal string|query parameter|\b(amountUnits|sendReference|privateF(or|rom)|decimalMark)\b/;
+  /\/v1\b|Idempotency-Key|`|kubectl quorum (payees|signer)|\bspec\.|\beth_|decimal string|query parameter|\b(amountUnits|sendReference|privateF(or|rom)|decimalMark)\b/;
 
 /** Drops the sentences of the gateway's advice that staff cannot follow on the page. */
 export function adviceOf(action = ''): string {

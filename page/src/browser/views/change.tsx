@@ -6,8 +6,9 @@ import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Dialog, Facts, Failure, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
 import { replaceView } from '../ui/navigation.ts';
-import { counted, Person, Text, Time, timeText } from '../ui/text.tsx';
+import { counted, isSamePerson, Person, Text, Time, timeText } from '../ui/text.tsx';
 import { type ChangeView, Requester, TITLES, withPlainAmounts } from './changes.tsx';
+import { FinishInvitation, InvitationOutcome, InvitationStep, type Invited, isReadyToFinish } from './invite.tsx';
 
 const STATES: Record<ChangeView['state'], [Tone, string]> = {
   pending: ['note', 'Not in effect yet'],
@@ -77,7 +78,7 @@ function Details(change: ChangeView): VNode {
             Reason: <Text of={reason} />
           </p>
         )}
-        {dueAt ? nextStep?.replace(dueAt, timeText) : nextStep}
+        {change.invitation ? <InvitationStep {...change} /> : dueAt ? nextStep?.replace(dueAt, timeText) : nextStep}
       </Notice>
       {groups
         .filter(({ isWarning }) => isWarning)
@@ -118,20 +119,22 @@ function Details(change: ChangeView): VNode {
 }
 
 function Decision({ change, reload }: { change: ChangeView; reload(): void }): VNode {
-  const { api, me, can } = useApp();
+  const { api, me, can, refresh } = useApp();
   const { id, kind, state, nextStep, confirmations, required } = change;
   const { busy, error, run } = useAction();
   const [isRejecting, setRejecting] = useState(false);
+  const [invited, setInvited] = useState<Invited>();
   const input = { params: { id }, signs: kind !== 'recovery' };
   const confirm = async (): Promise<void> => {
     // An older gateway, whose changes have no groups, refuses a body.
     const body = change.groups && { state };
     const confirmed = await api.call('post', '/v1/changes/{id}/confirm', { ...input, body }).finally(reload);
+    refresh?.();
     if (confirmed.id !== id) replaceView(`changes/${confirmed.id}`);
   };
   const reject = ({ reason }: Fields): Promise<unknown> =>
     api.call('post', '/v1/changes/{id}/reject', { ...input, body: { reason } }).finally(reload);
-  const hasConfirmed = confirmations.some(({ issuer, subject }) => issuer === me.issuer && subject === me.subject);
+  const hasConfirmed = confirmations.some((each) => isSamePerson(each, me));
   const mayDecide = can.freeze && nextStep !== undefined;
   const mayRetry = confirmations.length >= required && kind !== 'invite' && kind !== 'pin';
   return (
@@ -144,9 +147,11 @@ function Decision({ change, reload }: { change: ChangeView; reload(): void }): V
               {state === 'rejected' ? 'Confirm despite the rejection' : 'Confirm'}
             </Button>
           )}
+          {isReadyToFinish(change, me) && <FinishInvitation change={change} onInvited={setInvited} reload={reload} />}
           {state === 'pending' && <Button onClick={() => setRejecting(true)}>Reject</Button>}
         </div>
       )}
+      {invited && <InvitationOutcome invited={invited} onClose={() => setInvited(undefined)} />}
       {isRejecting && state === 'pending' && (
         <Dialog title="Reject this change?" onClose={() => setRejecting(false)}>
           <Form submit="Reject change" kind="danger" onSubmit={reject} onCancel={() => setRejecting(false)}>

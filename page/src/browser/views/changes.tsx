@@ -4,7 +4,7 @@ import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Select } from '../ui/form.tsx';
 import { useLoad } from '../ui/hooks.ts';
-import { Badge, Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { Badge, Heading, Loaded } from '../ui/layout.tsx';
 import { type Columns, PagedTable, Table } from '../ui/table.tsx';
 import { counted, Person, Text, Time } from '../ui/text.tsx';
 import { plainAmounts } from '../ui/wording.ts';
@@ -16,6 +16,7 @@ export const TITLES: Record<ChangeView['kind'], string> = {
   database: 'Another database',
   quorum: 'Number of confirmations',
   recovery: 'Recovery by one person',
+  payees: 'Payees',
   invite: 'Invitation',
   rename: 'Rename a user',
   enable: 'Enable a user',
@@ -95,7 +96,7 @@ function Waiting(): VNode {
         <>
           <p>
             {required === 0
-              ? 'Changes of rules, payees and users take effect without a confirmation.'
+              ? 'The quorum is off. Only a payee that a user proposes needs a confirmation.'
               : `${required} administrators must confirm each change of rules, payees and users.`}
           </p>
           <Table
@@ -132,22 +133,5 @@ export function Changes(): VNode {
       </div>
       {shown === 'waiting' ? <Waiting /> : <PagedTable what="decided changes" columns={COLUMNS} read={read} />}
     </>
-  );
-}
-
-/** Shown to administrators above the other views. */
-export function WaitingChanges(): VNode | null {
-  const { api } = useApp();
-  const { value } = useLoad(
-    () => api.call('get', '/v1/changes', { once: true }),
-    () => 30,
-  );
-  const pending = value?.changes.filter(({ state }) => state === 'pending') ?? [];
-  const hasRecovery = pending.some(({ kind }) => kind === 'recovery');
-  return pending.length === 0 ? null : (
-    <Notice tone={hasRecovery ? 'bad' : 'note'}>
-      {hasRecovery ? 'One person has asked to turn off all confirmations.' : 'A change waits for administrators.'}{' '}
-      <a href="#/changes">Review it</a>
-    </Notice>
   );
 }

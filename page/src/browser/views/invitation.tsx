@@ -3,6 +3,7 @@ import type { Api } from '../api/client.ts';
 import { type Fields, Form, Input } from '../ui/form.tsx';
 import { Heading } from '../ui/layout.tsx';
 import { Text } from '../ui/text.tsx';
+import { NewPassword, newPasswordOf } from './password.tsx';
 
 export function OwnId({ subject }: { subject: string }): VNode {
   return (
@@ -16,9 +17,9 @@ export function OwnId({ subject }: { subject: string }): VNode {
 }
 
 export function Invitation({ api, subject, onEnrolled }: { api: Api; subject?: string; onEnrolled(): void }): VNode {
-  const redeem = async ({ code = '', password = '', repeated }: Fields): Promise<void> => {
-    if (password !== repeated) throw new Error('The two passwords differ.');
-    await api.call('post', '/v1/enrolments', { body: { code: code.trim(), password } });
+  const redeem = async (fields: Fields): Promise<void> => {
+    const { code = '' } = fields;
+    await api.call('post', '/v1/enrolments', { body: { code: code.trim(), password: newPasswordOf(fields) } });
     onEnrolled();
   };
   return (
@@ -29,16 +30,7 @@ export function Invitation({ api, subject, onEnrolled }: { api: Api; subject?: s
           <p>To pay or approve, you need a signing password. It is separate from your sign-in.</p>
           {subject && <OwnId subject={subject} />}
           <Input label="Invitation code" name="code" required hint="An administrator gives you this code." />
-          <Input
-            label="New signing password"
-            name="password"
-            type="password"
-            autocomplete="new-password"
-            required
-            minLength={12}
-            hint="At least 12 characters."
-          />
-          <Input label="Repeat the password" name="repeated" type="password" autocomplete="new-password" required />
+          <NewPassword />
         </Form>
       </div>
     </div>

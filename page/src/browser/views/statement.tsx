@@ -10,6 +10,7 @@ import { Badge, Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { type Columns, Table } from '../ui/table.tsx';
 import { Address, counted, Figure, Text, Time } from '../ui/text.tsx';
 import { plainAmounts, sentences } from '../ui/wording.ts';
+import { Acknowledge, isOpenDebit } from './acknowledge.tsx';
 import { SourceFields, sourceOf, useAssets } from './source.tsx';
 
 interface Shown {
@@ -46,6 +47,8 @@ export function Statement(): VNode {
     const query = { account, token, ...daysOf(fields) };
     setShown({ query, statement: await app.api.call('get', '/v1/statement', { query }) });
   };
+  const reload = async ({ query }: Shown): Promise<void> =>
+    setShown({ query, statement: await app.api.call('get', '/v1/statement', { query }) });
   const now = new Date();
   const firstOfMonth = `${now.getFullYear()}-${String(now.getMonth() + 1).padStart(2, '0')}-01`;
   return (
@@ -60,17 +63,19 @@ export function Statement(): VNode {
           </Form>
         )}
       </Loaded>
-      {shown && <Report {...shown} />}
+      {shown && <Report {...shown} reload={() => reload(shown)} />}
     </>
   );
 }
 
-function Report({ query, statement }: Shown): VNode {
+function Report({ query, statement, reload }: Shown & { reload(): Promise<void> }): VNode {
+  const { can } = useApp();
+  const [debit, setDebit] = useState<StatementRow>();
   const { account, token, opening, closing, credits, debits, difference, reconciled, unrecorded, gaps, hidden } =
     statement;
   const { reconciledUpTo, differences = [] } = statement;
   const { since, until } = periodOf(statement);
-  const rowsTo = runningRows(statement);
+  const rows = [...statement.entries, undefined].flatMap(runningRows(statement));
   const problems = [
     ...gaps.map(({ message }) => message),
     ...(differences.length > 0
@@ -96,7 +101,9 @@ function Report({ query, statement }: Shown): VNode {
       )}
       {unrecorded > 0 && (
         <Notice tone="bad" title={`The signer has no record of ${counted(unrecorded, 'debit')}`}>
-          Tell an administrator.
+          {can.administer
+            ? 'Freeze the account unless you know the cause. If you do, choose Acknowledge beside the debit.'
+            : 'Tell an administrator.'}
         </Notice>
       )}
       <section class="card stack">
@@ -130,9 +137,10 @@ function Report({ query, statement }: Shown): VNode {
       </section>
       <Table
         what="entries in this period"
-        columns={entryColumns(text)}
-        rows={[...statement.entries, undefined].flatMap(rowsTo)}
+        columns={entryColumns(text, can.administer ? setDebit : undefined)}
+        rows={rows}
       />
+      {debit && <Acknowledge {...{ statement, debit, rows, text, reload }} onClose={() => setDebit(undefined)} />}
       <small>
         The reference of a credit is the payer's text, which nothing verifies.
         {hidden > 0 && ` Not shown: ${counted(hidden, 'zero-value transfer')}.`}
@@ -141,7 +149,10 @@ function Report({ query, statement }: Shown): VNode {
   );
 }
 
-function entryColumns(text: (amount: string) => string): Columns<StatementRow> {
+function entryColumns(
+  text: (amount: string) => string,
+  onAcknowledge?: (debit: StatementRow) => void,
+): Columns<StatementRow> {
   return {
     Date: ({ time }) => <Time of={time} />,
     Counterparty: ({ kind, counterparty, counterpartyName }) => (
@@ -155,6 +166,13 @@ function entryColumns(text: (amount: string) => string): Columns<StatementRow> {
             <Text of={note} />
           </small>
         ))}
+        {onAcknowledge && isOpenDebit(row) && (
+          <div>
+            <Button kind="link" onClick={() => onAcknowledge(row)}>
+              Acknowledge
+            </Button>
+          </div>
+        )}
       </>
     ),
     Amount: ({ direction, amount }) => <span class={direction}>{SIGNS[direction] + text(amount)}</span>,
