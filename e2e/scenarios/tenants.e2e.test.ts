@@ -150,7 +150,7 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       const before = await nodePods();
       await addBrokenTenant();
       await shell(commandsUnder(PAGE, 'Give consent').replace('"acme"', '"initech","acme"'), env);
-      await step('Create the administrators');
+      await step("Play the demo's customers");
       expect(await nodePods()).toBe(before);
       expect(await conditionOf('Ready')).toBe('Running');
       expect(await conditionOf('TenantsHealthy')).toBe('TenantDegraded');
