@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import type { Organization } from './organization.ts';
-import { changePin, pinStatusOf } from './pin.ts';
+import { changePin } from './pin.ts';
 import {
   DAY_SECONDS,
   flagSchema,
@@ -127,10 +127,10 @@ export function credentialRoutes(
   return [
     ...sessionRoutes(sessions),
     ...enrolmentRoutes(users),
-    ...userRoutes(organization, users, authenticate),
+    ...userRoutes(users, authenticate),
     ...userStateRoutes(users),
     pinRoute(organization),
-    setupRoute(organization),
+    setupRoute(users),
   ];
 }
 
@@ -191,7 +191,7 @@ function enrolmentRoutes(users: Users): RestRoute[] {
   ];
 }
 
-function userRoutes(organization: Organization, users: Users, authenticate: Authenticate): RestRoute[] {
+function userRoutes(users: Users, authenticate: Authenticate): RestRoute[] {
   return [
     route({
       method: 'POST',
@@ -256,7 +256,7 @@ function userRoutes(organization: Organization, users: Users, authenticate: Auth
       responses: { 200: { description: 'All users.', body: userListSchema } },
       async handle() {
         const credentialVersion = await users.credentialVersion();
-        const pin = pinStatusOf(await organization.guarded(() => organization.credentials()));
+        const pin = await users.pinStatus();
         const invitations = (await users.invitations()).map(invitationJson);
         return {
           status: 200,

@@ -5,8 +5,10 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 import type { Access } from './access.ts';
+import { type Bootstrap, bootstrapReader } from './bootstraps.ts';
 import { putName } from './names.ts';
 import type { Organization, Requester } from './organization.ts';
+import { type PinStatus, pinStatusOf } from './pin.ts';
 import { conflict, invitationInvalid, noSuchUser, notAdministrator, sessionInvalid, userDisabled } from './refusals.ts';
 import {
   activeAdministrators,
@@ -34,6 +36,8 @@ import {
 import { deleteSessions } from './session-rows.ts';
 
 export class Users {
+  /** Returns everyone who has become the first administrator, oldest first. */
+  readonly bootstraps: () => Promise<Bootstrap[]>;
   readonly #organization: Organization;
   readonly #access: Access;
   readonly #onStateChange: (() => Promise<void>) | undefined;
@@ -43,6 +47,7 @@ export class Users {
     this.#onStateChange = onStateChange;
     this.#organization = organization;
     this.#access = access;
+    this.bootstraps = bootstrapReader(organization);
   }
 
   list(): Promise<UserRecord[]> {
@@ -53,6 +58,10 @@ export class Users {
   invitations(): Promise<OpenInvitation[]> {
     const { store, name, now } = this.#organization;
     return this.#organization.guarded(() => openInvitations(store, name, now()));
+  }
+
+  pinStatus(): Promise<PinStatus | undefined> {
+    return this.#organization.guarded(async () => pinStatusOf(await this.#organization.credentials()));
   }
 
   /** Returns 0 before the first bootstrap. Each bootstrap and PIN change increments the version. */
