@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { actor } from './actor.ts';
 import { payeeNameField } from './payees.ts';
-import { fileOutcome, fileTotal } from './payment-file.ts';
+import { fileOutcome, fileTotal, requestedFile } from './payment-file.ts';
 import { statementEntry } from './statement.ts';
 
 export const EVENT_TYPES = [
@@ -12,6 +12,7 @@ export const EVENT_TYPES = [
   ...['payment.paid', 'payment.not_paid', 'payment.unconfirmed'],
   ...['approval.requested', 'approval.approved', 'approval.revoked', 'approval.changed', 'approval.signed'],
   ...['approval.reopened', 'approval.rejected', 'approval.withdrawn', 'approval.expired', 'approval.partly_paid'],
+  ...['file.paid', 'file.not_paid', 'file.unconfirmed'],
   ...['call.requested', 'call.approved', 'call.revoked', 'call.changed', 'call.signed', 'call.reopened'],
   ...['call.rejected', 'call.withdrawn', 'call.expired'],
   ...['funds.received', 'funds.debited', 'funds.unrecorded_debit', 'funds.moved', 'funds.unexplained'],
@@ -34,17 +35,22 @@ const eventData = statementEntry
     operation: z.literal('mint').optional(),
     approvalId: z.uuid().optional(),
     contract: z.string().optional().meta({ description: 'The contract of a call. Absent for a creation.' }),
+    contractName: z.string().optional().meta({ description: "The payee's name or token symbol of `contract`." }),
+    callSummary: z.string().optional().meta({ description: 'What a call does, such as "call of approve".' }),
+    fileName: requestedFile.shape.name,
+    fileRow: z.literal(true).optional().meta({ description: 'Set if the payment is a row of an approved file.' }),
     totals: z
-      .array(fileTotal.omit({ amountText: true }))
+      .array(fileTotal.partial({ amountText: true }))
       .optional()
       .meta({ description: 'Set for the approval request of a payment file.' }),
     ...fileOutcome.partial().shape,
     expiresAt: z.iso.datetime().optional(),
-    user: actor.optional().meta({ description: 'The user who requested the payment, or who was changed.' }),
+    user: actor.optional().meta({ description: 'The user who requested the payment or change, or who was changed.' }),
     by: actor
       .optional()
       .meta({ description: 'The user who approved, rejected, withdrew, settled, froze, acknowledged or changed.' }),
     changeId: z.uuid().optional(),
+    changeKind: z.string().optional().meta({ description: 'The `kind` of the change, such as recovery.' }),
     description: z.array(z.string()).optional().meta({ description: 'What a change does, for people.' }),
     reason: z.string().optional(),
     outcome: z.enum(['moved', 'not_moved', 'reverted', 'replaced', 'unconfirmed']).optional(),

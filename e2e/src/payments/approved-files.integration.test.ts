@@ -118,7 +118,7 @@ describe.skipIf(!postgresBinaries())(`approved files on ${CHAIN} (Postgres)`, { 
       'approval.signed',
     ]);
     expect(types.indexOf('approval.signed')).toBeGreaterThan(ROWS - 128);
-    expect(events[0]!.data.totals).toEqual([{ token, count: ROWS, amount: `${ROWS * ONE}` }]);
+    expect(events[0]!.data.totals).toMatchObject([{ token, count: ROWS, amount: `${ROWS * ONE}` }]);
     const entries = await treasury.entries(token);
     expect(entries[0]!.purpose).toMatchObject({ action: 'request', file: { totals: [{ count: ROWS }] } });
     expect(entries.at(-1)!.verdict.rules).toEqual(expect.arrayContaining([`approval ${id}`, 'hold']));

@@ -1,5 +1,6 @@
 /** Records the events that no write causes: the outcome of a payment or a file, and the expiry or reopening of a request. */
 import type { SignerEvent } from '@quorum-operator/common/contracts/events.ts';
+import type { FileOutcome } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { type FileOutcomeContext, readFileOutcome } from '../approvals/file-outcome.ts';
 import { inReadingTurn } from '../approvals/file-rows.ts';
@@ -69,7 +70,15 @@ export async function checkApprovals(store: Store): Promise<void> {
   }
 }
 
-/** Reports each approved file whose run has ended without paying every row. */
+const FILE_TYPES = {
+  paid: 'file.paid',
+  partly_paid: 'approval.partly_paid',
+  unpaid: 'file.not_paid',
+  unknown: 'file.unconfirmed',
+  paying: undefined,
+} as const satisfies Record<FileOutcome['progress'], NewEvent['type'] | undefined>;
+
+/** Reports the outcome of each approved file whose run has ended. */
 export async function checkFiles(context: FileOutcomeContext): Promise<void> {
   for (const [id, checks] of Map.groupBy(await dueChecks(context.store, 'file'), ({ subject }) => subject))
     await finish(context.store, checks, (await checkFile(context, id)) ? [] : [id]);
@@ -88,10 +97,11 @@ async function checkFile(context: FileOutcomeContext, id: string): Promise<boole
     hasFailedRows ||=
       state !== 'paid' && !(await paymentWithReference(store, address, reference, undefined, transactionId));
   const occurrence = `${outcome?.progress}/${countOf(outcome?.paid ?? [])}`;
+  const type = outcome && FILE_TYPES[outcome.progress];
   await store.transaction(async (queries) => {
-    if (!(await markChecked(queries, id, occurrence, hasFailedRows)) || outcome?.progress !== 'partly_paid') return;
+    if (!(await markChecked(queries, id, occurrence, hasFailedRows)) || type === undefined) return;
     const data = { ...outcome, reason: approval.runProblem };
-    await insertEvents(queries, [{ type: 'approval.partly_paid', address, subject: id, occurrence, data }]);
+    await insertEvents(queries, [{ type, address, subject: id, occurrence, data }]);
   });
   return !hasFailedRows || Date.parse(expiresAt) < Date.now();
 }

@@ -54,7 +54,15 @@ describe.skipIf(!postgresBinaries())('the event feed (Postgres)', { timeout: 120
   async function read(after?: string, more: Partial<FeedQuery> = {}) {
     await publishEvents(store);
     const page = await readFeed(
-      { store, chain, state: undefined, log, units: new TokenUnits(chain) },
+      {
+        store,
+        chain,
+        state: undefined,
+        log,
+        units: new TokenUnits(chain),
+        accounts: undefined as never,
+        policies: undefined,
+      },
       { after, limit: 100, ...more },
     );
     return { ...page, names: page.events.map(({ type, data }) => data.reference ?? type) };

@@ -7,12 +7,16 @@ import type { Queries } from '../../adapters/store/store.ts';
 import { cursorExpired, cursorLost } from '../../base/errors.ts';
 import { type FileOutcomeContext, fileOutcomeOf } from '../approvals/file-outcome.ts';
 import { approvalById } from '../approvals/rows.ts';
-import { type PayeeContext, withPayeeNames } from '../payments/payees.ts';
+import { callSummary } from '../payments/call-view.ts';
+import type { ViewContext } from '../payments/context.ts';
+import { totalViews } from '../payments/file.ts';
+import { withPayeeNames } from '../payments/payees.ts';
 import {
   eventsFrom,
   type FeedHead,
   type Position,
   RETENTION_DAYS,
+  readChangeTerms,
   readHead,
   readTerms,
   type StoredEvent,
@@ -29,7 +33,7 @@ const START: Position = { position: 0, published: 0 };
 /** The amount of these events would otherwise read as not paid at all. */
 const CLOSING: readonly EventType[] = ['approval.rejected', 'approval.withdrawn', 'approval.expired'];
 
-export type FeedContext = PayeeContext & FileOutcomeContext;
+export type FeedContext = ViewContext & FileOutcomeContext;
 
 export interface FeedQuery {
   /** A cursor, `now`, or undefined for the oldest event. */
@@ -50,10 +54,13 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
   const events: SignerEvent[] = [];
   for (const event of stored) {
     const { type, address, subject, occurrence, micros } = event;
-    const { unit, ...fields } = { account: head.names[address]!, address, ...terms.get(subject!), ...event.data };
+    const known = terms.get(subject ?? event.data.changeId!);
+    const { unit, ...fields } = { account: head.names[address]!, address, ...known, ...event.data };
     const data: Record<string, unknown> = fields;
     for (const name in data) data[name] ??= undefined;
     if (fields.amount) data.amountText = formatAmount(BigInt(fields.amount), unit ?? (await units.read(fields.token)));
+    if (fields.totals) data.totals = await totalViews(context, fields.totals);
+    if (type.startsWith('call.')) Object.assign(data, await callFields(context, subject!));
     if (fields.totals && CLOSING.includes(type))
       Object.assign(data, await fileOutcomeOf(context, (await approvalById(store, subject!))!));
     const digest = hash('sha256', JSON.stringify([type, address, subject, occurrence ?? [micros, event.data]]));
@@ -67,6 +74,12 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
     });
   }
   return { events, next: cursorOf(head.feed, last), more: last.position < head.newest };
+}
+
+async function callFields(context: FeedContext, id: string): Promise<Terms> {
+  const { call, amount } = (await approvalById(context.store, id))!;
+  const { summary, toName } = await callSummary(context, { call: call!, amount });
+  return { callSummary: summary, contractName: toName };
 }
 
 interface Page {
@@ -89,7 +102,8 @@ async function readPage(queries: Queries, { after, limit, types }: FeedQuery): P
   const stored = matching.slice(0, limit);
   const last = (matching.length > limit ? stored : rows).at(-1) ?? START;
   const terms = await readTerms(queries, [...new Set(stored.flatMap(({ subject }) => subject ?? []))]);
-  return { head, stored, terms, last };
+  const changeIds = stored.flatMap(({ type, data }) => (type.startsWith('change.') ? data.changeId! : []));
+  return { head, stored, terms: new Map([...terms, ...(await readChangeTerms(queries, changeIds))]), last };
 }
 
 /** @param first the first event from the cursor's position on */

@@ -1,9 +1,11 @@
 /** SQL of the event feed. Most events are written by the triggers of migration 0032. */
 import { randomUUID } from 'node:crypto';
+import type { ChangeKind } from '@quorum-operator/common/contracts/changes.ts';
 import type { EventType, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { isDeclared } from '../changes/rows.ts';
 import { CALL, FILE, MINT } from '../upgrades/older-rows.ts';
 
 export const RETENTION_DAYS = 30;
@@ -94,14 +96,16 @@ export async function readTerms(queries: Queries, ids: readonly string[]): Promi
   const rows = await queries.query<Terms & AuditActor & { expires: Date | null }>(
     `SELECT terms.* FROM unnest($1::uuid[]) AS wanted, LATERAL (
        SELECT transaction_id AS "transactionId", approval_id AS "approvalId", token, recipient, amount::text, reference,
-         operation, unit, issuer, subject, NULL AS expires, NULL::jsonb AS totals, NULL AS contract
+         operation, unit, issuer, subject, NULL AS expires, NULL::jsonb AS totals, NULL AS contract,
+         NULL AS "fileName", (SELECT true FROM approval_files f WHERE f.approval_id = payments.approval_id) AS "fileRow"
        FROM payments LEFT JOIN (SELECT issuer, subject FROM transactions WHERE id = wanted
          UNION ALL SELECT issuer, subject FROM signed_transfers WHERE id = wanted LIMIT 1) AS sender ON true
        WHERE transaction_id = wanted
        UNION ALL SELECT NULL, id, substring(token FROM '0x.*'), CASE WHEN token NOT LIKE '${FILE}%' AND token <> '${CALL}' THEN recipient END, amount::text, reference,
          CASE WHEN strpos(token, '${MINT}') > 0 THEN 'mint' END, NULL, issuer, subject, expires_at,
          (SELECT summary -> 'totals' FROM approval_files WHERE approval_id = id),
-         (SELECT contract FROM approval_calls WHERE approval_id = id)
+         (SELECT contract FROM approval_calls WHERE approval_id = id),
+         (SELECT summary ->> 'name' FROM approval_files WHERE approval_id = id), NULL
        FROM approvals WHERE id = wanted LIMIT 1) AS terms`,
     [ids],
   );
@@ -110,6 +114,16 @@ export async function readTerms(queries: Queries, ids: readonly string[]): Promi
       terms.transactionId ?? terms.approvalId!,
       { ...terms, user: issuer === null ? undefined : { issuer, subject }, expiresAt: expires?.toISOString() },
     ]),
+  );
+}
+
+/** Returns the kind and the requester of changes by id. */
+export async function readChangeTerms(queries: Queries, ids: readonly string[]): Promise<Map<string, Terms>> {
+  if (ids.length === 0) return new Map();
+  const sql = 'SELECT id, kind, issuer, subject FROM changes WHERE id = ANY ($1::uuid[])';
+  const rows = await queries.query<AuditActor & { id: string; kind: ChangeKind }>(sql, [ids]);
+  return new Map(
+    rows.map(({ id, kind, ...user }) => [id, { changeKind: kind, user: isDeclared({ kind }) ? undefined : user }]),
   );
 }
 
