@@ -1,4 +1,4 @@
-# Lets the service account quorum-clients/webhooks read the events of bravo-signer. It cannot sign. See docs/webhooks.md.
+# Lets the service accounts of this folder read the events of bravo-signer. They cannot sign. See docs/webhooks.md.
 #
 #   kubectl patch hsmsigner bravo-signer -n demo-bravo --type json --patch-file examples/webhooks/signer-patch.yaml
 #
@@ -10,5 +10,5 @@
     issuer: https://kubernetes.default.svc.cluster.local
     kubernetes: {}
     grants:
-      - subjects: ["system:serviceaccount:quorum-clients:webhooks"]
+      - subjects: ["system:serviceaccount:quorum-clients:webhooks", "system:serviceaccount:quorum-clients:webhooks-chat"]
         scopes: ["signer:payments:read"]

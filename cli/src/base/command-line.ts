@@ -138,6 +138,8 @@ function toOption(
     typeof declared === 'string' ? [declared] : 'choices' in declared ? [declared.help, declared.choices[0]] : declared;
   const repeatable = Array.isArray(fallback);
   const option = new Option(flags, repeatable ? `${help.replace(/\.$/, '')}. Can be repeated` : help);
+  // commander would read --no-details as details=false.
+  option.negate = false;
   if (!option.required) return option;
   if (typeof declared === 'object' && 'choices' in declared) option.choices(declared.choices);
   let given: string | undefined;

@@ -7,6 +7,8 @@ import { withTokens } from '../login/options.ts';
 import type { TokenSource } from '../login/token.ts';
 import { checkRouteValues } from '../route/options.ts';
 import { withRoute } from '../route/route.ts';
+import { CHAT_TYPES } from './chat/message.ts';
+import { chatOf, chatOptions } from './chat/options.ts';
 import { openCursorFile } from './cursor-file.ts';
 import { readFeed } from './feed.ts';
 import { EventReader } from './reader.ts';
@@ -17,12 +19,13 @@ import { type Deliver, openWebhook, webhookUrl } from './webhook.ts';
 const options = {
   '-f, --follow': 'Wait for new events until stopped',
   '--after <CURSOR>':
-    'Start after this cursor, or now, unless --cursor-file has a cursor. Default: the oldest kept event',
+    'Start after this cursor, or now, unless --cursor-file has a cursor. Default: the oldest kept event, or now for a chat',
   '--types <TYPES>': 'Select these types or groups, separated by commas, such as funds,payment.paid',
   '--cursor-file <FILE>': 'Keep the cursor in this file, and continue from it',
   '--webhook <URL>': 'Deliver each event to this URL. Needs --webhook-secret-file and --cursor-file',
   '--webhook-secret-file <FILE>': 'File with one whsec_ signing secret per line. It is read again for every delivery',
   '--webhook-allow-http': 'Allow http:// for a receiver that is not on loopback',
+  ...chatOptions,
   '--resume <VALUE>': 'Continue after exit code 3 or 4. The error message gives the value, which fits only that stop',
   ...outputOption,
   ...signerGatewayOptions,
@@ -33,7 +36,7 @@ type Values = ValuesOf<typeof options>;
 export const events: Runnable = command({
   name: 'events',
   usage: ['[options]'],
-  description: `Print a signer's events, oldest first and one per line, or deliver them as signed webhooks. See docs/events.md and docs/webhooks.md.
+  description: `Print a signer's events, oldest first and one per line, deliver them as signed webhooks, or post those that need a person to Slack or Microsoft Teams. See docs/events.md and docs/webhooks.md.
 
 Exit codes: 0 done, or --follow was stopped by a signal, 1 failed, 3 the cursor has expired or was lost, 4 the receiver responded with 410 Gone.
 
@@ -43,7 +46,16 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     'Print the events since the last run': '--cursor-file cursor.json -o json -n demo-alpha --token-file token.jwt',
   },
   options,
-  once: ['after', 'types', 'cursor-file', 'webhook', 'webhook-secret-file'],
+  once: [
+    'after',
+    'types',
+    'cursor-file',
+    'webhook',
+    'webhook-secret-file',
+    'slack-url-file',
+    'teams-url-file',
+    'page-url',
+  ],
   async run(values) {
     try {
       await readEvents(values);
@@ -57,19 +69,23 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
 });
 
 async function readEvents(values: Values): Promise<void> {
-  const { follow, types, resume, output, 'cursor-file': file } = values;
+  const { follow, resume, output, 'cursor-file': file } = values;
   const uninterrupted = exitOnSignal(follow ? 0 : 1);
   checkRouteValues(values);
-  const deliver = await webhookOf(values);
+  const chat = await chatOf(values);
+  const deliver = chat ?? (await webhookOf(values));
+  const types = values.types ?? (chat && CHAT_TYPES);
+  // The feed keeps 30 days of events, which would flood a channel.
+  const start = chat && 'now';
   const { cursor, disabled } = await openCursorFile(file);
   if (disabled !== undefined && disabled !== resume) throw receiverGone(disabled);
   if (cursor !== undefined && values.after !== undefined) report(`Ignoring --after, because ${file} has a cursor.`);
-  const after = cursor ?? values.after;
+  const after = cursor ?? values.after ?? start;
   const reader = new EventReader({ after, file, follow, output, deliver, uninterrupted });
   const read = (token: TokenSource): Promise<void> =>
     withRoute(values, async ({ url, agent }) => {
       const gateway = new GatewayClient({ url, agent, token });
-      for await (const page of readFeed(gateway, { after, types, follow, resume })) await reader.handle(page);
+      for await (const page of readFeed(gateway, { after, types, follow, resume, start })) await reader.handle(page);
     });
   // Like the proxy, read a token file for every request. Otherwise each expiry would count as a failed authentication.
   await withTokens(values, read, follow && values['token-file'] !== undefined ? 'proxy' : 'command');

@@ -19,6 +19,8 @@ export interface FeedOptions {
   readonly follow: boolean;
   /** A cursor to give up if the gateway refuses it. */
   readonly resume: string | undefined;
+  /** Where to continue after that. Defaults to the oldest kept event. */
+  readonly start: 'now' | undefined;
 }
 
 /**
@@ -52,7 +54,7 @@ async function readWithRetries(gateway: GatewayClient, options: FeedOptions): Pr
 }
 
 async function readPage(gateway: GatewayClient, options: FeedOptions, wait: number): Promise<EventPage> {
-  const { after, types, resume } = options;
+  const { after, types, resume, start } = options;
   try {
     const path = `/v1/events?${queryOf({ after, types, wait: String(wait) })}`;
     const page = await gateway.call<EventPage | undefined>('GET', path, undefined, {}, wait);
@@ -60,8 +62,8 @@ async function readPage(gateway: GatewayClient, options: FeedOptions, wait: numb
     throw new Error('the response is not a page of events. Check that --url is a signing gateway');
   } catch (error) {
     if (!(error instanceof GatewayError) || error.status !== 410 || after === undefined) throw error;
-    if (after !== resume) throw cursorRefused(`${error.problem.title} (${error.reason})`, after);
-    report('Continuing from the oldest kept event.');
-    return readPage(gateway, { ...options, after: undefined }, 0);
+    if (after !== resume) throw cursorRefused(`${error.problem.title} (${error.reason})`, after, start);
+    report(start === 'now' ? 'Continuing with new events.' : 'Continuing from the oldest kept event.');
+    return readPage(gateway, { ...options, after: start }, 0);
   }
 }

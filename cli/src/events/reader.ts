@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { EventPage, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
@@ -49,15 +50,17 @@ export class EventReader {
     for (;;) {
       const delivery = await uninterrupted(async () => {
         const attempt = await deliver(event);
-        if (attempt.kind === 'failed') return attempt;
         if (attempt.kind === 'gone') return this.#disable();
+        if (attempt.kind !== 'delivered') return attempt;
         await this.#advance(event.cursor);
         // By default, a pod's log gets no payment details.
         await print([output === 'json' ? JSON.stringify(event) : `Delivered ${event.id} ${event.type}`]);
         return attempt;
       });
-      if (delivery.kind !== 'failed') return;
-      await pause(`cannot deliver ${event.id}: ${delivery.problem}`, delivery.retryAfterMs);
+      if (delivery.kind === 'early') await sleep(delivery.waitMs);
+      else if (delivery.kind === 'failed')
+        await pause(`cannot deliver ${event.id}: ${delivery.problem}`, delivery.retryAfterMs);
+      else return;
     }
   }
 

@@ -9,10 +9,11 @@ export class StopError extends Error {
   }
 }
 
-export function cursorRefused(title: string, cursor: string): StopError {
+export function cursorRefused(title: string, cursor: string, start: 'now' | undefined): StopError {
+  const step = start === 'now' ? 'with new events' : 'from the oldest kept event, which can repeat events';
   return new StopError(
     3,
-    `${title}. Events may be missing, so compare your records with kubectl quorum statement and kubectl quorum payments. To continue from the oldest kept event, which can repeat events, add --resume=${cursor}`,
+    `${title}. Events may be missing, so compare your records with kubectl quorum statement and kubectl quorum payments. To continue ${step}, add --resume=${cursor}`,
   );
 }
 
