@@ -42,7 +42,20 @@ export type PayeeEdit = z.output<typeof payeeEdit>;
 export const MAX_LISTED_EDITS = 20;
 
 export const payeeProposal = change
-  .omit({ kind: true, warnings: true, description: true, groups: true, descriptionSha256: true, dueAt: true })
+  .pick({
+    id: true,
+    state: true,
+    summary: true,
+    user: true,
+    requestedAt: true,
+    expiresAt: true,
+    nextStep: true,
+    required: true,
+    confirmations: true,
+    closedBy: true,
+    closedAt: true,
+    reason: true,
+  })
   .extend({
     edits: z.array(payeeEdit).meta({ description: `The first ${MAX_LISTED_EDITS} edits.` }),
     count: z.int().meta({ description: 'The number of all edits.' }),

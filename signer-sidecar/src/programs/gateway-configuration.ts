@@ -93,8 +93,14 @@ export class GatewayConfiguration {
   }
 
   #policyStatus(file: PolicyFile): PolicyFileStatus {
-    const enforced = this.policies?.snapshot();
-    return { ...file.status(), hash: enforced?.hash, count: enforced?.policies.length ?? 0 };
+    const enforced = this.enforcement.ofResources(file.snapshot());
+    const conflicts = this.policies?.snapshot()?.ownPayees?.conflicts ?? [];
+    return {
+      ...file.status(),
+      hash: enforced?.hash,
+      count: enforced?.policies.length ?? 0,
+      ...(conflicts.length > 0 && { conflictingPayees: conflicts.slice(0, 8).map(({ spec }) => spec.name) }),
+    };
   }
 
   async stop(): Promise<void> {

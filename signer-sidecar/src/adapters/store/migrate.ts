@@ -37,6 +37,7 @@ import { sql as userNames } from './migrations/0038-user-names.ts';
 import { sql as administratorQuorum } from './migrations/0039-administrator-quorum.ts';
 import { sql as changeReviews } from './migrations/0040-change-reviews.ts';
 import { sql as approvedCalls } from './migrations/0041-approved-calls.ts';
+import { sql as ownPayees } from './migrations/0042-own-payees.ts';
 import type { Exec, Queries } from './store.ts';
 
 /** In order. Never change a released migration: add a new one instead. */
@@ -79,6 +80,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 39, name: 'administrator-quorum', sql: administratorQuorum },
   { version: 40, name: 'change-reviews', sql: changeReviews },
   { version: 41, name: 'approved-calls', sql: approvedCalls },
+  { version: 42, name: 'own-payees', sql: ownPayees },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

@@ -1,6 +1,7 @@
 /** Errors of the administrator quorum. */
 import type { ChangeView } from '@quorum-operator/common/contracts/changes.ts';
-import { conflict, forbidden } from './kinds.ts';
+import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
+import { conflict, failed, forbidden, invalid } from './kinds.ts';
 import type { RpcError } from './rpc-error.ts';
 
 const LIST = 'kubectl quorum signer changes';
@@ -24,6 +25,35 @@ export const changeClosed = (state: ChangeView['state'] | 'outdated'): RpcError 
   );
 
 export const changeRefused = (problem: string, action: string): RpcError => conflict('change_refused', problem, action);
+
+export const selfServiceOff = (): RpcError =>
+  conflict(
+    'self_service_off',
+    "the signer's payees can be changed only in spec.payees",
+    'Ask the person who edits the HsmSigner to set spec.selfServicePayees. With the administrator quorum, that edit must be confirmed.',
+  );
+
+export const mayNotPropose = (): RpcError =>
+  forbidden('not_a_payer', 'no policy lets you use an account', 'Ask a user who may pay to propose the payee.');
+
+export const payeesRefused = (errors: readonly FileProblem[]): RpcError =>
+  failed(
+    'payees_refused',
+    `the payees have ${errors.length === 1 ? 'an error' : `${errors.length} errors`}; nothing was proposed`,
+    'Resolve the errors, and try again.',
+    { errors },
+  );
+
+export const payeeConflict = (field: string): RpcError =>
+  invalid(
+    'payee_conflict',
+    `${field}: the name is not usable, because spec.payees and the organization's own payees disagree about it`,
+    'Have one of the two entries removed. kubectl quorum payees and GET /v1/payees list the conflicts.',
+    { field },
+  );
+
+export const tooManyProposals = (problem: string, action: string): RpcError =>
+  conflict('too_many_proposals', problem, action);
 
 export const databaseNotAccepted = (): RpcError =>
   forbidden(

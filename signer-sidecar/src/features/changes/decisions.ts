@@ -5,7 +5,7 @@ import { changeRefused, databaseNotAccepted, pinNotRandom, tooFewAdministrators 
 import { identityKey, isSameUser } from '../../base/identity.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
-import { type Configuration, NO_CONFIGURATION, versionOf } from '../configuration/configuration.ts';
+import { type Configuration, NO_CONFIGURATION, payeesIn, versionOf } from '../configuration/configuration.ts';
 import { contentKey, type Line } from '../configuration/lines.ts';
 import { readDeclared } from '../configuration/rows.ts';
 import { insertUserEvent } from '../events/users.ts';
@@ -15,6 +15,7 @@ import { credentialRows, setUser } from '../users/rows.ts';
 import { deleteSessions } from '../users/session-rows.ts';
 import { type Proposal, sentence, withdrawWhere } from './changes.ts';
 import { deleteInvitations, type Member, readAllUsers, readMembers } from './member-rows.ts';
+import { readOwnPayees } from './payee-rows.ts';
 import { announceConfiguration, describeEdit } from './records.ts';
 import { type Change, readConfirmed } from './rows.ts';
 import { type QuorumTransaction, storeQuorum } from './state.ts';
@@ -40,12 +41,12 @@ export async function readVersions(transaction: QuorumTransaction): Promise<Vers
 }
 
 /**
- * Lists all users, because a disabled or invited user keeps a name that is not confirmed yet. The terms cover no
- * password, which any user could change to end the vote.
+ * Lists all users, because a disabled or invited user keeps a name that is not confirmed yet. The terms cover the
+ * organization's own payees too, but no password, which any user could change to end the vote.
  * @param outdated the administrators whom the change disables
  */
 async function withUsers(
-  { queries, organization }: QuorumTransaction,
+  { queries, organization, payeesVersion }: QuorumTransaction,
   terms: object,
   outdated: readonly Member[] = [],
 ): Promise<Pick<Proposal, 'terms' | 'matches'> & { lines: Line[] }> {
@@ -53,8 +54,9 @@ async function withUsers(
   const credentials = (await readMembers(queries, organization)).map(({ credential }) => credential);
   const removed = outdated.map(({ id }) => id);
   return {
-    terms: { ...terms, users: hash('sha256', sortedJson([users, removed])) },
-    matches: (change) => hasOlderTerms(change, { ...terms, members: hash('sha256', credentials.join()) }),
+    terms: { ...terms, users: hash('sha256', sortedJson([users, removed])), payees: payeesVersion ?? undefined },
+    matches: (change) =>
+      payeesVersion === null && hasOlderTerms(change, { ...terms, members: hash('sha256', credentials.join()) }),
     lines: users
       .filter(({ id }) => !removed.includes(id))
       .map((user) => ({
@@ -86,9 +88,12 @@ export async function declaredDecision(transaction: QuorumTransaction): Promise<
   const versions = await readVersions(transaction);
   if (status.kind === 'unaccepted') return databaseDecision(transaction, versions);
   const { confirmed, declared } = versions;
+  // A payee that is confirmed meanwhile ends the vote only if it conflicts with the edit.
+  const { conflicts: found } = payeesIn(declared, await readOwnPayees(transaction.queries, transaction.organization));
+  const conflicts = found.length > 0 ? hash('sha256', found.map(sortedJson).sort().join()) : undefined;
   return {
     kind: 'configuration',
-    terms: { signer, version, replaces: status.record.version },
+    terms: { signer, version, replaces: status.record.version, conflicts },
     async describe() {
       const { summary, lines } = await describeEdit(transaction, confirmed, declared);
       return { summary, lines: [...lockedOut(transaction, declared), ...lines] };
@@ -111,8 +116,10 @@ async function databaseDecision(transaction: QuorumTransaction, versions: Versio
   // A comparison with an older database's own version would hide an edit that returns to that version.
   const base = Object.values(versions).find((each) => versionOf(each) === status.record.version);
   const confirmed = base ?? NO_CONFIGURATION;
+  // The organization's own payees come from this database, so all of them are shown.
+  const own = { before: [], after: await readOwnPayees(transaction.queries, organization) };
   const risk =
-    'An older database lacks later freezes, vetoes, removals of users and daily totals. Check that every listed user still belongs here.';
+    'An older database lacks later freezes, vetoes, removals of users and payees, and daily totals. Check that every listed user and payee still belongs here.';
   const unknown = 'The configuration is not the one that was last confirmed. All of it follows.';
   return {
     kind: 'database',
@@ -127,7 +134,7 @@ async function databaseDecision(transaction: QuorumTransaction, versions: Versio
           ...pinWarning(transaction),
           ...lockedOut(transaction, versions.declared),
           ...users,
-          ...(await describeEdit(transaction, confirmed, versions.declared)).lines,
+          ...(await describeEdit(transaction, confirmed, versions.declared, own)).lines,
         ],
         [
           'Open invitations are revoked, and other waiting changes are withdrawn.',

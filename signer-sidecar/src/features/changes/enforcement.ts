@@ -1,4 +1,5 @@
 /** Selects the configuration in force: the gateway's own files, or with the administrator quorum, the confirmed one. */
+import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import type { Queries } from '../../adapters/store/store.ts';
@@ -7,6 +8,8 @@ import type { Account } from '../accounts/accounts.ts';
 import { type AcceptedIssuers, acceptedIssuersAt } from '../configuration/accepted-issuers.ts';
 import { type Configuration, compiledPolicies, hasAccount, isSame } from '../configuration/configuration.ts';
 import type { LoadedPolicies } from '../policies/engine.ts';
+import { snapshotWith } from '../policies/own-payees.ts';
+import { readOwnPayees } from './payee-rows.ts';
 import { readConfirmed } from './rows.ts';
 import { type QuorumSource, type QuorumState, readState } from './state.ts';
 
@@ -16,6 +19,7 @@ interface Reading {
   /** Absent while the quorum is off. */
   readonly confirmed: Configuration | undefined;
   readonly policies: PolicySnapshot | undefined;
+  readonly ownPayees: readonly Payee[];
 }
 
 export class Enforcement {
@@ -24,6 +28,7 @@ export class Enforcement {
   onChange: (() => void) | undefined;
   #reads = 0;
   #latest: Reading | undefined;
+  #inForce: { file: unknown; reading: unknown; policies: LoadedPolicies | undefined } | undefined;
 
   constructor(source: QuorumSource) {
     this.source = source;
@@ -35,14 +40,28 @@ export class Enforcement {
     const state = await readState(queries, this.source);
     if (isSame(state, this.#latest?.state)) return state;
     const confirmed = state.status.kind === 'off' ? undefined : await readConfirmed(queries, this.source.organization);
+    const ownPayees = state.payeesVersion === null ? [] : await readOwnPayees(queries, this.source.organization);
     if (number < (this.#latest?.number ?? 0)) return state;
-    this.#latest = { number, state, confirmed, policies: confirmed && compiledPolicies(confirmed) };
+    this.#latest = { number, state, confirmed, ownPayees, policies: confirmed && compiledPolicies(confirmed) };
     this.onChange?.();
     return state;
   }
 
-  /** The declared list of accounts still applies, because it can only stop an account. */
-  policies(declared: LoadedPolicies | undefined): LoadedPolicies | undefined {
+  /** Returns undefined while the organization's own payees are needed and unknown. */
+  policies(file: LoadedPolicies | undefined): LoadedPolicies | undefined {
+    const reading = this.#latest;
+    if (this.#inForce === undefined || this.#inForce.file !== file || this.#inForce.reading !== reading) {
+      const base = this.ofResources(file);
+      const policies = base?.settings.selfServicePayees
+        ? reading && { ...base, ...snapshotWith(base, reading.ownPayees) }
+        : base;
+      this.#inForce = { file, reading, policies };
+    }
+    return this.#inForce.policies;
+  }
+
+  /** Returns the policies in force without the organization's own payees. The declared list of accounts still applies, because it can only stop an account. */
+  ofResources(declared: LoadedPolicies | undefined): LoadedPolicies | undefined {
     const { state, policies } = this.#latest ?? {};
     return state?.status.kind === 'on' ? policies && { ...declared, ...policies } : declared;
   }

@@ -82,7 +82,7 @@ async function useChange(transaction: QuorumTransaction, id: string, proposal: P
 export async function applyIfDecided(
   transaction: QuorumTransaction,
   change: Change,
-  decision: Decision,
+  decision: Pick<Decision, 'apply'>,
 ): Promise<Change> {
   if (!(change.kind === 'recovery' ? change.isDue : isConfirmed(transaction, change))) return change;
   const applied = await closeChange(transaction, change, 'applied');

@@ -23,6 +23,7 @@ import {
 import { declaredDecision, recoveryDecision, type SizeRequest, sizeDecision } from './decisions.ts';
 import { applyIfDecided, isAction, QuorumNeeded, quorumCheck, withCheck } from './guard.ts';
 import { identityHash } from './member-rows.ts';
+import { confirmProposal } from './payee-proposals.ts';
 import { type Change, expireChange, isDeclared, needsRepeating } from './rows.ts';
 import {
   type ChangeContext,
@@ -213,9 +214,10 @@ async function confirm(
   if (change.kind === 'recovery')
     throw changeRefused('a recovery takes no confirmations', 'Reject it, or let its waiting time pass.');
   const size = sizeRequestOf(change);
-  if (size === undefined && !isDeclared(change)) return vote(transaction, change);
+  if (size === undefined && !isDeclared(change) && change.kind !== 'payees') return vote(transaction, change);
   if (change.signer !== transaction.signer)
     throw changeRefused(`the change belongs to HsmSigner ${change.signer}`, 'Confirm it at a gateway of that signer.');
+  if (change.kind === 'payees') return confirmProposal(transaction, change);
   const decision = await (size === undefined ? declaredDecision(transaction) : sizeDecision(transaction, size));
   if (!isFor(change, decision)) throw changeClosed('outdated');
   if (change.state === 'rejected') await expireChange(transaction.queries, change.id);

@@ -2,10 +2,11 @@
 import { hash } from 'node:crypto';
 import type { Purpose } from '@quorum-operator/common/formats/audit/entry.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
-import { type Configuration, isSame, versionOf } from '../configuration/configuration.ts';
-import { describeDifference } from '../configuration/describe.ts';
+import { type Configuration, isSame, versionOf, withOwnPayees } from '../configuration/configuration.ts';
+import { describeDifference, type OwnPayeeVersions } from '../configuration/describe.ts';
 import { arranged, type Description } from '../configuration/lines.ts';
 import { insertEvents } from '../events/rows.ts';
+import { readOwnPayees } from './payee-rows.ts';
 import { type Change, descriptionOf, insertChange, markClosed } from './rows.ts';
 import type { QuorumTransaction } from './state.ts';
 import { findChange, hashOf } from './views.ts';
@@ -23,16 +24,24 @@ function abridged(lines: readonly string[]): string[] {
   return lines.length > MAX_LINES ? [...safe, `${lines.length - MAX_LINES} more lines are not shown.`] : safe;
 }
 
-export function describeEdit(
+async function unchangedPayees({ queries, organization }: QuorumTransaction): Promise<OwnPayeeVersions> {
+  const own = await readOwnPayees(queries, organization);
+  return { before: own, after: own };
+}
+
+/** @param own defaults to the organization's payees as they are stored */
+export async function describeEdit(
   transaction: QuorumTransaction,
   before: Configuration,
   after: Configuration,
+  own?: OwnPayeeVersions,
 ): Promise<Description> {
   const { units, gasHasPrice, queries } = transaction;
   return describeDifference(
     { units, gasHasPrice, formerPayees: () => transaction.formerPayees(queries) },
     before,
     after,
+    own ?? (await unchangedPayees(transaction)),
   );
 }
 
@@ -70,16 +79,20 @@ export async function announceConfiguration(
   before: Configuration,
   after: Configuration,
   shownIn?: string,
+  editedPayees?: OwnPayeeVersions,
 ): Promise<void> {
-  if (isSame(before, after)) return;
+  if (isSame(before, after) && editedPayees === undefined) return;
   const { origin, queries } = transaction;
-  const edit = await describeEdit(transaction, before, after);
+  const own = editedPayees ?? (await unchangedPayees(transaction));
+  const edit = await describeEdit(transaction, before, after, own);
   const whole = arranged(edit.lines).description;
+  if (whole.length === 0) return;
   const description = abridged(whole);
   const changeId = isSame(description, whole) ? undefined : (shownIn ?? (await storeEdit(transaction, edit, after)));
-  const [previousPolicyVersion, policyVersion] = [before, after].map(
-    ({ policies }) => policies && hash('sha256', policies),
-  );
+  const [previousPolicyVersion, policyVersion] = [
+    withOwnPayees(before, own.before),
+    withOwnPayees(after, own.after),
+  ].map(({ policies }) => policies && hash('sha256', policies));
   const account = transaction.accounts.all()[0]!;
   await transaction.record(
     auditEntry({ ...origin, verdict: { ...origin.verdict, policyVersion } }, account, NO_DIGEST, {

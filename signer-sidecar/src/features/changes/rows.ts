@@ -26,6 +26,10 @@ export interface QuorumRows {
   readonly database: string;
   readonly stored: StoredQuorum | null;
   readonly declaredVersion: string | null;
+  /** Hash of the organization's own payees. Null if it has never had any. */
+  readonly payeesVersion: string | null;
+  /** Whether a proposal of payees waits. */
+  readonly hasProposals: boolean;
   /** The user who supplied each stored PIN that is not random, if recorded. Null if there is no such PIN. */
   readonly pinKnownBy: readonly (AuditActor | null)[] | null;
 }
@@ -36,6 +40,8 @@ export async function readQuorum(queries: Queries, { organization, signer }: Sig
        (SELECT json_build_object('record', record, 'database', database, 'signers', signers)
         FROM administrator_quorums WHERE organization = $1) AS stored,
        (SELECT version FROM declared_configurations WHERE organization = $1 AND signer = $2) AS "declaredVersion",
+       (SELECT version FROM own_payees WHERE organization = $1) AS "payeesVersion",
+       EXISTS (SELECT FROM changes WHERE organization = $1 AND kind = 'payees' AND ${IS_WAITING}) AS "hasProposals",
        (SELECT json_agg(known_by ORDER BY version) FROM credentials WHERE organization = $1 AND random IS NOT TRUE) AS "pinKnownBy"
      FROM database_identity`,
     [organization, signer],
@@ -128,6 +134,16 @@ export function decidedChanges(
        AND ($2::uuid IS NULL OR (created_at, id) < (SELECT created_at, id FROM changes WHERE id = $2))
      ORDER BY created_at DESC, id DESC LIMIT $3`,
     [organization, before ?? null, limit],
+  );
+}
+
+/** Returns all waiting proposals of payees, and a user's latest others. The newest is first. */
+export function payeeProposals(queries: Queries, organization: string, user: AuditActor): Promise<Change[]> {
+  return queries.query(
+    `${SELECT} AND kind = 'payees' AND (${IS_WAITING} OR id IN (
+       SELECT id FROM changes WHERE organization = $1 AND kind = 'payees' AND issuer = $2 AND subject = $3
+         AND NOT ${IS_WAITING} ORDER BY created_at DESC LIMIT 20)) ORDER BY created_at DESC`,
+    [organization, user.issuer, user.subject],
   );
 }
 

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import type { ChangeView } from '@quorum-operator/common/contracts/changes.ts';
+import type { PayeeProposal } from '@quorum-operator/common/contracts/payees.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { confirmationRequired, noSuchRecord, type RpcError } from '../../base/errors.ts';
 import { isWarning, titleOf, WARNING_PREFIX } from '../configuration/lines.ts';
@@ -29,26 +30,36 @@ function olderOutline({ kind }: Change, description: readonly string[]): Outline
 }
 
 export async function changeView(queries: Queries, change: Change): Promise<ChangeView> {
-  const { id, kind, state, required } = change;
+  const { id, kind } = change;
   const description = await descriptionOf(queries, id);
   const { summary, groups } = change.outline ?? olderOutline(change, description);
   const reasons = groups.flatMap(([group, count]) => (isWarning(group) ? Array<string>(count).fill(group) : []));
   return {
-    ...{ id, kind, state, summary, required },
+    ...briefView(change),
+    kind,
+    summary,
     warnings: reasons.map((reason, at) => ({ reason, message: description[at]!.slice(WARNING_PREFIX.length) })),
     description,
     groups: groups.map(([group, count]) => ({ title: titleOf(group), count })),
     descriptionSha256: hashOf(description),
+    dueAt: change.dueAt?.toISOString(),
+    invitation: change.isWaiting && kind === 'invite' ? invitationOf(change) : undefined,
+  };
+}
+
+/** Returns the fields that a proposer sees too. A description can show policies, which only administrators and auditors read. */
+export function briefView(change: Change): Omit<PayeeProposal, 'summary' | 'edits' | 'count'> {
+  const { id, state, required } = change;
+  return {
+    ...{ id, state, required },
     user: isDeclared(change) ? undefined : change.requester,
     requestedAt: change.requestedAt.toISOString(),
     expiresAt: change.expiresAt.toISOString(),
-    dueAt: change.dueAt?.toISOString(),
     confirmations: [...change.votes],
     closedBy: change.closedBy ?? undefined,
     closedAt: change.closedAt?.toISOString(),
     reason: change.reason ?? undefined,
     nextStep: change.isWaiting ? nextStepOf(change) : undefined,
-    invitation: change.isWaiting && kind === 'invite' ? invitationOf(change) : undefined,
   };
 }
 
@@ -71,7 +82,10 @@ function nextStepOf(change: Change): string {
   const repeat = needsRepeating(change) && 'To complete it, its requester repeats the same request.';
   if (missing <= 0) return repeat || 'It is confirmed, but was not applied. Confirm it again to retry, or reject it.';
   return [
-    `${missing} more ${missing === 1 ? 'administrator' : 'administrators'} must confirm it.`,
+    // A quorum is at least 2, so this is a proposal of payees while the quorum is off.
+    required === 1
+      ? 'An administrator other than its proposer must confirm it.'
+      : `${missing} more ${missing === 1 ? 'administrator' : 'administrators'} must confirm it.`,
     hasObjection(change) && 'An administrator has objected to it, so read its warnings first.',
     repeat,
   ]

@@ -11,6 +11,7 @@ import { isFor, openChange, withdrawWhere } from './changes.ts';
 import { declaredDecision, readVersions } from './decisions.ts';
 import type { Enforcement } from './enforcement.ts';
 import { readAllUsers, readMembers } from './member-rows.ts';
+import { withdrawOutdatedProposals } from './payee-proposals.ts';
 import { announceConfiguration } from './records.ts';
 import { advanceRecoveryTimers, type Change, waitingChanges } from './rows.ts';
 import {
@@ -102,7 +103,8 @@ export class ChangeWatch {
       state = await this.#enforcement.read(store);
     }
     const { kind, record } = state.status;
-    const waiting = kind === 'off' ? [] : await this.#reconcile(state);
+    const reconciled = kind !== 'off' || state.hasProposals ? await this.#reconcile(state) : [];
+    const waiting = kind === 'off' ? [] : reconciled;
     this.#latest = {
       required: record.required,
       accepted: kind !== 'unaccepted',
@@ -118,7 +120,7 @@ export class ChangeWatch {
     const waiting = await waitingChanges(store, organization);
     if (waiting.some(({ kind }) => kind === 'recovery')) await advanceRecoveryTimers(store, organization);
     const members = await readMembers(store, organization, 'administrator');
-    const users = state.status.kind === 'on' ? [] : await readAllUsers(store, organization);
+    const users = state.status.kind === 'on' && !state.hasProposals ? [] : await readAllUsers(store, organization);
     const inputs = [state, members, users, waiting.map(({ id }) => id)];
     if (isSame(inputs, this.#reconciled)) return waiting;
     await this.#inTransaction(reconcile);
@@ -151,12 +153,15 @@ async function reconcile(transaction: QuorumTransaction): Promise<void> {
       await storeQuorum(transaction, rotated);
     await announceConfiguration(transaction, confirmed, rotated);
   }
+  await withdrawOutdatedProposals(transaction);
   const decision = await declaredDecision(transaction);
   const kind = status.kind === 'on' ? 'configuration' : 'database';
   await withdrawWhere(
     transaction,
     (change) => change.kind === kind && change.signer === transaction.signer && !isFor(change, decision),
-    kind === 'configuration' ? 'The resources were edited again.' : undefined,
+    kind === 'configuration'
+      ? 'The resources were edited again, or a payee that conflicts with them has changed.'
+      : undefined,
   );
   if (decision !== undefined) await openChange(transaction, decision);
 }

@@ -1,11 +1,18 @@
 /** A signer's configuration is all that decides who can sign what. Each gateway reports the parts that it loads. */
 import { hash } from 'node:crypto';
+import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import type { Policy } from '@quorum-operator/common/api/policies.ts';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
-import { PoliciesInvalidError, type PolicySettings, parsePolicies } from '@quorum-operator/common/policies/document.ts';
+import {
+  canonicalPolicies,
+  PoliciesInvalidError,
+  type PolicySettings,
+  parsePolicies,
+} from '@quorum-operator/common/policies/document.ts';
 import type { Account } from '../accounts/accounts.ts';
+import { type MergedPayees, mergePayees } from '../policies/own-payees.ts';
 
 export type DeclaredAccount = Pick<Account, 'name' | 'address' | 'succeeds' | 'retired'>;
 
@@ -98,6 +105,20 @@ export function withRotatedKeys(confirmed: Configuration, declared: Configuratio
 export function policiesIn({ policies = '[]' }: Configuration): PolicySettings & { policies: Policy[] } {
   const parsed = JSON.parse(policies);
   return Array.isArray(parsed) ? { policies: parsed } : parsed;
+}
+
+/** Returns the configuration as gateways enforce it, with the organization's own payees if it has opted in. */
+export function withOwnPayees(configuration: Configuration, own: readonly Payee[]): Configuration {
+  const { policies, ...settings } = policiesIn(configuration);
+  if (!settings.selfServicePayees || own.length === 0) return configuration;
+  const { payees } = mergePayees(settings.payees ?? [], own);
+  const document = canonicalPolicies(policies, { ...settings, payees: payees.length > 0 ? payees : undefined });
+  return { ...configuration, policies: document };
+}
+
+export function payeesIn(configuration: Configuration, own: readonly Payee[]): MergedPayees {
+  const { selfServicePayees, payees = [] } = policiesIn(configuration);
+  return selfServicePayees && own.length > 0 ? mergePayees(payees, own) : { payees, conflicts: [], shared: [] };
 }
 
 /** Returns undefined, so that nothing is signed, if a newer gateway has recorded a rule that this one does not know. */

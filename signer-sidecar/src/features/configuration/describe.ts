@@ -1,9 +1,18 @@
 /** Describes an edit of the configuration: its effects, its warnings and each changed field. */
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
-import { type Configuration, hasSameSource, isSame, NO_CONFIGURATION, policiesIn } from './configuration.ts';
+import {
+  type Configuration,
+  hasSameSource,
+  isSame,
+  NO_CONFIGURATION,
+  payeesIn,
+  policiesIn,
+  withOwnPayees,
+} from './configuration.ts';
 import { type Difference, findDifferences, payeeKeyOf, sentence } from './differences.ts';
 import { describeEffects, type Units } from './effects.ts';
-import { contentKey, type Description, type Group, type Line } from './lines.ts';
+import { contentKey, type Description, type Group, isWarning, type Line } from './lines.ts';
+import { overlapLines } from './payee-overlaps.ts';
 import { payeeWarnings } from './payee-warnings.ts';
 
 export interface DescriptionSources {
@@ -25,8 +34,30 @@ const ENTRIES: Record<string, readonly [Group, string, string]> = {
 
 const entryOf = ({ path }: Difference): (typeof ENTRIES)[string] => ENTRIES[path[0]!.split(' ')[0]!]!;
 
+/** The organization's own payees on both sides of an edit. */
+export type OwnPayeeVersions = Record<'before' | 'after', readonly Payee[]>;
+
 /** @param before `NO_CONFIGURATION` to describe all of `after` */
 export async function describeDifference(
+  sources: DescriptionSources,
+  before: Configuration,
+  after: Configuration,
+  own: OwnPayeeVersions = { before: [], after: [] },
+): Promise<Description> {
+  const { summary, lines } = await describeInForce(
+    sources,
+    withOwnPayees(before, own.before),
+    withOwnPayees(after, own.after),
+  );
+  const overlaps = overlapLines(payeesIn(before, own.before), payeesIn(after, own.after));
+  const isWarned = overlaps.some(({ group }) => isWarning(group));
+  return {
+    summary: isWarned ? `spec.payees overlaps with the organization's payees. ${summary}` : summary,
+    lines: [...overlaps, ...lines],
+  };
+}
+
+async function describeInForce(
   sources: DescriptionSources,
   before: Configuration,
   after: Configuration,
@@ -57,6 +88,8 @@ function classify(difference: Difference, before: Configuration, after: Configur
   const [group] = entryOf(difference);
   const [key, field] = difference.path as [string, string?];
   if (before === NO_CONFIGURATION || (field === undefined && difference.after === undefined)) return [group];
+  if (key === 'Setting self service payees')
+    return ['new_permission', 'Users who may pay can then propose payees, which need no edit of the resources.'];
   if (group === 'accounts' && (field === 'address' || field === 'succeeds'))
     return ['account_changed', 'Another key then pays under this account.'];
   if (group !== 'issuers') return [group];

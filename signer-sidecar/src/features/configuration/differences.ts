@@ -4,6 +4,7 @@ import type { Policy } from '@quorum-operator/common/api/policies.ts';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import { recipientsOf } from '@quorum-operator/common/policies/payees.ts';
 import { quoted } from '../../base/quoted.ts';
 import { type Configuration, isSame, issuerName, policiesIn } from './configuration.ts';
 import type { Units } from './effects.ts';
@@ -54,7 +55,12 @@ function policyTree({ name: _name, tokens, roles, users, everyone, ...rules }: P
   return {
     ...{ roles, users, everyone },
     tokenPayments: tokens ? 'only listed tokens' : unruled,
-    ...Object.fromEntries((tokens ?? []).map(({ address, ...own }) => [TOKEN + address.toLowerCase(), own])),
+    ...Object.fromEntries(
+      (tokens ?? []).map(({ address, confirmedPayees, ...own }) => [
+        TOKEN + address.toLowerCase(),
+        { ...own, recipients: recipientsOf({ ...own, confirmedPayees }) },
+      ]),
+    ),
     ...rules,
   };
 }

@@ -2,6 +2,7 @@
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { allBypasses, describeBypass, MOVES_TOKENS } from '@quorum-operator/common/policies/bypasses.ts';
 import type { CompiledPolicy, TokenRules } from '@quorum-operator/common/policies/compile.ts';
+import { ALL_PAYEES } from '@quorum-operator/common/policies/payees.ts';
 import { quoted } from '../../base/quoted.ts';
 import { type Configuration, compiledPolicies, policiesIn } from './configuration.ts';
 import { contentKey, type Group, type Line } from './lines.ts';
@@ -195,7 +196,10 @@ function paymentEffect(policy: CompiledPolicy, gains: readonly Gain[], vocabular
   const rules = rulesOf(policy, gain);
   const receivers = gains.map(({ contract }) => contract || ANY);
   const allowed = isCoin ? (receivers.includes(ANY) ? undefined : new Set(receivers)) : rules.recipients;
-  const to = recipientsText(gain.recipients ?? allowed, vocabulary);
+  const to =
+    rules.hasAllPayees && !gain.recipients
+      ? allPayeesText(allowed!, vocabulary)
+      : recipientsText(gain.recipients ?? allowed, vocabulary);
   const asset = isCoin ? 'the coin' : tokenText(gain.contract!, vocabulary);
   const verb =
     isCoin || gain.operation === TRANSFER ? 'pay' : gain.operation === MINT ? 'mint' : 'give an allowance of';
@@ -208,9 +212,9 @@ function paymentEffect(policy: CompiledPolicy, gains: readonly Gain[], vocabular
   const isUnlimited = (rules.approval ?? rules.maxPerDay ?? rules.maxPerUserAndDay ?? allowed) === undefined;
   const earlier = gain.earlier.map((each) => {
     const old = rulesOf(each, gain);
-    const count = old.recipients
-      ? ` to ${old.recipients.size} listed ${old.recipients.size === 1 ? 'recipient' : 'recipients'}`
-      : '';
+    const size = old.recipients?.size;
+    const listed = size === undefined ? '' : ` to ${size} listed ${size === 1 ? 'recipient' : 'recipients'}`;
+    const count = old.hasAllPayees ? ` to ${ALL_PAYEES}` : listed;
     return `Until now, policy ${each.name} allowed it${count}${conditionsOf(each)}: ${termsText(old, unit)}.`;
   });
   return { group: isUnlimited ? 'unlimited_access' : 'new_permission', ability, gains, remark: earlier.join(' ') };
@@ -224,6 +228,12 @@ function recipientsText(recipients: Iterable<string> | undefined, { payees }: Vo
     .slice(0, MAX_NAMED_RECIPIENTS)
     .map((address) => (payees.has(address) ? `${JSON.stringify(payees.get(address))} (${address})` : address));
   return named.join(', ') + (all.length > named.length ? ` and ${all.length - named.length} more` : '');
+}
+
+function allPayeesText(recipients: ReadonlySet<string>, vocabulary: Vocabulary): string {
+  const others = [...recipients].filter((address) => !vocabulary.payees.has(address));
+  const all = `${ALL_PAYEES}, also later ones`;
+  return others.length === 0 ? all : `${recipientsText(others, vocabulary)} and ${all}`;
 }
 
 function termsText(rules: TokenRules, unit: Unit | undefined): string {

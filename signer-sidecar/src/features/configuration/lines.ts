@@ -11,6 +11,7 @@ const WARNINGS = {
   other_database: 'Another database',
   unconfirmed_edit: 'Unconfirmed configuration',
   unlimited_access: 'Access without a limit or approval',
+  payee_conflict: "Payees in both spec.payees and the organization's list",
   payee_changed: 'Payees with another address or name',
   issuer_changed: 'Changes to sign-in',
   account_changed: 'Changes to accounts',

@@ -180,8 +180,9 @@ function gainOf(
   const covering = earlier.filter((each) => comparable.includes(each) && covers(each, policy, sample));
   const lists = covering.map((each) => rulesOf(each, sample).recipients);
   if (lists.includes(undefined)) return [];
-  const { recipients } = rulesOf(policy, sample);
-  if (lists.length === 0 || recipients === undefined) return [{ ...sample, earlier }];
+  const { recipients, hasAllPayees } = rulesOf(policy, sample);
+  const gainsLaterPayees = hasAllPayees && !covering.some((each) => rulesOf(each, sample).hasAllPayees);
+  if (lists.length === 0 || recipients === undefined || gainsLaterPayees) return [{ ...sample, earlier }];
   const added = [...recipients].filter((recipient) => !lists.some((list) => list!.has(recipient)));
   return added.length === 0 ? [] : [{ ...sample, earlier, recipients: added }];
 }

@@ -50,8 +50,16 @@ export interface Table {
 export const tooManyRows = (): RpcError =>
   unreadable('too_many_rows', `the file has more than ${MAX_FILE_ROWS.toLocaleString('en')} rows`, 'Split the file.');
 
+export interface Header {
+  columnOf(header: string): string | undefined;
+  /** The columns, for a message. */
+  readonly required: string;
+}
+
+const PAYMENTS: Header = { columnOf, required: 'recipient, amount and reference' };
+
 /** @throws RpcError file_refused */
-export function readTable(bytes: Buffer): Table {
+export function readTable(bytes: Buffer, expected: Header = PAYMENTS): Table {
   const text = decode(bytes).replace(/\r{1,2}\n|\r/g, '\n');
   const declared = /^"?sep=([^"\n])/i.exec(text)?.[1];
   const lines = text.split('\n', MAX_TITLE_LINES);
@@ -59,7 +67,7 @@ export function readTable(bytes: Buffer): Table {
   for (const [at, { length }] of lines.entries()) {
     for (const delimiter of [...(declared ?? ''), ',', ';', '\t']) {
       const cells = firstRecord(text.slice(start, start + MAX_LINE_LENGTH), delimiter);
-      if (new Set(cells.flatMap((cell) => columnOf(cell) ?? [])).size < 2) continue;
+      if (new Set(cells.flatMap((cell) => expected.columnOf(cell) ?? [])).size < 2) continue;
       const titles = lines
         .slice(0, at)
         .map((title, above) => ({ line: above + 1, cells: firstRecord(title.slice(0, MAX_LINE_LENGTH), delimiter) }));
@@ -71,7 +79,7 @@ export function readTable(bytes: Buffer): Table {
   throw unreadable(
     'no_header',
     text.trim() === '' ? 'the file is empty' : `the file has no header in its first ${MAX_TITLE_LINES} lines`,
-    'Name the columns recipient, amount and reference, separated by commas, semicolons or tabs.',
+    `Name the columns ${expected.required}, separated by commas, semicolons or tabs.`,
   );
 }
 

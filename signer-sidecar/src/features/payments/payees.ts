@@ -4,7 +4,7 @@ import { type PayeeBook, payeeAddress, payeeBook, payeeKey } from '@quorum-opera
 import { getAddress } from 'ethers';
 import { distance } from 'fastest-levenshtein';
 import { z } from 'zod';
-import { invalidParams, policiesNotLoaded } from '../../base/errors.ts';
+import { invalidParams, payeeConflict, policiesNotLoaded } from '../../base/errors.ts';
 import { address } from '../../base/rest-shared.ts';
 import type { ViewContext } from './context.ts';
 
@@ -16,6 +16,12 @@ export const recipientText = z.string().min(1).max(256);
 const NO_PAYEES = payeeBook();
 
 export const payeesOf = ({ policies }: PayeeContext): PayeeBook => policies?.engine.snapshot()?.payees ?? NO_PAYEES;
+
+/** Returns the payees' names by address, or undefined if the signer does not use payees. */
+export function knownPayees({ policies }: PayeeContext): ReadonlyMap<string, string> | undefined {
+  const snapshot = policies?.engine.snapshot();
+  return snapshot?.ownPayees || snapshot?.payees.names.size ? snapshot.payees.names : undefined;
+}
 
 /** Like `payeesOf`, but throws RpcError while the payees are unknown. */
 export function loadedPayees(context: PayeeContext): PayeeBook {
@@ -45,6 +51,8 @@ export function withPayeeNames<Item extends Partial<Record<'recipient' | 'counte
 export function recipientOf(context: PayeeContext, text: string, field: string, suggests = false): string {
   if (ADDRESS_LIKE.test(text)) return checked(text, field);
   const book = loadedPayees(context);
+  const { conflicting } = context.policies?.engine.snapshot()?.ownPayees ?? {};
+  if (conflicting && payeeAddress(conflicting, text) !== undefined) throw payeeConflict(field);
   const found = payeeAddress(book, text);
   if (found !== undefined) return found;
   const closest = suggests && closestPayee(book, text);
@@ -52,7 +60,7 @@ export function recipientOf(context: PayeeContext, text: string, field: string, 
     field,
     action:
       book.names.size === 0
-        ? 'Give the address. The signer has no spec.payees.'
+        ? 'Give the address. The signer has no payees.'
         : `${closest ? `The closest payee is "${closest}". ` : ''}Check the spelling. kubectl quorum payees and GET /v1/payees list the names.`,
   });
 }

@@ -4,7 +4,7 @@ import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amount
 import { z } from 'zod';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { ViewContext } from './context.ts';
-import { payeeName, payeesOf } from './payees.ts';
+import { knownPayees, payeeName } from './payees.ts';
 import { type ReviewedTransfer, type Warning, warningsField, warningsOf } from './warnings.ts';
 
 export const textOf = (field: string): z.ZodString =>
@@ -68,7 +68,7 @@ export async function review(
   return {
     ...readable(transfer, unit),
     recipientName: payeeName(context, transfer.recipient),
-    warnings: warningsOf(transfer, unit, retired, payeesOf(context).names),
+    warnings: warningsOf(transfer, unit, retired, knownPayees(context)),
   };
 }
 

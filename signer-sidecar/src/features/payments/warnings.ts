@@ -49,7 +49,7 @@ export interface ReviewedTransfer {
 /**
  * @param unit undefined if no node could supply it
  * @param retired the addresses of the signer's retired keys
- * @param payees the declared names, by address
+ * @param payees the payees' names by address, if the signer uses payees
  */
 export function warningsOf(
   transfer: ReviewedTransfer,
@@ -110,6 +110,6 @@ function recipientWarning(
 }
 
 function payeeWarning({ recipient }: ReviewedTransfer, payees?: ReadonlyMap<string, string>): Warning | undefined {
-  if (!payees?.size || payees.has(recipient)) return undefined;
+  if (payees === undefined || payees.has(recipient)) return undefined;
   return { reason: 'unknown_payee', message: 'The recipient is not a declared payee. Check the whole address.' };
 }

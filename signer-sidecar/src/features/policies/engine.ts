@@ -6,6 +6,7 @@ import type { Intent } from '../../base/intent.ts';
 import { checkPolicies, type PolicyCaller, type PolicyVerdict, policiesOf } from './check.ts';
 import { type Disclosure, disclosureBy, FULL_DISCLOSURE, NO_DISCLOSURE } from './disclosure.ts';
 import { type Limit, limitsOf } from './limits.ts';
+import type { OwnPayees } from './own-payees.ts';
 
 /** Policies, and the accounts that they were written for. An older operator does not list the accounts. */
 export type LoadedPolicies = PolicySnapshot & {
@@ -14,6 +15,8 @@ export type LoadedPolicies = PolicySnapshot & {
   readonly minGasPrice?: bigint;
   /** `spec.statements.tokens` of the HsmSigner, in lower case. */
   readonly statementTokens?: readonly string[];
+  /** Set with `spec.selfServicePayees`. */
+  readonly ownPayees?: OwnPayees;
 };
 
 export class PolicyEngine {

@@ -1,3 +1,4 @@
+import { hash as digest } from 'node:crypto';
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
@@ -52,12 +53,16 @@ export class PolicyHistory {
   /** @param queries must commit at once */
   async store({ hash, document }: PolicySnapshot, queries: Queries = this.#queries): Promise<void> {
     if (hash === this.#storedHash) return;
-    await queries.query(
-      'INSERT INTO policies (organization, hash, document) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING',
-      [this.#organization, hash, document],
-    );
+    await storeVersion(queries, this.#organization, document);
     this.#storedHash = hash;
   }
+}
+
+export async function storeVersion(queries: Queries, organization: string, document: string): Promise<void> {
+  await queries.query(
+    'INSERT INTO policies (organization, hash, document) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING',
+    [organization, digest('sha256', document), document],
+  );
 }
 
 export async function policyVersion(

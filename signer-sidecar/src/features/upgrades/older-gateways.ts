@@ -33,6 +33,12 @@ const FEATURES = {
       'the approval request was not stored: an older gateway shares the database and would show the call as a payment',
     action: 'Finish the upgrade of the nodes, then repeat the request.',
   },
+  payees: {
+    migration: 42,
+    problem:
+      "the payees were not changed: an older gateway shares the database and would not know the organization's own",
+    action: 'Finish the upgrade of the nodes, then repeat the request.',
+  },
   sendReference: {
     migration: 31,
     problem:

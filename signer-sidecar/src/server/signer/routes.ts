@@ -14,6 +14,7 @@ import { databaseRoutes } from '../../features/database/routes.ts';
 import { eventRoutes } from '../../features/events/routes.ts';
 import { freezeRoutes } from '../../features/freezes/routes.ts';
 import { ledgerRoutes } from '../../features/ledger/routes.ts';
+import { proposalRoutes } from '../../features/payees/routes.ts';
 import { fileApprover, paymentFileRoutes } from '../../features/payment-files/routes.ts';
 import { transactionRoutes } from '../../features/payments/history-routes.ts';
 import { payeeRoutes } from '../../features/payments/payee-routes.ts';
@@ -66,6 +67,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     ledgerRoutes(store, organization, hasLedger),
     paymentFileRoutes(context),
     payeeRoutes(context),
+    quorum ? named(proposalRoutes({ ...changes, policies: context.policies, authenticate })) : [],
     policyRoutes(store, organization),
     named(replacementRoutes(context)),
     reportKey ? reportRoutes(context, organization, reportKey) : [],

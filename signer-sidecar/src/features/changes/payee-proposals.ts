@@ -1,0 +1,195 @@
+/** Opens, confirms and withdraws proposals of payees. They are changes, and exist without the quorum too. */
+import { hash } from 'node:crypto';
+import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
+import type { PayeeEdit } from '@quorum-operator/common/contracts/payees.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import {
+  changeClosed,
+  changeRefused,
+  databaseNotAccepted,
+  selfServiceOff,
+  tooManyProposals,
+} from '../../base/errors.ts';
+import { isSameUser } from '../../base/identity.ts';
+import type { CheckedQueries } from '../../base/quorum-check.ts';
+import { type Configuration, policiesIn, withOwnPayees } from '../configuration/configuration.ts';
+import type { Description, Line } from '../configuration/lines.ts';
+import { addedBy, obstacleTo, type PayeeLists, payeeText, planEdits, withEdits } from '../configuration/payee-edits.ts';
+import { readDeclared } from '../configuration/rows.ts';
+import { storeVersion } from '../policies/history.ts';
+import { isSameAddress, rivalsIn } from '../policies/own-payees.ts';
+import { requireUpgraded } from '../upgrades/older-gateways.ts';
+import { isFor, openChange, type Proposal, vote, withdrawChanges } from './changes.ts';
+import { applyIfDecided } from './guard.ts';
+import { readMembers } from './member-rows.ts';
+import { countRecentEdits, editsOf, putEdits, putOwnPayees, readOwnPayees } from './payee-rows.ts';
+import { announceConfiguration, describeEdit } from './records.ts';
+import { type Change, readConfirmed, waitingChanges } from './rows.ts';
+import { type ChangeContext, type QuorumState, type QuorumTransaction, storeQuorum } from './state.ts';
+
+const MAX_WAITING_PER_USER = 20;
+/** A decided proposal stays in the database, so withdrawing must not let one user fill it. */
+const MAX_EDITS_PER_USER_AND_DAY = 10_000;
+
+type Reader = ChangeContext & QuorumState & { readonly queries: Queries };
+
+interface ListsInForce extends PayeeLists {
+  readonly configuration: Configuration;
+  readonly isSelfService: boolean;
+}
+
+async function readLists(reader: Reader): Promise<ListsInForce> {
+  const { queries, organization, status } = reader;
+  const configuration =
+    status.kind === 'off'
+      ? (await readDeclared(queries, reader)).configuration
+      : await readConfirmed(queries, organization);
+  const { payees: spec = [], selfServicePayees: isSelfService = false } = policiesIn(configuration);
+  return { configuration, isSelfService, spec, own: await readOwnPayees(queries, organization) };
+}
+
+/** @throws RpcError unless the organization can edit its payees now */
+export async function editableLists(reader: Reader): Promise<ListsInForce> {
+  const { store, queries, status } = reader;
+  if (status.kind === 'unaccepted') throw databaseNotAccepted();
+  await requireUpgraded({ kind: store.kind, query: queries.query.bind(queries) }, 'payees');
+  const lists = await readLists(reader);
+  if (!lists.isSelfService) throw selfServiceOff();
+  return lists;
+}
+
+const requiredOf = ({ status }: QuorumState): number => status.record.required || 1;
+
+/** Returns the waiting proposal with these edits, or opens one. Proposing is no confirmation, even by an administrator. */
+export async function openProposal(transaction: QuorumTransaction, edits: readonly PayeeEdit[]): Promise<Change> {
+  const { queries, organization, signer, origin } = transaction;
+  const lists = await editableLists(transaction);
+  const problem = obstacleTo(lists, edits);
+  if (problem !== undefined)
+    throw changeRefused(`the payees have just changed: ${problem}`, 'Review the proposal again.');
+  const waiting = (await waitingChanges(queries, organization)).filter(({ kind }) => kind === 'payees');
+  const proposal: Proposal = {
+    kind: 'payees',
+    terms: { signer, count: edits.length, edits: hash('sha256', sortedJson(edits)) },
+    required: requiredOf(transaction),
+    describe: () => describeProposal(transaction, lists, edits, waiting),
+  };
+  const known = waiting.find((change) => isFor(change, proposal));
+  if (known !== undefined) return known;
+  if (waiting.filter(({ requester }) => isSameUser(requester, origin.who)).length >= MAX_WAITING_PER_USER)
+    throw tooManyProposals(
+      `${MAX_WAITING_PER_USER} of your proposals are waiting`,
+      'Have them confirmed, or withdraw some. One proposal from a spreadsheet can have many payees.',
+    );
+  if ((await countRecentEdits(queries, organization, origin.who)) + edits.length > MAX_EDITS_PER_USER_AND_DAY)
+    throw tooManyProposals(
+      `a user can propose ${MAX_EDITS_PER_USER_AND_DAY.toLocaleString('en')} edits in 24 hours`,
+      'Try again tomorrow.',
+    );
+  const change = await openChange(transaction, proposal);
+  await putEdits(queries, change.id, edits);
+  return change;
+}
+
+async function describeProposal(
+  transaction: QuorumTransaction,
+  { configuration, own }: ListsInForce,
+  edits: readonly PayeeEdit[],
+  waiting: readonly Change[],
+): Promise<Description> {
+  const { lines } = await describeEdit(transaction, configuration, configuration, {
+    before: own,
+    after: withEdits(own, edits),
+  });
+  const later = 'Every token rule that allows confirmed payees then allows these too, also a rule that is added later.';
+  return {
+    summary: summaryOf(edits),
+    lines: [
+      ...(await rivalLines(transaction, addedBy(edits), waiting)),
+      ...lines,
+      ...(addedBy(edits).length > 0 ? [{ group: 'permissions' as const, text: later }] : []),
+    ],
+  };
+}
+
+/** Warns of the waiting proposals and the waiting edit that give one of these names or addresses to another payee. */
+async function rivalLines(
+  transaction: QuorumTransaction,
+  added: PayeeLists['own'],
+  waiting: readonly Change[],
+): Promise<Line[]> {
+  const { queries } = transaction;
+  const { payees = [] } = policiesIn((await readDeclared(queries, transaction)).configuration);
+  const sources = new Map(payees.map((payee) => [payee, 'A waiting edit of spec.payees']));
+  for (const { id } of waiting)
+    for (const payee of addedBy(await editsOf(queries, id))) sources.set(payee, `The waiting change ${id}`);
+  const rivalsOf = rivalsIn([...sources.keys()]);
+  return added.flatMap((payee): Line[] => {
+    const [rival] = rivalsOf(payee);
+    if (rival === undefined) return [];
+    const text = `Payee ${payeeText(payee)}: ${sources.get(rival)} has ${payeeText(rival)} instead. Only one of them can be right.`;
+    return [{ group: 'payee_changed', text }];
+  });
+}
+
+/** Returns text such as "Adds 2 payees, removes the payee "Acme GmbH"." */
+function summaryOf(edits: readonly PayeeEdit[]): string {
+  const byVerb = Map.groupBy(edits, ({ address, formerAddress }) =>
+    address === undefined ? 'removes' : formerAddress === undefined ? 'adds' : 'changes the address of',
+  );
+  const parts = (['changes the address of', 'adds', 'removes'] as const).flatMap((verb) => {
+    const same = byVerb.get(verb);
+    if (same === undefined) return [];
+    return `${verb} ${same.length === 1 ? `the payee ${JSON.stringify(same[0]!.name)}` : `${same.length} payees`}`;
+  });
+  return `${parts.join(', ').replace(/^./, (first) => first.toUpperCase())}.`;
+}
+
+/** Returns the edits of a proposal that are still to be made, or the reason why it cannot be applied as it was shown. */
+async function remainingEdits(
+  transaction: QuorumTransaction,
+  lists: PayeeLists,
+  { id, requester, required }: Change,
+): Promise<PayeeEdit[] | string> {
+  const { queries, organization } = transaction;
+  if (required !== requiredOf(transaction)) return 'The quorum has changed.';
+  if (!(await readMembers(queries, organization)).some((member) => isSameUser(member, requester)))
+    return 'The proposer was disabled or deleted.';
+  const current = new Map(lists.own.map(({ name, address }) => [name, address]));
+  const open = (await editsOf(queries, id)).filter(({ name, address }) => !isSameAddress(current.get(name), address));
+  const problem = obstacleTo(lists, open);
+  if (problem !== undefined) return `The payees have changed since the proposal: ${problem}.`;
+  return planEdits(lists, open).edits.length > 0 ? open : 'Another change has made all of these edits.';
+}
+
+/** Records the confirmation of the transaction's actor. The last one stores the payees. */
+export async function confirmProposal(transaction: QuorumTransaction, change: Change): Promise<Change> {
+  const { organization, status, origin } = transaction;
+  const lists = await editableLists(transaction);
+  if (status.kind === 'off' && isSameUser(change.requester, origin.who))
+    throw changeRefused('you cannot confirm your own proposal', 'Ask another administrator to confirm it.');
+  const edits = await remainingEdits(transaction, lists, change);
+  if (typeof edits === 'string') throw changeClosed('outdated');
+  const { configuration, own: before } = lists;
+  const apply = async (queries: CheckedQueries): Promise<void> => {
+    const after = withEdits(before, edits);
+    await announceConfiguration(transaction, configuration, configuration, change.id, { before, after });
+    await putOwnPayees(queries, organization, after);
+    // The audit entry names this version, which may be replaced before a gateway has loaded it.
+    await storeVersion(queries, organization, withOwnPayees(configuration, after).policies!);
+    // The next revision makes a copy of the database with the former payees recognizable as older.
+    if (status.kind === 'on') await storeQuorum(transaction, configuration);
+  };
+  return applyIfDecided(transaction, await vote(transaction, change), { apply });
+}
+
+export async function withdrawOutdatedProposals(transaction: QuorumTransaction): Promise<void> {
+  const { queries, organization, signer, status } = transaction;
+  if (!transaction.hasProposals || status.kind === 'unaccepted') return;
+  const lists = await readLists(transaction);
+  for (const change of await waitingChanges(queries, organization)) {
+    if (change.kind !== 'payees' || change.signer !== signer) continue;
+    const edits = await remainingEdits(transaction, lists, change);
+    if (typeof edits === 'string') await withdrawChanges(transaction, [change], edits);
+  }
+}
