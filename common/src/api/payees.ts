@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { address, listMap, rules, text } from './common.ts';
 
 /** As for the creditor of a SEPA transfer. */
-const MAX_NAME_LENGTH = 70;
+export const MAX_NAME_LENGTH = 70;
 export const MAX_PAYEES = 2_000;
 
 /** Also matches a mistyped or shortened address, and an address inside a name. */

@@ -2,7 +2,7 @@ import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import { parsePayees, parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
-import { policiesProblem, policyFiles, policyStatus } from './policies.ts';
+import { policiesCondition, policiesProblem, policyFiles, policyStatus } from './policies.ts';
 
 const address = (number: number) => `0x${number.toString(16).padStart(40, '0')}`;
 const named = (...names: string[]) => names.map((name, index) => ({ name, address: address(index + 1) }));
@@ -26,6 +26,59 @@ test('the gateway and the operator compute one version, which covers the payees'
   const { hash, document } = compilePolicies(parsePolicies(files['policies.json']!).policies, { payees });
   expect(hash).toBe(policyStatus(byName, []).hash);
   expect(JSON.parse(document).payees).toEqual(named('Acme'));
+});
+
+const forPayees = (rules = {}) => [
+  { name: 'payments', everyone: true, tokens: [{ address: address(99), confirmedPayees: true, ...rules }] },
+];
+
+function allowedBy(document: string, payees?: ReturnType<typeof named>) {
+  const rules = compilePolicies(parsePolicies(document).policies, { payees }).policies[0]!.tokens!.get(address(99))!;
+  return [rules, rules.mint, rules.allowance].map((each) => each?.recipients && [...each.recipients]);
+}
+
+test.each([
+  [{}, undefined, [[], undefined, undefined]],
+  [
+    { recipients: [address(7)], mint: {} },
+    named('Acme'),
+    [[address(7), address(1)], [address(7), address(1)], undefined],
+  ],
+  [
+    { mint: { recipients: [address(7)] }, spenders: [address(8)] },
+    named('Acme'),
+    [[address(1)], [address(7)], [address(8)]],
+  ],
+])(
+  'confirmedPayees with %j and the payees %j allows these transfers, mints and allowances',
+  (rules, payees, allowed) => {
+    const files = policyFiles(signer({ payees, policies: forPayees(rules) }).spec);
+    expect(allowedBy(files['current-policies.json']!, payees)).toEqual(allowed);
+  },
+);
+
+test('with the opt-in, an older gateway resolves no name, and pays only the listed recipients', () => {
+  const filesOf = (rules = {}) =>
+    policyFiles(signer({ selfServicePayees: true, payees: named('Acme', 'Bolt'), policies: forPayees(rules) }).spec);
+  const files = filesOf({ recipients: ['Bolt'] });
+  expect([files['payees.json'], parsePayees(files['current-payees.json']!)]).toEqual([
+    undefined,
+    named('Acme', 'Bolt'),
+  ]);
+  expect(files['policies.json']).not.toMatch(/Payees/);
+  expect(allowedBy(files['policies.json']!)[0]).toEqual([address(2)]);
+  expect(allowedBy(filesOf()['policies.json']!)[0]).toEqual([address(0)]);
+});
+
+test("reports an entry that conflicts with the organization's own payees", () => {
+  const declared = signer({ selfServicePayees: true, payees: named('Acme') });
+  const policies = { hash: policyStatus(declared, []).hash, count: 0, conflictingPayees: ['Acme'] };
+  const gateways = [{ node: 'a', policies }];
+  expect(policiesCondition(declared, policyStatus(declared, gateways), gateways)).toMatchObject({
+    status: 'False',
+    reason: 'PoliciesInvalid',
+    message: expect.stringContaining('"Acme"'),
+  });
 });
 
 test('an empty list of payees changes neither the version nor the files', () => {

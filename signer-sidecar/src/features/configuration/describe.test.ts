@@ -274,3 +274,27 @@ test.each<[string, Configuration, Configuration, boolean]>([
   );
   expect(first!.some((key) => second!.includes(key))).toBe(isShared);
 });
+
+const optedIn = (payees: Payee[] = [], list = [pay()]) =>
+  configured(list, { selfServicePayees: true, ...(payees.length > 0 && { payees }) });
+const BOLT = { name: 'Bolt', address: OTHER };
+
+test.each<[string, Configuration, Configuration, string[]]>([
+  ['the opt-in', configured([pay()]), optedIn(), ['new_permission']],
+  ["another address for an own payee's name", optedIn(), optedIn([{ ...BOLT, address: PAYEE }]), ['payee_conflict']],
+  ['a copy of an own payee, which a proposal then cannot remove', optedIn(), optedIn([BOLT]), ['payee_conflict']],
+  ['a removal that leaves the own copy', optedIn([BOLT]), optedIn(), ['payee_conflict']],
+  ['an unrelated payee', optedIn(), optedIn([{ name: 'Acme', address: PAYEE }]), []],
+  [
+    'a rule for all payees that lists no new address yet',
+    optedIn([], [pay({ recipients: [OTHER] })]),
+    optedIn([], [pay({ confirmedPayees: true })]),
+    ['new_permission'],
+  ],
+  ['a rule that is narrowed to the payees', optedIn(), optedIn([], [pay({ confirmedPayees: true })]), []],
+  ['a rule that loses confirmedPayees', optedIn([], [pay({ confirmedPayees: true })]), optedIn(), ['new_permission']],
+])("with the organization's own payee, warns of %s", async (_, before, after, reasons) => {
+  const sources = { units: { read: async () => COIN }, gasHasPrice: () => false, formerPayees: async () => [] };
+  const { lines } = await describeDifference(sources, before, after, { before: [BOLT], after: [BOLT] });
+  expect([...new Set(lines.map(({ group }) => group))].filter(isWarning)).toEqual(reasons);
+});

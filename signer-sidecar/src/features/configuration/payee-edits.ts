@@ -1,5 +1,5 @@
 /** Turns requested payees into edits of the organization's own list, under the rules of `spec.payees`. */
-import { MAX_PAYEES, type Payee, payee as payeeSchema } from '@quorum-operator/common/api/payees.ts';
+import { MAX_NAME_LENGTH, MAX_PAYEES, type Payee, payee as payeeSchema } from '@quorum-operator/common/api/payees.ts';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { PayeeEdit } from '@quorum-operator/common/contracts/payees.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
@@ -46,9 +46,10 @@ export function planEdits({ spec, own }: PayeeLists, requested: readonly Request
   let unchanged = 0;
   for (const entry of requested) {
     const { line, address } = entry;
-    const current = inOwn(entry.name);
-    const declared = inSpec(entry.name);
-    const name = current?.name ?? entry.name;
+    // Pasted text and wrapped cells have no-break spaces and line breaks.
+    const typed = entry.name.replace(/\s+/g, ' ').trim();
+    const [current, declared] = [inOwn(typed), inSpec(typed)];
+    const name = current?.name ?? typed;
     const earlier = seen.get(payeeKey(name));
     const problem =
       (address === undefined ? !current && removalProblem(name, declared) : entryProblem({ name, address })) ||
@@ -98,8 +99,10 @@ function entryProblem({ name, address }: Payee): FileProblem | undefined {
     const action = 'Copy the address again from a source that you trust.';
     return { column: 'address', reason: 'invalid_address', message: `the address ${fault}`, action };
   }
-  const rule = name.isWellFormed() ? payeeSchema.shape.name.safeParse(name).error?.issues[0]?.message : 'invalid text';
-  const message = rule ? `the name is not valid: ${rule}` : payeesProblem([{ name, address }]);
+  const issue = payeeSchema.shape.name.safeParse(name).error?.issues[0];
+  const rule = issue && (issue.code === 'custom' ? issue.message : `must have 1 to ${MAX_NAME_LENGTH} characters`);
+  const fault = name.isWellFormed() ? rule : 'has an incomplete character';
+  const message = fault ? `the name ${fault}` : payeesProblem([{ name, address }]);
   return message ? { column: 'name', reason: 'invalid_name', message, action: 'Type the name again.' } : undefined;
 }
 

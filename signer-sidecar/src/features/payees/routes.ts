@@ -78,7 +78,7 @@ function requestedIn({ payees = [], remove = [], file }: ProposalBody): ReturnTy
   const entries: RequestedPayee[] = [...payees, ...remove.map((name) => ({ name }))];
   const requested = entries.map(({ name, address }, at) => ({
     line: at + 1,
-    name: name.trim(),
+    name,
     address: address?.trim(),
   }));
   return { requested, errors: [] };

@@ -29,7 +29,9 @@ function tableOf(bytes: Buffer): Table {
 /** @throws RpcError payees_refused if no row can be read */
 export function readPayeeSheet(bytes: Buffer): { requested: RequestedPayee[]; errors: FileProblem[] } {
   const { titles, header, records } = tableOf(bytes);
-  const columns = header.cells.map(columnOf);
+  // Beside a column of wallet addresses, "Address" is a postal address.
+  const withoutAddress = header.cells.map((cell) => (plainName(cell) === 'address' ? undefined : columnOf(cell)));
+  const columns = withoutAddress.includes('address') ? withoutAddress : header.cells.map(columnOf);
   const refusal = (reason: string, message: string, action: string, line?: number): RpcError =>
     payeesRefused([{ line, reason, message, action }]);
   for (const column of ['name', 'address', 'action']) {

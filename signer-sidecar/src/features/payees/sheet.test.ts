@@ -1,0 +1,56 @@
+import { csvCell } from '@quorum-operator/common/formats/csv.ts';
+import { expect, test } from 'vitest';
+import { readPayeeSheet } from './sheet.ts';
+
+const ADDRESS = `0x${'ac'.repeat(20)}`;
+const read = (text: string | Buffer) => readPayeeSheet(Buffer.from(text));
+
+function reasonsOf(text: string | Buffer): string[] {
+  try {
+    return read(text).errors.map(({ reason }) => reason);
+  } catch (error) {
+    const { reason, errors } = (error as { data: { reason: string; errors: { reason: string }[] } }).data;
+    return [reason, ...errors.map((each) => each.reason)];
+  }
+}
+
+test.each<[string, string | Buffer]>([
+  ['commas', `name,address\nMüller KG,${ADDRESS}\n`],
+  [
+    'a title, semicolons and other columns',
+    `Suppliers\r\n\r\nNo.;Payee;Wallet address;\r\n7; Müller KG ;${ADDRESS};\r\n;;;`,
+  ],
+  ['a postal address beside the wallet address', `Name,Address,Wallet address\nMüller KG,Ring 1,${ADDRESS}`],
+  ['a repeated header', `address,name\naddress,name\n${ADDRESS},Müller KG`],
+  ['Windows-1252', Buffer.from(`name,address\nMüller KG,${ADDRESS}`, 'latin1')],
+  ['UTF-16', Buffer.from(`\ufeffname\taddress\r\nMüller KG\t${ADDRESS}`, 'utf16le')],
+])('reads a file with %s', (_, file) => {
+  expect(read(file)).toMatchObject({ requested: [{ name: 'Müller KG', address: ADDRESS }], errors: [] });
+});
+
+test.each(['=Sum AG', 'Smith, Jones "SJ"', 'A;+B', "'t Hoekje"])('reads the name %s from an export', (name) => {
+  expect(read(`address,name\n${ADDRESS},${csvCell(name)}`).requested).toMatchObject([{ name }]);
+});
+
+test('only the action removes a payee, and an empty address does not', () => {
+  expect(read(`name,address,action\nAcme,${ADDRESS},Remove\nBolt,,`).requested).toEqual([
+    { line: 2, name: 'Acme' },
+    { line: 3, name: 'Bolt', address: '' },
+  ]);
+});
+
+test.each<[string, string | Buffer, string[]]>([
+  ['no header', `Acme,${ADDRESS}`, ['payees_refused', 'no_header']],
+  ['no payees', 'name,address\n', ['payees_refused', 'no_rows']],
+  ['two columns of names', `name,payee,address\nA,B,${ADDRESS}`, ['payees_refused', 'invalid_header']],
+  ['a payee above the header', `Acme,${ADDRESS}\nname,address\nBolt,${ADDRESS}`, ['payees_refused', 'malformed']],
+  ['too many rows', `name,address\n${'a,b\n'.repeat(4_001)}`, ['payees_refused', 'too_many_rows']],
+  ['a workbook', Buffer.from('504b0304', 'hex'), ['payees_refused', 'not_text']],
+  ['an unquoted comma', `address,name\n${ADDRESS},Smith, Jones`, ['malformed']],
+  ['quotation marks around two rows', `name,address\n"Acme,${ADDRESS}\nBolt",${ADDRESS}`, ['malformed']],
+  ['a misread encoding', `name,address\nMÃ¼ller,${ADDRESS}`, ['invalid_name']],
+  ['a failed formula', `name,address\n#REF!,${ADDRESS}`, ['invalid_name']],
+  ['an unknown action', `name,address,action\nAcme,${ADDRESS},remvoe`, ['invalid_action']],
+])('refuses a file with %s', (_, file, reasons) => {
+  expect(reasonsOf(file)).toEqual(reasons);
+});
