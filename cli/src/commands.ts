@@ -50,7 +50,7 @@ export const commands: readonly { name: string; summary: string; load(): Promise
     ],
     ['pay', "Transfer tokens from a signer's account", async () => (await import('./payments/pay.ts')).pay],
     ['call', 'Call or create a contract', async () => (await import('./payments/call.ts')).call],
-    ['payees', 'List the names of payees', async () => (await import('./payments/payees.ts')).payees],
+    ['payees', 'List or propose payees', async () => (await import('./payments/payees.ts')).payees],
     ['payments', 'List payments', async () => (await import('./payments/list.ts')).payments],
     [
       'statement',

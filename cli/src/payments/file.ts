@@ -10,6 +10,7 @@ import { type proofOptions, withProof } from '../gateway/proof.ts';
 import { confirm } from './confirm.ts';
 import { followFile, postFile, reportFile, reportRefusal } from './file-run.ts';
 import { renderProblems, renderRows, renderSummary } from './file-text.ts';
+import { withPayeeHint } from './payee-hint.ts';
 import { EXIT, WarningError } from './send.ts';
 
 const PATH = '/v1/payment-files';
@@ -28,6 +29,20 @@ export async function readPaymentFile(path: string): Promise<string> {
   );
 }
 
+async function checkFile(gateway: GatewayClient, body: object, values: Values): Promise<PaymentFile> {
+  try {
+    const checked = await postFile(gateway, PATH, { ...body, dryRun: true }).catch(
+      explainMissingRoute('payment files'),
+    );
+    process.stderr.write(renderProblems('Warning', checked.warnings));
+    const warnings = checked.warnings.filter(({ reason }) => reason !== 'ignored_columns');
+    if (values['fail-on-warning'] && warnings.length > 0) throw new WarningError(warnings);
+    return checked;
+  } catch (error) {
+    return reportRefusal(error, values.output, values['dry-run'] ? { dryRun: true, verdict: 'refused' } : {});
+  }
+}
+
 /** Checks the file, asks, and pays. Returns the exit code. */
 export async function payFile(
   gateway: GatewayClient,
@@ -35,15 +50,7 @@ export async function payFile(
   values: Values,
 ): Promise<number> {
   const { output } = values;
-  let checked: PaymentFile;
-  try {
-    checked = await postFile(gateway, PATH, { ...body, dryRun: true }).catch(explainMissingRoute('payment files'));
-    process.stderr.write(renderProblems('Warning', checked.warnings));
-    const warnings = checked.warnings.filter(({ reason }) => reason !== 'ignored_columns');
-    if (values['fail-on-warning'] && warnings.length > 0) throw new WarningError(warnings);
-  } catch (error) {
-    return reportRefusal(error, output, values['dry-run'] ? { dryRun: true, verdict: 'refused' } : {});
-  }
+  const checked = await withPayeeHint(gateway, undefined, checkFile(gateway, body, values));
   if (values['dry-run']) {
     const { state: verdict, rows } = checked;
     process.stdout.write(

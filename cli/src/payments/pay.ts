@@ -11,12 +11,13 @@ import { printable } from '../base/printable.ts';
 import { type GatewayClient, GatewayError } from '../gateway/client.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { proofOptions } from '../gateway/proof.ts';
-import type { DryRun } from '../gateway/responses.ts';
+import type { DryRun, Transfer } from '../gateway/responses.ts';
 import { renderWarnings } from './amounts.ts';
 import { DRY_RUN_EXIT, dryRun, reportDryRun } from './dry-run.ts';
 import { payFile, readPaymentFile } from './file.ts';
 import { FILE_EXIT_HELP } from './file-run.ts';
 import { partyFields, partyOptions } from './parties.ts';
+import { withPayeeHint } from './payee-hint.ts';
 import {
   describeTerms,
   EXIT_HELP,
@@ -90,17 +91,19 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     const body = transferBody(values, amount, recipient);
     const idempotencyKey = idempotencyKeyOf(values);
     if (values['dry-run']) {
-      const running = withGateway(values, (gateway) => dryRun(gateway, PATH, body));
-      const result = await reportDryRun(running, output, renderTerms);
+      const result = await withGateway(values, (gateway) =>
+        withPayeeHint(gateway, recipient, reportDryRun(dryRun(gateway, PATH, body), output, renderTerms)),
+      );
       if (values['fail-on-warning']) refuseWarnings(result);
       return DRY_RUN_EXIT[result.verdict];
     }
-    const sending = withGateway(values, async (gateway) => {
+    const send = async (gateway: GatewayClient): Promise<Transfer> => {
       const reviewed = await reviewBeforePaying(values, gateway, body);
       const transfer = await sendOnce(values, gateway, PATH, body, idempotencyKey);
       if (!reviewed) process.stderr.write(renderWarnings(transfer.warnings));
       return transfer;
-    });
+    };
+    const sending = withGateway(values, (gateway) => withPayeeHint(gateway, recipient, send(gateway)));
     return reportOutcome(sending, { output, idempotencyKey });
   },
 });

@@ -7,6 +7,7 @@ import { readSecret } from '../base/secrets.ts';
 import { explainMissingRoute } from '../gateway/client.ts';
 import { limitOf, readPages } from '../gateway/pages.ts';
 import { withProof, withProofIfNeeded } from '../gateway/proof.ts';
+import type { User } from '../gateway/responses.ts';
 import { confirm as ask } from '../payments/confirm.ts';
 import { type Run, sourceOf } from './options.ts';
 
@@ -95,11 +96,20 @@ async function confirm(run: Run): Promise<void> {
   const path = pathOf(run);
   const shown = await call(run, 'GET', path);
   process.stderr.write(`${linesOf(run, shown).map(printable).join('\n')}\n`);
+  await refuseOwnProposal(run, shown);
   if (!run.values.yes && shown.nextStep) await ask('confirm this change', 'the change was not confirmed');
   // An older gateway, whose changes have no groups, refuses a body.
   const body = shown.groups && { state: shown.state };
   const change = await withProof(run.values, (proof) => call(run, 'POST', `${path}/confirm`, body, proof));
   run.print(change, stateLine(change));
+}
+
+/** Without the quorum, a proposal needs one confirmation. The gateway would refuse the proposer's only after the password. */
+async function refuseOwnProposal(run: Run, { kind, required, user, nextStep }: ChangeView): Promise<void> {
+  if (kind !== 'payees' || required !== 1 || nextStep === undefined) return;
+  const { issuer, subject } = await call<User>(run, 'GET', '/v1/me');
+  if (user?.issuer === issuer && user.subject === subject)
+    throw new Error('you cannot confirm your own proposal. Ask another administrator to confirm it');
 }
 
 async function reject(run: Run): Promise<void> {
