@@ -403,7 +403,7 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
         entries: expect.arrayContaining([expect.objectContaining({ reference: 'acme/4730' })]),
       });
     const tab = await visit('accountant', 'payments');
-    expect(await tab.sections()).toEqual(['Approvals', 'History', 'Statement']);
+    expect(await tab.sections()).toEqual(['Approvals', 'History', 'Payees', 'Statement']);
     await tab.sees('19.90 EURT Paid');
     await tab.audit('payments');
     await tab.submit({ Payee: addressOf('never paid') });

@@ -16,6 +16,7 @@ import { PayFile } from '../views/file.tsx';
 import { Invitation } from '../views/invitation.tsx';
 import { ChangePassword } from '../views/password.tsx';
 import { Pay } from '../views/pay.tsx';
+import { Payees } from '../views/payees.tsx';
 import { Payment, Payments } from '../views/payments.tsx';
 import { Setup } from '../views/setup.tsx';
 import { Statement } from '../views/statement.tsx';
@@ -38,6 +39,7 @@ function sectionsOf({ can }: App): Section[] {
     { path: 'file', label: 'Pay a file', isAllowed: can.pay, View: PayFile },
     { path: 'approvals', label: 'Approvals', isAllowed: can.approvals, View: Approvals, Item: Approval },
     { path: 'payments', label: 'History', isAllowed: can.payments, View: Payments, Item: Payment },
+    { path: 'payees', label: 'Payees', isAllowed: can.payees, View: Payees },
     { path: 'statement', label: 'Statement', isAllowed: can.readAll, View: Statement },
     { path: 'changes', label: 'Changes', isAllowed: can.changes, View: Changes, Item: Change },
     { path: 'users', label: 'Users', isAllowed: can.users, View: Users },

@@ -7,6 +7,7 @@ import type { Schemas } from '../api/types.ts';
 export type Permissions = Record<
   | 'balances'
   | 'pay'
+  | 'payees'
   | 'payments'
   | 'approvals'
   | 'readAll'
@@ -28,6 +29,7 @@ export function permissionsOf(
   return {
     balances: has('rpc://eth_call'),
     pay: !readOnly && enrolled && has('rpc://eth_sendTransaction'),
+    payees: isReader || (enrolled && has('rpc://eth_sendTransaction')),
     payments: isReader || has('rpc://eth_getTransactionByHash'),
     approvals: isReader || (enrolled && has('rpc://eth_getTransactionByHash')),
     readAll: isReader || has('signer:admin'),

@@ -41,6 +41,8 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
   [/\b(?:the chain's |the )?native coin\b/g, "the network's coin"],
   [/(?<=\b(?:no|a|the) )Tessera\b/g, 'service for private payments'],
   [/\bwould revert\b/g, 'would be refused'],
+  [/\bspec\.payees\b/g, 'the configuration'],
+  [/\bedits the HsmSigner\b/g, 'manages the signer'],
   [/\bgas included\b/g, 'network fee included'],
   [/\bwith privateFrom\b/g, 'by the private sender'],
 ];

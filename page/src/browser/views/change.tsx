@@ -136,13 +136,15 @@ function Decision({ change, reload }: { change: ChangeView; reload(): void }): V
     api.call('post', '/v1/changes/{id}/reject', { ...input, body: { reason } }).finally(reload);
   const hasConfirmed = confirmations.some((each) => isSamePerson(each, me));
   const mayDecide = can.freeze && nextStep !== undefined;
+  // Without the quorum, a proposal needs one confirmation, which must be another administrator's.
+  const isBarred = kind === 'payees' && required === 1 && isSamePerson(me, change.user);
   const mayRetry = confirmations.length >= required && kind !== 'invite' && kind !== 'pin';
   return (
     <div class={mayDecide ? 'stack decision' : 'stack'}>
       <Failure error={error} />
       {mayDecide && (
         <div class="actions">
-          {kind !== 'recovery' && (state === 'rejected' || !hasConfirmed || mayRetry) && (
+          {kind !== 'recovery' && !isBarred && (state === 'rejected' || !hasConfirmed || mayRetry) && (
             <Button kind={state === 'pending' ? 'primary' : undefined} busy={busy} onClick={() => run(confirm)}>
               {state === 'rejected' ? 'Confirm despite the rejection' : 'Confirm'}
             </Button>

@@ -16,7 +16,7 @@ export const TITLES: Record<ChangeView['kind'], string> = {
   database: 'Another database',
   quorum: 'Number of confirmations',
   recovery: 'Recovery by one person',
-  payees: 'Payees',
+  payees: 'Proposal of payees',
   invite: 'Invitation',
   rename: 'Rename a user',
   enable: 'Enable a user',

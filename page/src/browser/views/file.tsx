@@ -1,12 +1,13 @@
 import { printable } from '@quorum-operator/common/base/printable.ts';
-import { MAX_FILE_BYTES } from '@quorum-operator/common/contracts/payment-file-size.ts';
 import type { DecimalMark } from '@quorum-operator/common/formats/decimal-mark.ts';
+import { refusedRecipient } from '@quorum-operator/common/formats/payee-edits.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { problemOf } from '../api/errors.ts';
 import { type TabStore, tabStore } from '../api/tab-store.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
+import { base64Of } from '../ui/files.ts';
 import { Button, type Fields, Form, Input, Select } from '../ui/form.tsx';
 import { useAction } from '../ui/hooks.ts';
 import { Heading, Loaded, Notice } from '../ui/layout.tsx';
@@ -14,6 +15,7 @@ import { replaceView, useHeldView, useStep } from '../ui/navigation.ts';
 import { amountOf, counted, Text } from '../ui/text.tsx';
 import { FileFailure, FileProblems, FileResult, type PaymentFile, useFileRun } from './file-parts.tsx';
 import { FileReview } from './file-review.tsx';
+import { PayeeOffer, unknownRecipients } from './payee-offer.tsx';
 import { SendReference, SourceFields, sourceOf, useAssets } from './source.tsx';
 import { NeedsApproval, sourceFacts } from './terms.tsx';
 
@@ -26,15 +28,6 @@ interface Checked {
 
 /** Holds the name of a file while it is being paid. */
 const openFile = ({ issuer, subject }: Schemas['Actor']): TabStore<string> => tabStore('file', issuer, subject);
-
-async function base64Of(file: File): Promise<string> {
-  if (file.size === 0) throw new Error('The file is empty.');
-  if (file.size > MAX_FILE_BYTES) throw new Error(`The file is larger than ${MAX_FILE_BYTES / 2 ** 20} MiB. Split it.`);
-  const bytes = await file.arrayBuffer().catch(() => {
-    throw new Error('The file has changed or cannot be read. Choose it again.');
-  });
-  return btoa(Array.from(new Uint8Array(bytes), (byte) => String.fromCharCode(byte)).join(''));
-}
 
 export function PayFile(): VNode {
   const app = useApp();
@@ -89,6 +82,7 @@ export function PayFile(): VNode {
             </div>
           )}
         </Loaded>
+        <PayeeOffer addresses={errors?.flatMap((error) => refusedRecipient(error) ?? []) ?? []} />
         <FileProblems kind="error" of={errors} />
       </div>
     </>
@@ -146,6 +140,7 @@ function Confirmation({ name, body, dryRun, onBack }: Checked & { onBack(): void
       )}
       <FileFailure error={error} />
       {needsApproval && approval && <NeedsApproval {...approval} />}
+      {!isSent && <PayeeOffer addresses={unknownRecipients(dryRun)} />}
       <FileReview
         {...{ name, totals, warnings, more }}
         rows={result?.rows ?? dryRun.rows}

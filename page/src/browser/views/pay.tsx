@@ -11,6 +11,7 @@ import { Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { replaceView, useHeldView, useStep } from '../ui/navigation.ts';
 import { amountOf } from '../ui/text.tsx';
 import { sentences } from '../ui/wording.ts';
+import { explainProposedName, PayeeOffer, warnsOfUnknownPayee } from './payee-offer.tsx';
 import { type Assets, PayeeField, SendReference, SourceFields, sourceOf, useAssets } from './source.tsx';
 import { limitFacts, NeedsApproval, Terms, Warnings } from './terms.tsx';
 
@@ -53,7 +54,10 @@ function PaymentForm({ assets, onChecked }: { assets: Assets; onChecked(terms: S
       reference: fields.reference,
       dryRun: true,
     };
-    onChecked((await api.call('post', '/v1/transfers', { body })) as Schemas['DryRun']);
+    const terms = await api
+      .call('post', '/v1/transfers', { body })
+      .catch((error: unknown) => explainProposedName(api, body.receiver, error));
+    onChecked(terms as Schemas['DryRun']);
   };
   return (
     <Form submit="Review payment" onSubmit={check}>
@@ -106,6 +110,7 @@ function Confirmation({ attempt, onBack }: { attempt: Attempt; onBack(): void })
       )}
       {isFresh && <Verdict {...terms} />}
       <Warnings of={terms.warnings} />
+      {isFresh && warnsOfUnknownPayee(terms.warnings) && <PayeeOffer addresses={[terms.receiver]} />}
       <Terms of={{ ...terms, recipient: terms.receiver }} more={limitFacts(isFresh ? terms.limits : [])} />
       <Failure error={error} />
       {transactionId && can.payments && (

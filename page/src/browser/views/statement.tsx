@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { InputOf, Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
+import { saveCsv } from '../ui/files.ts';
 import { Button, daysOf, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction } from '../ui/hooks.ts';
 import { Badge, Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
@@ -30,9 +31,6 @@ const KINDS = {
 const BOUND = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
 const { timeZone } = BOUND.resolvedOptions();
 const boundText = (time: string): string => BOUND.format(new Date(time));
-
-/** Without it, Excel reads a CSV file in the system's code page. */
-const BYTE_ORDER_MARK = '\ufeff';
 
 const periodOf = ({ period, since, until, opening, closing }: Schemas['Statement']): { since: string; until: string } =>
   period ?? { since: since ?? opening.time, until: until ?? closing.time };
@@ -203,14 +201,11 @@ function Download({ query, statement }: Shown): VNode {
   const { busy, error, run } = useAction();
   const save = async (): Promise<void> => {
     const csv = await api.csv('/v1/statement', { query: { ...query, format: 'csv', timeZone } });
-    const href = URL.createObjectURL(new Blob([BYTE_ORDER_MARK, csv], { type: csv.type }));
     const { since, until } = periodOf(statement);
     const days = [since, new Date(Date.parse(until) - 1).toISOString()].map((time) =>
       zonedTime(time, timeZone).slice(0, 10),
     );
-    const download = `statement-${statement.account}-${days.join('-to-')}.csv`;
-    Object.assign(document.createElement('a'), { href, download }).click();
-    setTimeout(() => URL.revokeObjectURL(href), 60_000);
+    saveCsv(`statement-${statement.account}-${days.join('-to-')}.csv`, csv);
   };
   return (
     <>
