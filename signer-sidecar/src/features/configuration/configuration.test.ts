@@ -1,4 +1,5 @@
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
+import { canonicalPolicies } from '@quorum-operator/common/policies/document.ts';
 import { describe, expect, test } from 'vitest';
 import { acceptedIssuersAt } from './accepted-issuers.ts';
 import {
@@ -43,6 +44,22 @@ describe("the gateways' reports", () => {
       times: {},
     });
     expect(keysOf(Object.values(configuration.issuers))).toBe(keys);
+  });
+
+  const whole = canonicalPolicies([], { selfServicePayees: true, payees: [{ name: 'Acme', address: PAYEE }] });
+  const stricter = canonicalPolicies([]);
+  const policies = (at: number, value: string): Report => ({ part: 'policies', at, value });
+  const first = withReport({ configuration: NO_CONFIGURATION, times: {} }, policies(1, whole));
+
+  test("an older gateway's later version of the same policies is replaced, and cannot return", () => {
+    const byOlder = { configuration: { issuers: {}, policies: stricter }, times: { ...first.times, policies: 5 } };
+    const { configuration, times } = withReport(byOlder, policies(1, whole));
+    expect([configuration.policies, times.policies]).toEqual([whole, 5]);
+  });
+
+  test('a lagging gateway does not undo an edit that removes only new fields', () => {
+    const { configuration } = [policies(5, stricter), policies(2, whole)].reduce(withReport, first);
+    expect(configuration.policies).toBe(stricter);
   });
 });
 

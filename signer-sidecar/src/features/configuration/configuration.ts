@@ -7,6 +7,7 @@ import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-fil
 import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import {
   canonicalPolicies,
+  forOlderGateways,
   PoliciesInvalidError,
   type PolicySettings,
   parsePolicies,
@@ -46,7 +47,18 @@ export const isSame = (one: unknown, other: unknown): boolean => sortedJson(one)
 export const issuerName = ({ issuer, node }: Pick<LoadedIssuer, 'issuer' | 'node'>): string =>
   node === undefined ? issuer : `${issuer} at QuorumNode ${node}`;
 
-/** Kubelets update their pods' files up to a minute apart, so a report never replaces a later one. */
+/** A key of `times`. It equals the time of `policies`, unless an older gateway has reported them since. */
+const WHOLE_POLICIES = 'whole policies';
+
+function asOlderGatewaysRead(document: string): string {
+  const { policies, ...settings } = policiesIn({ policies: document, issuers: {} });
+  return canonicalPolicies(...forOlderGateways(policies, settings));
+}
+
+/**
+ * Kubelets update their pods' files up to a minute apart, so a report never replaces a later one. The exception is an
+ * older gateway's stricter version of the same policies, which would otherwise outlast that gateway.
+ */
 export function withReport(declared: Declared, report: Report): Declared {
   const { configuration } = declared;
   const times = { [report.part]: report.at, ...declared.times };
@@ -55,9 +67,17 @@ export function withReport(declared: Declared, report: Report): Declared {
     times[name] = report.at;
     return reported;
   };
-  if (report.part === 'policies' || report.part === 'accounts') {
-    const value = latest(report.part, configuration[report.part], report.value);
-    return { configuration: { ...configuration, [report.part]: value }, times };
+  if (report.part === 'accounts') {
+    const accounts = latest('accounts', configuration.accounts, report.value)!;
+    return { configuration: { ...configuration, accounts }, times };
+  }
+  if (report.part === 'policies') {
+    const { policies: stored } = configuration;
+    const isFromOlder = declared.times.policies !== declared.times[WHOLE_POLICIES];
+    const isCompleted = isFromOlder && stored === asOlderGatewaysRead(report.value);
+    const policies = isCompleted ? report.value : latest('policies', stored, report.value)!;
+    if (policies !== stored) times.policies = times[WHOLE_POLICIES] = Math.max(times.policies!, report.at);
+    return { configuration: { ...configuration, policies }, times };
   }
   const stored = new Map(Object.entries(configuration.issuers));
   const reported = new Map(report.part === 'issuers' ? report.value.map((entry) => [issuerName(entry), entry]) : []);
