@@ -1,4 +1,5 @@
 /** A real signer, the plugin with the arguments of examples/webhooks/kustomization.yaml, and a stand-in for Slack. */
+import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startPlugin } from '@quorum-operator/cli/test/plugin.ts';
@@ -8,6 +9,7 @@ import { repository } from '@quorum-operator/common/test/programs/repository.ts'
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
+import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -26,15 +28,19 @@ describe.skipIf(!postgresBinaries())(`chat messages on ${CHAIN} (Postgres)`, { t
   const treasury = new Treasury();
   const administrators = new Administrators(treasury);
   let token: string;
+  let other: string;
+  /** Its payments are always unconfirmed. */
+  let queued: string;
   let podArguments: string[];
 
   beforeAll(async () => {
     treasury.follows = true;
     await treasury.start();
-    [token] = (await treasury.newTokens(1, 1_000_000_000n)) as [string];
+    [token, other] = (await treasury.newTokens(2, 10n ** 9n)) as [string, string];
+    queued = await treasury.sendFromOutside(null, oddTokenCreation('queued', treasury.account, 10n ** 9n));
     const approval = { above: '1000000', count: 1, roles: ['approver'] };
     const policies = [
-      { name: 'pay', roles: ['payer'], tokens: [{ address: token, approval }] },
+      { name: 'pay', roles: ['payer'], tokens: [token, other, queued].map((address) => ({ address, approval })) },
       {
         name: 'contracts',
         roles: ['payer'],
@@ -109,17 +115,23 @@ describe.skipIf(!postgresBinaries())(`chat messages on ${CHAIN} (Postgres)`, { t
   });
 
   test.each([
-    ['Approved file was paid', tokenModes.normal],
-    ['Approved file was not paid', tokenModes.movesNothing],
-  ])('posts one message for a file, and then only "%s"', async (title, mode) => {
+    ['Approved file was paid', tokenModes.normal, () => token],
+    ['Approved file was not paid', tokenModes.movesNothing, () => token],
+    ['Approved file is only partly paid', tokenModes.movesNothing, () => other],
+    ['Approved file has rows with an unconfirmed outcome', tokenModes.normal, () => queued],
+  ])('posts one message for a file, and then only "%s"', async (title, mode, lastToken) => {
     const next = await follow();
-    const rows = [1, 2, 3].map((row) => ({ recipient: 'Acme', amount: `${row}`, reference: `${mode}/${row}` }));
+    const rows = [token, token, lastToken()].map((each) => ({
+      token: each,
+      recipient: 'Acme',
+      amount: '2',
+      reference: randomUUID(),
+    }));
     const { approval } = (await treasury.call('alice', '/v1/payment-files', { token, rows, fileName: 'May' })).body;
     const waiting = await next();
-    expect([fact(waiting, 'File'), fact(waiting, 'Total')]).toEqual([
-      '"May"',
-      `6.00 tokens (token ${token}) in 3 rows`,
-    ]);
+    const count = lastToken() === token ? 3 : 2;
+    expect(fact(waiting, 'File')).toBe('"May"');
+    expect(waiting.texts).toContain(`${2 * count}.00 tokens (token ${token}) in ${count} rows`);
     await setMode(mode);
     await approve(approval.id);
     expect(await next()).toMatchObject({ title, links: [`${PAGE}#/approvals/${approval.id}`] });

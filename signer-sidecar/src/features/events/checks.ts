@@ -96,14 +96,23 @@ async function checkFile(context: FileOutcomeContext, id: string): Promise<boole
   for (const { state, reference, transactionId } of signed)
     hasFailedRows ||=
       state !== 'paid' && !(await paymentWithReference(store, address, reference, undefined, transactionId));
-  const occurrence = `${outcome?.progress}/${countOf(outcome?.paid ?? [])}`;
-  const type = outcome && FILE_TYPES[outcome.progress];
+  // A row is also unknown while no node responds, which gets no event.
+  const isEarly = outcome?.progress === 'unknown' && !(await hasUnconfirmed(store, signed));
+  const progress = isEarly ? 'paying' : outcome?.progress;
+  const occurrence = `${progress}/${countOf(outcome?.paid ?? [])}`;
+  const type = progress && FILE_TYPES[progress];
   await store.transaction(async (queries) => {
     if (!(await markChecked(queries, id, occurrence, hasFailedRows)) || type === undefined) return;
     const data = { ...outcome, reason: approval.runProblem };
     await insertEvents(queries, [{ type, address, subject: id, occurrence, data }]);
   });
-  return !hasFailedRows || Date.parse(expiresAt) < Date.now();
+  return !isEarly && (!hasFailedRows || Date.parse(expiresAt) < Date.now());
+}
+
+/** Whether the last outcome event of any of the rows is `payment.unconfirmed`. */
+async function hasUnconfirmed(queries: Queries, rows: readonly { transactionId: string }[]): Promise<boolean> {
+  const sql = "SELECT FROM announced_states WHERE subject = ANY ($1::uuid[]) AND state LIKE '%/unconfirmed' LIMIT 1";
+  return (await queries.query(sql, [rows.map(({ transactionId }) => transactionId)])).length > 0;
 }
 
 /** @returns whether more checks may be due */
