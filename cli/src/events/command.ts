@@ -36,7 +36,7 @@ type Values = ValuesOf<typeof options>;
 export const events: Runnable = command({
   name: 'events',
   usage: ['[options]'],
-  description: `Print a signer's events, oldest first and one per line, deliver them as signed webhooks, or post those that need a person to Slack or Microsoft Teams. See docs/events.md and docs/webhooks.md.
+  description: `Print a signer's events, oldest first and one per line, deliver them as signed webhooks, or post them to a chat. See docs/events.md and docs/webhooks.md.
 
 Exit codes: 0 done, or --follow was stopped by a signal, 1 failed, 3 the cursor has expired or was lost, 4 the receiver responded with 410 Gone.
 

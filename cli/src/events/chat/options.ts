@@ -5,8 +5,8 @@ import { SLACK } from './slack.ts';
 import { TEAMS } from './teams.ts';
 
 export const chatOptions = {
-  '--slack-url-file <FILE>': 'Post to the Slack incoming webhook whose URL is in this file. Needs --cursor-file',
-  '--teams-url-file <FILE>': 'Post to the Microsoft Teams workflow whose URL is in this file. Needs --cursor-file',
+  '--slack-url-file <FILE>': 'File with the URL of a Slack incoming webhook. Needs --cursor-file',
+  '--teams-url-file <FILE>': 'File with the URL of a Microsoft Teams workflow. Needs --cursor-file',
   '--page-url <URL>': 'Public address of the payments page, for the links in chat messages',
   '--no-details': 'Leave amounts, names, addresses and all text of users out of chat messages',
 } as const;

@@ -6,7 +6,7 @@ const BLANKS = /[\p{Zs}\u115f\u1160\u2800\u3164\uffa0]+/gu;
 
 const ACTIVE = new RegExp(
   [
-    // The colon of a URL's scheme or of an emoji's name.
+    // The colon of a URL's scheme.
     /(?<=[a-z]):(?=\S)|:(?=\/\/)/,
     // A dot in a host name or an IP address, but not in an amount.
     /(?<=\S)[.。．｡](?=\p{L}[\p{L}\p{M}])|(?<=\d\.\d+\.\d+)\.(?=\d)/u,
