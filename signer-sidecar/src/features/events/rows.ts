@@ -5,7 +5,6 @@ import type { EventType, SignerEvent } from '@quorum-operator/common/contracts/e
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { isDeclared } from '../changes/rows.ts';
 import { CALL, FILE, MINT } from '../upgrades/older-rows.ts';
 
 export const RETENTION_DAYS = 30;
@@ -117,13 +116,16 @@ export async function readTerms(queries: Queries, ids: readonly string[]): Promi
   );
 }
 
+/** These changes come from the resources, so no user requested them. */
+const DECLARED: readonly ChangeKind[] = ['configuration', 'database'];
+
 /** Returns the kind and the requester of changes by id. */
 export async function readChangeTerms(queries: Queries, ids: readonly string[]): Promise<Map<string, Terms>> {
   if (ids.length === 0) return new Map();
   const sql = 'SELECT id, kind, issuer, subject FROM changes WHERE id = ANY ($1::uuid[])';
   const rows = await queries.query<AuditActor & { id: string; kind: ChangeKind }>(sql, [ids]);
   return new Map(
-    rows.map(({ id, kind, ...user }) => [id, { changeKind: kind, user: isDeclared({ kind }) ? undefined : user }]),
+    rows.map(({ id, kind, ...user }) => [id, { changeKind: kind, user: DECLARED.includes(kind) ? undefined : user }]),
   );
 }
 
