@@ -97,13 +97,21 @@ describe.skipIf(CHROMIUM === undefined)('an organization runs itself in Chromium
     await adele.audit('invite');
     await adele.submit({ 'User ID': ' boris ', 'Name (optional)': '<b>Boris</b> (Finance)' });
     await signUntil(adele, adele.page.getByText('Give them this code'));
+    await adele.page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
     await adele.page.keyboard.press('Escape');
+    await adele.sees('Give them this code');
     await adele.audit('invite-code');
+    await adele.press('Copy the code');
+    await adele.sees('Copied');
     const code = await readCode(adele);
+    expect(await adele.page.evaluate('navigator.clipboard.readText()')).toBe(code);
     expect(await storedBy(adele)).not.toContain(code);
     await adele.sees('<b>Boris</b> (Finance) boris Invited');
     expect(await adele.button('Request the quorum').count()).toBe(0);
-    await invite(adele, { subject: 'clara', role: 'administrator' });
+    await adele.loseResponse('/v1/users');
+    await requestInvitation(adele, { subject: 'clara', role: 'administrator' });
+    await adele.sees('No code arrived', 'clara Administrator Invited');
+    await adele.press('Close');
 
     const boris = await visit('boris');
     await redeem(boris, code);
@@ -125,7 +133,9 @@ describe.skipIf(CHROMIUM === undefined)('an organization runs itself in Chromium
     await adele.button('Get the code').waitFor();
     await adele.audit('change-invitation');
     await adele.press('Get the code');
-    await redeem(await visit('clara'), await readCode(adele));
+    const clara = await visit('clara', adele.page.url().split('#/')[1]);
+    await clara.submit({ 'Invitation code': await readCode(adele), ...newPassword() });
+    await clara.sees('This change was applied');
     await open(adele, 'Setup');
     await expect.poll(() => stepsOf(adele)).toEqual(['Done', 'Done', 'Done', 'Done']);
     await open(adele, 'Users');
@@ -156,7 +166,12 @@ describe.skipIf(CHROMIUM === undefined)('an organization runs itself in Chromium
     await adele.sees('A user already has this ID');
     expect((await bank.rest('adele', '/v1/changes')).changes).toEqual([]);
 
-    const payment = { receiver: 'Acme Supplies', token: bank.token, amount: '5', reference: 'linked/1' };
+    const payment = {
+      receiver: 'Acme Supplies',
+      token: bank.token,
+      amount: String(parseEther('5')),
+      reference: 'linked/1',
+    };
     const { id } = await bank.rest('paula', '/v1/transfers', { ...payment, password: PASSWORD });
     await (await visit('accountant', `payments/${id}`)).sees('linked/1');
   });
@@ -212,7 +227,7 @@ describe.skipIf(CHROMIUM === undefined)('an organization runs itself in Chromium
     await boris.sees(NO_SPARE);
   });
 
-  test('acknowledges one of two debits, and offers no write behind a read-only proxy', async () => {
+  test('acknowledges one token debit, and a coin transfer with its fee, and offers no write behind a read-only proxy', async () => {
     const { chain, pki, token } = bank;
     const from = (await bank.rest('adele', '/v1/accounts')).accounts[0].address;
     await chain.rpc('anvil_impersonateAccount', [from]);
@@ -232,6 +247,16 @@ describe.skipIf(CHROMIUM === undefined)('an organization runs itself in Chromium
     await adele.sees('no record of 1 debit', 'Clawback <i>4711</i> −80.00');
     await adele.audit('statement-acknowledged');
     expect((await statement()).entries.at(-1).acknowledgement.by.subject).toBe('adele');
+
+    await chain.rpc('eth_sendTransaction', [{ from, to: addressOf('issuer'), value: '0xffffffffff', gasPrice: '0x1' }]);
+    const coin = () => bank.rest('adele', '/v1/statement');
+    await expect.poll(coin).toMatchObject({ unrecorded: 2 });
+    await adele.page.getByLabel('Token', { exact: true }).selectOption('native');
+    await adele.press('Show statement');
+    await adele.press('Acknowledge', adele.page.getByRole('row').filter({ hasText: 'Network fee' }));
+    await adele.sees('Acknowledge these debits?');
+    await adele.submit({ Reason: 'A test of the HSM' });
+    await expect.poll(coin).toMatchObject({ unrecorded: 0 });
 
     const body = { issuer: bank.provider.issuer, subject: 'nina' };
     await expect(bank.rest('adele', '/v1/users', body, WITH_PASSWORD)).rejects.toThrow('confirmation_required');

@@ -114,10 +114,13 @@ export class Tab {
     );
   }
 
-  /** Lets the gateway execute the next request to a path, and drops its response. */
+  /** Lets the gateway execute the next POST to a path, and drops its response. */
   async loseResponse(path: string): Promise<void> {
-    await this.page.route(`**${path}`, (route) => route.fetch().then(() => route.abort('connectionreset')), {
-      times: 1,
+    let isLost = false;
+    await this.page.route(`**${path}`, (route) => {
+      if (isLost || route.request().method() !== 'POST') return route.fallback();
+      isLost = true;
+      return route.fetch().then(() => route.abort('connectionreset'));
     });
   }
 

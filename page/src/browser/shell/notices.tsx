@@ -31,37 +31,37 @@ export function SetupNotice(): VNode {
   );
 }
 
-/** @param path the section whose list is open, which needs no link to itself */
-export function AdministratorNotices({ path }: { path: string | undefined }): VNode | null {
+/** @param view the path of the open view, which needs no link to itself */
+export function AdministratorNotices({ view }: { view: string }): VNode | null {
   const { api, me, can } = useApp();
   const { value, reload } = useLoad(
     () => api.call('get', '/v1/changes', { once: true }),
     () => 30,
   );
   // `refresh` replaces the profile after a write.
-  useEffect(() => value && reload(), [me]);
+  useEffect(reload, [me, view]);
   if (value === undefined) return null;
   const { required, administrators, changes } = value;
-  const pending = changes.filter(({ state }) => state === 'pending');
+  const pending = changes.filter(({ id, state }) => state === 'pending' && view !== `changes/${id}`);
   const hasRecovery = pending.some(({ kind }) => kind === 'recovery');
   const confirmed = pending.filter((change) => can.administer && isReadyToFinish(change, me));
   return (
     <>
-      {pending.length > confirmed.length && path !== 'changes' && (
+      {pending.length > confirmed.length && view !== 'changes' && (
         <Notice tone={hasRecovery ? 'bad' : 'note'}>
           {hasRecovery ? 'One person has asked to turn off all confirmations.' : 'A change waits for administrators.'}{' '}
           <a href="#/changes">Review it</a>
         </Notice>
       )}
-      {confirmed.length > 0 && path !== 'users' && (
+      {confirmed.length > 0 && view !== 'users' && (
         <Notice tone="note">
           An invitation that you requested is confirmed. <a href="#/users">Finish it</a>
         </Notice>
       )}
       {required > 0 && administrators.length <= required && (
-        <NoSpare required={required}>{path !== 'users' && <a href="#/users">Invite another</a>}</NoSpare>
+        <NoSpare required={required}>{view !== 'users' && <a href="#/users">Invite another</a>}</NoSpare>
       )}
-      {required === 0 && path !== 'setup' && me.signerHasAdministrator && (
+      {required === 0 && view !== 'setup' && me.signerHasAdministrator && (
         <Notice tone="note">
           The quorum is off, so one person can change who is paid. <a href="#/setup">Continue the setup</a>
         </Notice>

@@ -142,12 +142,7 @@ export function Shell(connection: Connection): VNode {
         ) : (
           <Loaded from={loading} what="your profile">
             {(loaded) => (
-              <Content
-                key={`${path}/${id}`}
-                app={{ ...loaded, recount: count.reload, refresh: loading.reload }}
-                section={section}
-                id={id}
-              />
+              <Content app={{ ...loaded, recount: count.reload, refresh: loading.reload }} section={section} id={id} />
             )}
           </Loaded>
         )}
@@ -172,16 +167,17 @@ export function Shell(connection: Connection): VNode {
 function Content({ app, section, id }: { app: App; section: Section | undefined; id: string | undefined }): VNode {
   const { me, can } = app;
   const { View = Unavailable, Item = Unavailable } = section ?? {};
+  const view = [section?.path, id].filter(Boolean).join('/');
   return (
     <AppContext.Provider value={app}>
       {View !== Setup && <SetupNotice />}
-      {can.users && <AdministratorNotices path={id === undefined ? section?.path : undefined} />}
+      {can.users && <AdministratorNotices view={view} />}
       {View !== Pay && openAttempt(me).read() && (
         <Notice tone="warn">
           The outcome of your last payment is unknown. <a href="#/pay">Check it</a>
         </Notice>
       )}
-      {id === undefined ? <View /> : /^[0-9a-f-]{36}$/i.test(id) ? <Item id={id} /> : <Unavailable />}
+      {id === undefined ? <View /> : /^[0-9a-f-]{36}$/i.test(id) ? <Item key={view} id={id} /> : <Unavailable />}
     </AppContext.Provider>
   );
 }

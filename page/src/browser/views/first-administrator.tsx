@@ -65,8 +65,10 @@ export function Bootstraps(): VNode {
           )}
           {bootstraps.length > 0 && (
             <p>
-              If your organization did not do this, put no funds in its accounts, and ask your provider for a new signer
-              with new keys.
+              {isSamePerson(me, bootstraps.at(-1)!.user)
+                ? 'If you did not do this'
+                : 'Ask that person. If no colleague did this'}
+              , put no funds in the accounts, and ask your provider for a new signer with new keys.
             </p>
           )}
         </>

@@ -2,15 +2,18 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Api } from '../api/client.ts';
+import { NoResponseError } from '../api/errors.ts';
 import type { InputOf, Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input, Select } from '../ui/form.tsx';
 import { useAction } from '../ui/hooks.ts';
 import { Dialog, DialogLink, Facts, Failure } from '../ui/layout.tsx';
+import { useHeldView } from '../ui/navigation.ts';
 import { counted, isSamePerson, Person, Time } from '../ui/text.tsx';
 import { asWaiting, type Directory, type User, type Waiting } from './directory.ts';
 
-export type Invited = Schemas['Invitation'] | Waiting;
+/** `lost` stands for a request without a response, which may have used up its change. */
+export type Invited = Schemas['Invitation'] | Waiting | 'lost';
 type Change = Schemas['Change'];
 
 export const ROLES: Record<User['role'], string> = { user: 'User', administrator: 'Administrator' };
@@ -18,7 +21,9 @@ export const ROLES: Record<User['role'], string> = { user: 'User', administrator
 const THREE_DAYS_SECONDS = 3 * 86_400;
 
 const invite = (api: Api, body: InputOf<'post', '/v1/users'>['body']): Promise<Invited> =>
-  api.call('post', '/v1/users', { body, signs: true }).catch(asWaiting);
+  api
+    .call('post', '/v1/users', { body, signs: true })
+    .catch((error) => (error instanceof NoResponseError ? 'lost' : asWaiting(error)));
 
 interface InviteProps {
   readonly directory: Directory;
@@ -93,23 +98,42 @@ export function WaitingDialog({ changeId, onClose }: Waiting & { onClose(): void
   );
 }
 
-/** The code is only in memory, and Escape does not close its dialog, because the gateway cannot show it again. */
 export function InvitationOutcome({ invited, onClose }: { invited: Invited; onClose(): void }): VNode {
-  if ('changeId' in invited) return <WaitingDialog {...invited} onClose={onClose} />;
+  if (invited === 'lost')
+    return (
+      <Dialog title="No code arrived" onClose={onClose}>
+        <p>The gateway did not respond. Try again. If Users already shows the invitation, choose Invite again there.</p>
+        <div class="actions">
+          <Button onClick={onClose}>Close</Button>
+        </div>
+      </Dialog>
+    );
+  return 'changeId' in invited ? (
+    <WaitingDialog {...invited} onClose={onClose} />
+  ) : (
+    <Code {...invited} onClose={onClose} />
+  );
+}
+
+/** The gateway cannot show a code again, so neither Escape nor a repeated Enter closes this dialog. */
+function Code({ user, code, expiresAt, onClose }: Schemas['Invitation'] & { onClose(): void }): VNode {
+  const { error, run } = useAction();
+  const [isCopied, setCopied] = useState(false);
+  const copy = (): Promise<void> => navigator.clipboard.writeText(code).then(() => setCopied(true));
   return (
     <Dialog title="Give them this code">
       <Facts
-        of={{
-          For: <Person of={invited.user} />,
-          Code: <code class="whole">{invited.code}</code>,
-          Expires: <Time of={invited.expiresAt} />,
-        }}
+        of={{ For: <Person of={user} />, Code: <code class="whole">{code}</code>, Expires: <Time of={expiresAt} /> }}
       />
       <p>
         They sign in to this page, and choose Redeem an invitation. The code is shown only now. If it gets lost, invite
         them again.
       </p>
+      <Failure error={error} />
       <div class="actions">
+        <Button kind="primary" onClick={() => run(copy)}>
+          {isCopied ? 'Copied' : 'Copy the code'}
+        </Button>
         <Button onClick={onClose}>Done</Button>
       </div>
     </Dialog>
@@ -121,12 +145,13 @@ export const isReadyToFinish = ({ invitation, user, confirmations, required }: C
   invitation !== undefined && isSamePerson(me, user) && confirmations.length >= required;
 
 export function InvitationStep({ user, confirmations, required }: Change): VNode {
+  const { me, can } = useApp();
   const missing = required - confirmations.length;
-  const isOwn = isSamePerson(useApp().me, user);
+  const isOwn = can.administer && isSamePerson(me, user);
   return (
     <>
       {missing > 0 ? `${counted(missing, 'more administrator')} must confirm it. Then ` : 'It is confirmed. Now '}
-      {isOwn ? 'you get the code here.' : 'its requester gets the code.'}
+      {isOwn ? 'you can get the code here.' : 'its requester can get the code.'}
     </>
   );
 }
@@ -140,6 +165,7 @@ interface FinishProps {
 export function FinishInvitation({ change, onInvited, reload }: FinishProps): VNode {
   const { api } = useApp();
   const { busy, error, run } = useAction();
+  useHeldView(busy);
   const finish = async (): Promise<void> => {
     const { user, ...terms } = change.invitation!;
     onInvited(await invite(api, { issuer: user.issuer, subject: user.subject, ...terms }).finally(reload));

@@ -127,7 +127,9 @@ function PinStep({ directory: { pin }, reload }: StepProps): VNode {
           Your provider has a copy that the initial PIN still opens. Do not use this signer for real funds.
         </Notice>
       )}
-      {can.administer && state !== 'random' && <Form submit="Rotate the PIN" onSubmit={rotate} />}
+      {can.administer && state !== 'random' && (
+        <Form submit={state === 'fixed' ? 'Try again' : 'Rotate the PIN'} onSubmit={rotate} />
+      )}
     </Step>
   );
 }
@@ -195,8 +197,8 @@ function QuorumStep({ directory, reload }: StepProps): VNode {
       </p>
       {waiting.map(({ id, confirmations, required: size }) => (
         <p key={id}>
-          {confirmations.length} of {size} administrators have confirmed it.{' '}
-          <a href={`#/changes/${id}`}>Review the request</a>
+          {confirmations.length} of {size} administrators have confirmed it. If the users change meanwhile, it must be
+          requested again. <a href={`#/changes/${id}`}>Review the request</a>
         </p>
       ))}
       {can.administer && missing.length + waiting.length === 0 && <QuorumRequest {...{ directory, reload }} />}
@@ -240,8 +242,8 @@ function QuorumRequest({ directory: { administrators, invitations = [], pin }, r
 export function NoSpare({ required, children }: Parent & { required: number }): VNode {
   return (
     <Notice tone="warn" title="The quorum has no spare administrator">
-      It needs all {required}. None can be removed, and if one loses their password, only a recovery of three days
-      helps. {children}
+      It needs all {required} administrators. None can be removed, and if one loses their password, only a recovery of
+      three days helps. {children}
     </Notice>
   );
 }
