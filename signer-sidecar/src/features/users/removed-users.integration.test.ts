@@ -265,7 +265,17 @@ test.each(['DELETE /v1/users/ID?force=true', 'POST /v1/users/ID/disable?force=tr
       expect((await request(user, `POST /v1/users/${ids.disabled}/enable`)).status).toBe(403);
     }
     expect(outcome(await request('unknown', 'GET /v1/users'))).toBe(200);
+    const profile = async () => (await request('unknown', 'GET /v1/me')).body;
+    const bootstraps = async () => (await request('unknown', 'GET /v1/setup', undefined, {}, 1)).body.bootstraps;
+    const earlier = await bootstraps();
+    expect(earlier[0].user).toEqual({ issuer: ISSUER, subject: 'adele' });
+    expect(await profile()).toMatchObject({ hasAdminScope: true, signerHasAdministrator: false });
     session = await bootstrapAndOpenSession(gateways[0]!.ports.door, pki, await jwt('adele'), TEST_PIN);
+    expect(await bootstraps()).toEqual([...earlier, { user: earlier[0].user, at: expect.any(String) }]);
+    expect(await profile()).toMatchObject({
+      signerHasAdministrator: true,
+      scopes: expect.not.arrayContaining(['signer:admin']),
+    });
     const { users } = (await request('adele', 'GET /v1/users')).body as { users: { id: string; subject: string }[] };
     ids.adele = users.find(({ subject }) => subject === 'adele')!.id;
     await enrol('alice', 'user');
