@@ -220,7 +220,10 @@ describe.skipIf(CHROMIUM === undefined)('an organization runs itself in Chromium
     await confirmChange(boris, await followChange(adele));
     expect(await userOf('paula')).toMatchObject({ state: 'active', name: 'Paula (Treasury)' });
     await chooseAction(adele, 'paula', 'Delete');
+    await adele.page.getByRole('dialog').waitFor();
+    await adele.page.keyboard.press('Enter');
     await adele.audit('user-delete');
+    expect(await userOf('paula')).toBeDefined();
     await adele.press('Delete user');
     await expect.poll(() => userOf('paula')).toBeUndefined();
     await disable(adele, 'clara', boris);

@@ -14,8 +14,8 @@ export function SetupNotice(): VNode {
   if (me.signerHasAdministrator === false)
     return (
       <Notice tone="note" title="Your organization is not set up yet">
-        Nobody can pay or approve until it has an administrator.{' '}
-        {can.setup ? <a href="#/setup">Set it up</a> : 'Come back when your administrator has done that.'}
+        It needs an administrator, who invites those who pay and approve.{' '}
+        {can.setup ? <a href="#/setup">Set it up</a> : 'Come back when it has one.'}
       </Notice>
     );
   return (

@@ -83,7 +83,10 @@ export function UserActionDialog({ action, user, reload, onClose }: Props): VNod
   if (waiting) return <WaitingDialog {...waiting} onClose={onClose} />;
   return (
     <Dialog title={title} onClose={onClose}>
-      <Person of={user} />
+      {/* Takes the focus, so that a repeated Enter confirms nothing. */}
+      <div tabIndex={-1} class="subject">
+        <Person of={user} />
+      </div>
       <p>{effect}</p>
       <Form submit={submit} kind={kind} onSubmit={run} onCancel={onClose}>
         {action === 'Rename' && <Input label="Name" name="name" required maxLength={100} defaultValue={user.name} />}
