@@ -31,6 +31,7 @@ const BODIES: Record<string, object> = {
   'POST /v1/transfers': { receiver: ADDRESS, amount: '1', dryRun: true },
   'POST /v1/calls': { to: ADDRESS, signature: 'pause()', dryRun: true },
   'POST /v1/payment-files': { rows: [{ recipient: ADDRESS, amount: '1', reference: 'r' }], dryRun: true },
+  'POST /v1/payee-proposals': { payees: [{ name: 'Acme', address: ADDRESS }], dryRun: true },
   'POST /v1/transactions/{id}/settle': { paid: true, reason: 'statement' },
   'POST /v1/statement/acknowledge': { block: 1, reason: 'interest' },
   'POST /v1/users/{id}/rename': { name: 'A' },
@@ -192,6 +193,7 @@ test('opens only the routes that read payments to the scope signer:payments:read
     'GET /v1/me': 200,
     'GET /v1/assets': 200,
     'GET /v1/payees': 200,
+    'GET /v1/payee-proposals': 200,
     'GET /v1/approvals': 200,
     'GET /v1/approvals/{id}': 'not_found',
   });
