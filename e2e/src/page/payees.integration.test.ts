@@ -241,4 +241,15 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
       expect((await buttons(tab)).filter((name) => !/^(Show |Next$)/.test(name))).toEqual(['Download all as CSV']);
     }
   });
+
+  test('with the quorum, lets the proposer give one of the two confirmations of a removal', async () => {
+    await signed('adele', '/v1/pin');
+    for (const user of ['adele', 'boris']) await signed(user, '/v1/quorum', { required: 2 });
+    await signed('boris', '/v1/payee-proposals', { remove: ['Stark'] });
+    const tab = await visit('boris');
+    await tab.sees('2 more administrators');
+    await tab.press('Review');
+    await tab.pressAndSign('Confirm');
+    await tab.sees('1 more administrator');
+  });
 });
