@@ -140,11 +140,18 @@ export function Shell(connection: Connection): VNode {
         {path === 'invitation' || mustEnrol ? (
           <Invitation api={api} subject={app?.me.subject} onEnrolled={onEnrolled} />
         ) : (
-          <Loaded from={loading} what="your profile">
-            {(loaded) => (
-              <Content app={{ ...loaded, recount: count.reload, refresh: loading.reload }} section={section} id={id} />
-            )}
-          </Loaded>
+          <>
+            {!app && loading.error !== undefined && <Heading title="Not available" />}
+            <Loaded from={loading} what="your profile">
+              {(loaded) => (
+                <Content
+                  app={{ ...loaded, recount: count.reload, refresh: loading.reload }}
+                  section={section}
+                  id={id}
+                />
+              )}
+            </Loaded>
+          </>
         )}
       </main>
       <footer>
