@@ -63,7 +63,7 @@ spec:
     - issuer: https://kubernetes.default.svc.cluster.local # differs between clusters
       kubernetes: {}
       grants:
-        - subjects: ["system:serviceaccount:quorum-clients:acme-chat"]
+        - subjects: ["system:serviceaccount:quorum-clients:webhooks-acme"]
           scopes: ["signer:payments:read"]
   selfServicePayees: true
   policyDefault: Deny

@@ -11,7 +11,7 @@ export function sectionOf(page: string, heading: string): string {
 }
 
 /** The code blocks of a section that are in `language`. */
-export function blocksUnder(page: string, heading: string, language: 'sh' | 'yaml'): string[] {
+export function blocksUnder(page: string, heading: string, language: string): string[] {
   const blocks = sectionOf(page, heading).matchAll(/^```(\w*)\n([\s\S]*?)^```/gm);
   return [...blocks].filter(([, of]) => of === language).map(([, , block]) => block!);
 }

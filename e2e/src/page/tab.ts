@@ -10,8 +10,10 @@ export const CHROMIUM: string | undefined = await findProgram('chromium');
 export const PHONE = { width: 390, height: 844 };
 const DESKTOP = { width: 1200, height: 800 };
 
-export function launchBrowser(): Promise<Browser> {
-  const onlyLoopback = '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1';
+/** @param ports the loopback port that serves each further host name */
+export function launchBrowser(ports: Readonly<Record<string, number>> = {}): Promise<Browser> {
+  const hosts = Object.entries(ports).map(([host, port]) => `MAP ${host} 127.0.0.1:${port}, `);
+  const onlyLoopback = `--host-resolver-rules=${hosts.join('')}MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1`;
   return chromium.launch({
     executablePath: CHROMIUM,
     args: [onlyLoopback, '--no-proxy-server', '--disable-gpu', '--disable-quic'],
