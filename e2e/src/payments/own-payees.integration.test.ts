@@ -148,6 +148,13 @@ describe.skipIf(postgresBinaries() === undefined)(
       expect((await Promise.all(ids.map(stateOf))).sort()).toEqual(['applied', 'withdrawn']);
     });
 
+    test('a gateway lists at once what was confirmed at another', async () => {
+      await admins.confirm('boris', await add('Zulu', at('f1'), 'bob'), { gateway: 0 });
+      expect(await names()).toContain('Zulu');
+      await admins.confirm('boris', await opened({ remove: ['Zulu'] }, 'bob'), { gateway: 0 });
+      expect(await names()).not.toContain('Zulu');
+    });
+
     test('a later entry of spec.payees takes over nothing: neither side is paid until one is removed', async () => {
       await treasury.declare(...rules([GIT, { name: 'Bolt AG', address: OTHER }]));
       const count = (await treasury.transfersOnChain(token)).length;

@@ -14,7 +14,8 @@ function listOf(context: PayeeContext): PayeeList {
   };
 }
 
-export function payeeRoutes(context: PayeeContext): RestRoute[] {
+/** @param refresh reads the changes that other gateways have applied */
+export function payeeRoutes(context: PayeeContext, refresh: () => Promise<void>): RestRoute[] {
   return [
     route({
       method: 'GET',
@@ -23,7 +24,11 @@ export function payeeRoutes(context: PayeeContext): RestRoute[] {
       readerScope: PAYMENTS_SCOPE,
       summary: "Lists the payees in spec.payees of the HsmSigner, and the organization's own.",
       responses: { 200: { description: 'The payees, in the declared order.', body: payeeList } },
-      handle: async () => ({ status: 200, body: listOf(context) }),
+      async handle() {
+        // A client that has seen a proposal confirmed must find its result here, at whichever gateway.
+        if (context.policies?.engine.snapshot()?.ownPayees) await refresh();
+        return { status: 200, body: listOf(context) };
+      },
     }),
   ];
 }
