@@ -1,7 +1,6 @@
 /** Tells a user of `pay` how to propose a recipient that is not a payee. */
 import type { PayeeList } from '@quorum-operator/common/contracts/payees.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
-import { refusedRecipient } from '@quorum-operator/common/formats/payee-edits.ts';
 import { printable } from '../base/printable.ts';
 import { type GatewayClient, GatewayError } from '../gateway/client.ts';
 import { WarningError } from './send.ts';
@@ -24,8 +23,7 @@ export async function withPayeeHint<T extends Outcome>(
 ): Promise<T> {
   const { rule, warnings = [], errors = [] } = await work.catch(outcomeOf);
   const isWarned = warnings.some(({ reason }) => reason === 'unknown_payee');
-  const refused =
-    rule === 'recipients' && recipient ? [recipient] : errors.flatMap((each) => refusedRecipient(each) ?? []);
+  const refused = rule === 'recipients' && recipient ? [recipient] : errors.flatMap((each) => each.recipient ?? []);
   if (!isWarned && refused.length === 0) return work;
   // The hint must not change the payment's outcome.
   const list = await gateway.call<PayeeList>('GET', '/v1/payees').catch(() => undefined);

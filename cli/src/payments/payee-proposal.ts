@@ -1,6 +1,6 @@
 /** `payees propose` and `payees remove`. */
 import type { PayeeReview } from '@quorum-operator/common/contracts/payees.ts';
-import { hasUnreviewedEdit, kindOf, requestFor } from '@quorum-operator/common/formats/payee-edits.ts';
+import { kindOf } from '@quorum-operator/common/formats/payee-edits.ts';
 import type { ValuesOf } from '../base/command-line.ts';
 import { printableJson } from '../base/printable.ts';
 import { explainMissingRoute, type GatewayClient } from '../gateway/client.ts';
@@ -11,7 +11,7 @@ import { reportRefusal } from './file-run.ts';
 import { renderProposed, renderReview } from './payee-text.ts';
 import { WarningError } from './send.ts';
 
-export type ProposalRequest = ReturnType<typeof requestFor> & { file?: string };
+export type ProposalRequest = { payees?: { name: string; address: string }[]; remove?: string[]; file?: string };
 
 type Values = ValuesOf<typeof proofOptions> &
   Record<'dry-run' | 'fail-on-warning' | 'yes', boolean> & { output: 'text' | 'json' };
@@ -47,11 +47,7 @@ export async function propose(gateway: GatewayClient, request: ProposalRequest, 
     // A user who means to add a payee may not know that the name is taken.
     const needsConsent = request.file !== undefined || edits.some((edit) => kindOf(edit) === 'changed');
     if (needsConsent && !values.yes) await confirm('propose these edits', 'nothing was proposed');
-    const result = await withProof(values, (proof) => post(requestFor(edits), proof));
-    if (hasUnreviewedEdit(result.edits, edits))
-      process.stderr.write(
-        `Warning: the payees changed after the review. Withdraw the proposal unless you mean this:\n${renderReview(result)}`,
-      );
+    const result = await withProof(values, (proof) => post({ edits }, proof));
     print({ ...result, unchanged: unchanged + result.unchanged }, renderProposed(result));
   } catch (error) {
     reportRefusal(error, output);

@@ -14,6 +14,10 @@ export const fileProblem = z
     reason: z.string(),
     message: z.string(),
     action: z.string().optional(),
+    recipient: z
+      .string()
+      .optional()
+      .meta({ description: "The row's recipient, if a token rule's recipients lack it." }),
   })
   .meta({ id: 'FileProblem' });
 export type FileProblem = z.output<typeof fileProblem>;

@@ -155,13 +155,15 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
     await tab.sees('Rejected By adele Reason: Initech knows of <i>no</i> new account');
   });
 
-  test('says so if a reviewed new payee has become a changed address before it is sent', async () => {
+  test('proposes nothing if a reviewed new payee has become a changed address before it is sent', async () => {
     const tab = await visit('paula');
     await tab.press('Propose a payee');
     await reviewPayee(tab, 'Tyrell', addressOf('Tyrell 2'));
     await add(entry('Tyrell'));
+    const { id } = await newest();
     await tab.pressAndSign('Send proposal');
-    await tab.sees('changed after your review', '1 changed address');
+    await tab.sees('changed since the review');
+    expect((await newest()).id).toBe(id);
   });
 
   test("proposes a payment file's unknown recipients, whether a policy refuses them or not", async () => {

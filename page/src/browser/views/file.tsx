@@ -1,6 +1,5 @@
 import { printable } from '@quorum-operator/common/base/printable.ts';
 import type { DecimalMark } from '@quorum-operator/common/formats/decimal-mark.ts';
-import { refusedRecipient } from '@quorum-operator/common/formats/payee-edits.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { problemOf } from '../api/errors.ts';
@@ -82,7 +81,7 @@ export function PayFile(): VNode {
             </div>
           )}
         </Loaded>
-        <PayeeOffer addresses={errors?.flatMap((error) => refusedRecipient(error) ?? []) ?? []} />
+        <PayeeOffer addresses={errors?.flatMap((error) => error.recipient ?? []) ?? []} />
         <FileProblems kind="error" of={errors} />
       </div>
     </>

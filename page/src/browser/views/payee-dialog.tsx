@@ -1,5 +1,4 @@
 /** The steps of a proposal: form, review and result. They run in a dialog, so that a payment behind it keeps its state. */
-import { hasUnreviewedEdit, requestFor } from '@quorum-operator/common/formats/payee-edits.ts';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isInDoubt, problemOf } from '../api/errors.ts';
@@ -49,7 +48,7 @@ export function ProposalDialog({ title, read, children, onClose }: ProposalForm 
         {review && !result && (
           <Confirmation review={review} onSent={setResult} onBack={() => setReview(undefined)} onClose={onClose} />
         )}
-        {review && result && <Result result={result} review={review} onClose={onClose} />}
+        {result && <Result result={result} onClose={onClose} />}
       </Step>
     </Dialog>
   );
@@ -112,7 +111,7 @@ function Confirmation({
   const { api } = useApp();
   const { busy, error, run } = useAction();
   const send = async (): Promise<void> =>
-    onSent(await api.call('post', '/v1/payee-proposals', { body: requestFor(edits), signs: true }));
+    onSent(await api.call('post', '/v1/payee-proposals', { body: { edits }, signs: true }));
   return (
     <>
       {edits.length === 0 ? (
@@ -144,7 +143,7 @@ function Confirmation({
   );
 }
 
-function Result({ result, review, onClose }: { result: Review; review: Review; onClose(): void }): VNode {
+function Result({ result, onClose }: { result: Review; onClose(): void }): VNode {
   const { proposal, edits } = result;
   return (
     <>
@@ -155,11 +154,6 @@ function Result({ result, review, onClose }: { result: Review; review: Review; o
         </Notice>
       ) : (
         <Notice tone="good" title="The payees already have these edits" />
-      )}
-      {hasUnreviewedEdit(edits, review.edits) && (
-        <Notice tone="bad" title="The payees changed after your review">
-          Check the proposal below. If you do not mean it, withdraw it under Payees.
-        </Notice>
       )}
       <GroupedEdits of={edits} />
       <div class="actions decision">

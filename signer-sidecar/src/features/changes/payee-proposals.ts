@@ -58,15 +58,20 @@ export async function editableLists(reader: Reader): Promise<ListsInForce> {
   return lists;
 }
 
+/** @throws RpcError if edits that were planned for earlier lists would now fail, or would do something else */
+export function assertAsReviewed(lists: PayeeLists, edits: readonly PayeeEdit[]): void {
+  const problem = obstacleTo(lists, edits);
+  if (problem !== undefined)
+    throw changeRefused(`the payees have changed since the review: ${problem}`, 'Review the proposal again.');
+}
+
 const requiredOf = ({ status }: QuorumState): number => status.record.required || 1;
 
 /** Returns the waiting proposal with these edits, or opens one. Proposing is no confirmation, even by an administrator. */
 export async function openProposal(transaction: QuorumTransaction, edits: readonly PayeeEdit[]): Promise<Change> {
   const { queries, organization, signer, origin } = transaction;
   const lists = await editableLists(transaction);
-  const problem = obstacleTo(lists, edits);
-  if (problem !== undefined)
-    throw changeRefused(`the payees have just changed: ${problem}`, 'Review the proposal again.');
+  assertAsReviewed(lists, edits);
   const waiting = (await waitingChanges(queries, organization)).filter(({ kind }) => kind === 'payees');
   const proposal: Proposal = {
     kind: 'payees',

@@ -122,12 +122,12 @@ const repetition = (name: string, { line }: RequestedPayee): FileProblem => ({
 
 function conflict(payee: Payee, rival: Payee, isDeclared: boolean): FileProblem {
   const hasSameAddress = isSameAddress(payee.address, rival.address);
-  const rename = 'To rename a payee, remove the old name in the same proposal.';
-  const respell = "For a new address, use the payee's exact name. For another payee, choose a name that differs more.";
+  const ofAddress = isDeclared ? ASK_EDITOR : 'To rename a payee, remove the old name in the same proposal.';
+  const ofName = `For another payee, choose a name that differs more. For a new address, ${isDeclared ? 'have spec.payees changed' : "use the payee's exact name"}.`;
   return {
     column: hasSameAddress ? 'address' : 'name',
     reason: isDeclared ? 'declared_payee' : 'conflicting_payee',
     message: `${JSON.stringify(payee.name)} has ${hasSameAddress ? 'the address of' : 'a name like that of'} ${payeeText(rival)}${isDeclared ? ' in spec.payees' : ''}`,
-    action: isDeclared ? ASK_EDITOR : hasSameAddress ? rename : respell,
+    action: hasSameAddress ? ofAddress : ofName,
   };
 }

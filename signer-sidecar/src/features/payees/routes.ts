@@ -23,7 +23,7 @@ import { type RestRequest, type RestResponse, type RestRoute, route } from '../.
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import type { Origin } from '../audit/entry.ts';
 import { closeChange } from '../changes/changes.ts';
-import { editableLists, openProposal } from '../changes/payee-proposals.ts';
+import { assertAsReviewed, editableLists, openProposal } from '../changes/payee-proposals.ts';
 import { editsOf } from '../changes/payee-rows.ts';
 import type { ChangeServices } from '../changes/routes.ts';
 import { type Change, changeById, payeeProposals } from '../changes/rows.ts';
@@ -59,11 +59,13 @@ const proposalBody = z
       .string()
       .regex(/^[A-Za-z0-9+/=\s]*$/, 'must be base64')
       .optional(),
+    edits: listOf(z.strictObject({ name: text, address: text.optional(), formerAddress: text.optional() })).optional(),
     dryRun: z.boolean().default(false),
   })
   .refine(
-    ({ payees = [], remove = [], file }) => (file === undefined) === payees.length + remove.length > 0,
-    'must have either file, or entries in payees or remove',
+    ({ payees = [], remove = [], edits = [], file }) =>
+      [file !== undefined, edits.length > 0, payees.length + remove.length > 0].filter(Boolean).length === 1,
+    'must have exactly one of file, edits, and entries in payees or remove',
   );
 type ProposalBody = z.output<typeof proposalBody>;
 
@@ -73,9 +75,9 @@ async function proposalView(queries: Queries, change: Change): Promise<PayeeProp
   return { ...briefView(change), summary, edits: edits.slice(0, MAX_LISTED_EDITS), count: edits.length };
 }
 
-function requestedIn({ payees = [], remove = [], file }: ProposalBody): ReturnType<typeof readPayeeSheet> {
+function requestedIn({ payees = [], remove = [], edits = [], file }: ProposalBody): ReturnType<typeof readPayeeSheet> {
   if (file !== undefined) return readPayeeSheet(Buffer.from(file, 'base64'));
-  const entries: RequestedPayee[] = [...payees, ...remove.map((name) => ({ name }))];
+  const entries: RequestedPayee[] = [...edits, ...payees, ...remove.map((name) => ({ name }))];
   const requested = entries.map(({ name, address }, at) => ({
     line: at + 1,
     name,
@@ -101,6 +103,7 @@ async function propose(context: ProposalContext, { body, caller }: RestRequest<P
 
   // 2. The review takes no lock, so that it delays no vote.
   const lists = await editableLists({ ...context, ...(await readState(store, context)), queries: store });
+  if (body.edits !== undefined) assertAsReviewed(lists, body.edits);
   const sheet = requestedIn(body);
   const { edits, unchanged, errors } = planEdits(lists, sheet.requested);
   if (errors.length + sheet.errors.length > 0) throw payeesRefused(inOrder([...errors, ...sheet.errors]));
@@ -156,6 +159,7 @@ export function proposalRoutes(context: ProposalContext): RestRoute[] {
         payees: 'New payees. A name that exists gets the new address.',
         remove: 'The names of payees to remove.',
         file: 'Instead, the bytes of a CSV file in base64. It has the columns name and address, and can have a column action with the value remove.',
+        edits: 'Instead, the edits of a dry run. They are refused if they would now do something else.',
         dryRun: 'Returns the edits without proposing them.',
       },
       responses: {

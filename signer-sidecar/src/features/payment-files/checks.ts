@@ -109,8 +109,10 @@ async function checkPolicies(
     if (refused && !column) continue;
     for (const row of group) {
       const own = refused && (await policies!.choose(unlocked, payer, account, intentOf(row)).catch(refusal));
-      if (own instanceof RpcError) errors.push(problemOf(own, row.line, columnOf(own)));
-      else allowed.push(row);
+      if (own instanceof RpcError) {
+        const unlisted = own.data.rule === 'recipients' && { recipient: row.recipient };
+        errors.push({ ...problemOf(own, row.line, columnOf(own)), ...unlisted });
+      } else allowed.push(row);
     }
   }
   try {
