@@ -9,7 +9,7 @@ permissions:
   contents: read
 
 jobs:
-  # GoQuorum, Tessera and H2 come from the official images. The parts are split because a job may run for only six hours.
+  # GoQuorum, Tessera and H2 come from the official images. A job may run for only six hours, and the scenarios need nearly that in all.
   release-tier:
     name: test:release ${{ matrix.parts }}
     runs-on: ubuntu-24.04
@@ -17,7 +17,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: [check unit integration api, e2e, production]
+        parts:
+          - check unit integration api
+          - e2e --shard 1/4
+          - e2e --shard 2/4
+          - e2e --shard 3/4
+          - e2e --shard 4/4
+          - production
     steps:
       - uses: actions/checkout@v5.0.0
         with:

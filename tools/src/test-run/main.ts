@@ -9,7 +9,7 @@ import { clearCoverage, coverageArguments, reportCoverage } from './coverage.ts'
 import { type FileResult, journalOfCommit, readResults } from './journal.ts';
 import { isNightly } from './needs.ts';
 import { type Options, parseOptions, USAGE } from './options.ts';
-import { batchesOf, type Plan, planOf } from './plan.ts';
+import { batchesOf, type Plan, planOf, shardOf } from './plan.ts';
 import { absenceNotice, buildPrograms, findAbsentNeeds } from './prerequisites.ts';
 import type { Project } from './projects.ts';
 import type { Need } from './skips.ts';
@@ -26,11 +26,13 @@ function section(title: string, lines: readonly string[]): void {
 }
 
 /** Files by selected project, without empty projects. Throws if a named file is in none of them. */
-function selectFiles({ tier, parts, files }: Options): Map<Project, string[]> {
+function selectFiles({ tier, parts, files, shard }: Options): Map<Project, string[]> {
   const matches = (file: string, name: string): boolean => file.includes(relative(repository, name));
   const isSelected = (file: string): boolean => files.length === 0 || files.some((name) => matches(file, name));
   const projects = parts.filter((part) => part !== 'check');
-  const selected = projects.map((project) => [project, filesOf(project, tier).filter(isSelected)] as const);
+  const selected = projects.map(
+    (project) => [project, shardOf(filesOf(project, tier), shard).filter(isSelected)] as const,
+  );
   const unknown = files.filter((name) => !selected.some(([, found]) => found.some((file) => matches(file, name))));
   if (unknown.length > 0) throw new Error(`not a test file of ${parts.join(', ')}: ${unknown.join(', ')}`);
   return new Map(selected.filter(([, found]) => found.length > 0));

@@ -1,6 +1,12 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import type { FileResult } from './journal.ts';
-import { AUDIT, batchesOf, isAuditIncomplete, planOf } from './plan.ts';
+import { parseOptions } from './options.ts';
+import { AUDIT, batchesOf, isAuditIncomplete, planOf, shardOf } from './plan.ts';
+import { PROJECTS, type Project } from './projects.ts';
 import type { Need } from './skips.ts';
 import { skipLines, slowestLines } from './summary.ts';
 import { filesOf } from './tiers.ts';
@@ -61,4 +67,21 @@ test('many-tenants runs alone only with its long test', () => {
   expect(batchesOf(files, true)).toEqual([files.filter((file) => file !== alone), [alone]]);
   expect(batchesOf(files, false)).toEqual([files]);
   expect(batchesOf([], true)).toEqual([]);
+});
+
+test('the nightly jobs run every file exactly once, and the audit in the job of its scenarios', () => {
+  const workflow = parse(readFileSync(join(repository, '.github/workflows/nightly.yml'), 'utf8'));
+  const projects = Object.keys(PROJECTS) as Project[];
+  const jobs = (workflow.jobs['release-tier'].strategy.matrix.parts as string[]).map((line) => {
+    const { parts, shard } = parseOptions(['--tier', 'release', ...line.split(' ')], {});
+    return projects.flatMap((project) => (parts.includes(project) ? shardOf(filesOf(project, 'release'), shard) : []));
+  });
+  expect(jobs.flat().sort()).toEqual(projects.flatMap((project) => filesOf(project, 'release')).sort());
+  expect(isAuditIncomplete(jobs.find((files) => files.includes(AUDIT.file))!)).toBe(false);
+  const scenarios = jobs.map((files) => files.filter((file) => file.endsWith('.e2e.test.ts')).length);
+  expect(Math.max(...scenarios)).toBeLessThan(filesOf('e2e', 'release').length / 3);
+});
+
+test.each(['0/4', '5/4', '2', 'all'])('refuses the shard %s', (shard) => {
+  expect(() => parseOptions(['--shard', shard], {})).toThrow('--shard');
 });

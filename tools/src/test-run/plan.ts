@@ -16,6 +16,21 @@ export function isAuditIncomplete(files: readonly string[]): boolean {
   return AUDIT.after.some((file) => !files.includes(file));
 }
 
+/** `number` counts from 1. */
+export interface Shard {
+  readonly number: number;
+  readonly count: number;
+}
+
+/** Deals the files out evenly. The audit stays with the scenarios that it needs. */
+export function shardOf(files: readonly string[], { number, count }: Shard): string[] {
+  const audited = files.filter((file) => file === AUDIT.file || AUDIT.after.includes(file));
+  const shards = Array.from({ length: count }, (_, at) => (at === 0 ? [...audited] : []));
+  for (const file of files.filter((each) => !audited.includes(each)))
+    shards.reduce((smallest, shard) => (shard.length < smallest.length ? shard : smallest)).push(file);
+  return shards[number - 1]!.sort();
+}
+
 /** Its long test needs both cores. Beside other files, the API server times out on a Consortium with 500 tenants. */
 const RUNS_ALONE = 'operator/src/many-tenants.api.test.ts';
 
