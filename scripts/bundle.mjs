@@ -27,7 +27,8 @@ const platform = `linux-${process.arch}`;
 /** Entry point and native binaries of each program. The names are also the Dockerfile's targets. */
 const programs = {
   operator: { entry: 'operator/src/main.ts' },
-  'signer-sidecar': { entry: 'signer-sidecar/src/main.ts' },
+  // Split, because a gateway and each of its HSM processes hold all the code that they load in memory.
+  'signer-sidecar': { entry: 'signer-sidecar/src/main.ts', split: true },
   cli: { entry: 'cli/src/main.ts' },
   // A single file for the PATH, where kubectl finds plugins by name.
   'kubectl-quorum': { entry: 'cli/src/main.ts', single: true },
@@ -191,13 +192,25 @@ function compile(entry, outfile, single, { plugins = [], ...options } = {}) {
   });
 }
 
-async function bundle(name, { entry, binaries = [], single = false }) {
+/** esbuild leaves other characters in regular expressions, and one of them doubles the memory of a file's source text. */
+function escapeToAscii(file) {
+  const escaped = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const text = readFileSync(file, 'utf8');
+  writeFileSync(
+    file,
+    text.replace(/\\\\|\\?([\x80-\uffff])/g, (match, unit) => (unit ? escaped(unit) : match)),
+  );
+}
+
+async function bundle(name, { entry, binaries = [], single = false, split = false }) {
   const folder = path.join(out, name);
   rmSync(folder, { recursive: true, force: true });
   const nestedOutputs = {};
   const plugins = [separateAwsSdk(folder, single, nestedOutputs), builtPage(nestedOutputs)];
-  const options = { plugins, inject: single ? ['cli/src/node20.ts'] : [] };
+  const chunks = { splitting: true, outfile: undefined, outdir: folder, outExtension: { '.js': '.mjs' } };
+  const options = { plugins, inject: single ? ['cli/src/node20.ts'] : [], ...(split && chunks) };
   const { metafile } = await compile(entry, path.join(folder, single ? name : 'main.mjs'), single, options);
+  for (const file of Object.keys(metafile.outputs)) escapeToAscii(path.resolve(root, file));
   Object.assign(metafile.outputs, nestedOutputs);
   const imported = Object.values(metafile.outputs).flatMap(({ imports }) => imports.filter((i) => i.external));
   for (const name of Object.keys(external)) {

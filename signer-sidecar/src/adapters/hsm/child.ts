@@ -54,9 +54,9 @@ function threadsFor({ sessions, softhsm }: HsmOptions): number {
   return Math.min(MAX_THREADS, sessions + spareSessions(sessions) + SPARE_THREADS);
 }
 
-/** From source, the worker is a sibling TypeScript file. In the image, it is a subcommand of the single bundle. */
+/** From source, the worker is a sibling TypeScript file. In the image, it is a subcommand of the bundle. */
 function entry(): string[] {
   const here = fileURLToPath(import.meta.url);
   if (here.endsWith('.ts')) return [fileURLToPath(new URL('./worker-main.ts', import.meta.url))];
-  return [here, 'hsm-worker'];
+  return [fileURLToPath(new URL('./main.mjs', import.meta.url)), 'hsm-worker'];
 }

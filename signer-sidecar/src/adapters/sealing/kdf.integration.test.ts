@@ -64,6 +64,16 @@ it('refuses an invalid or excessive iteration count', async () => {
   }
 });
 
+it.runIf(process.platform === 'linux')('ends an idle thread, and starts another for the next password', async () => {
+  const threads = () => readdirSync('/proc/self/task').length;
+  const kdf = start({ idleMs: 50 });
+  const salt = randomBytes(16);
+  const first = await kdf.derive('x', salt, 10);
+  const running = threads();
+  await expect.poll(threads).toBeLessThan(running);
+  expect(await kdf.derive('x', salt, 10)).toEqual(first);
+});
+
 it('does not block the event loop', async () => {
   const kdf = start();
   await kdf.derive('x', randomBytes(16), 1); // waits for the thread to start

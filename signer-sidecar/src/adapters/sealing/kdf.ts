@@ -12,6 +12,9 @@ const SALT_BYTES = 16;
 /** Queue length. At about 0.15 s per derivation, the last entry waits less than five seconds. */
 export const QUEUE = 32;
 
+/** An idle thread holds a heap of its own. Starting it again takes a small part of one derivation. */
+const IDLE_MS = 90_000;
+
 export interface Kdf {
   /** @throws CredentialError KDF_BUSY if the queue is full, TAMPERED for an invalid iteration count */
   derive(password: string, salt: Buffer, iterations: number): Promise<Buffer>;
@@ -25,25 +28,37 @@ export function newSalt(): string {
 export interface KdfOptions {
   onDerive?: () => void;
   queue?: number;
+  idleMs?: number;
 }
 
 export class KdfThread implements Kdf {
   readonly #options: KdfOptions;
-  readonly #worker: Worker;
+  readonly #onFailure: (error: Error) => void;
+  #worker: Worker | undefined;
+  #idle: NodeJS.Timeout | undefined;
   /** Oldest first. The thread responds in request order. */
   readonly #pending: PromiseWithResolvers<Buffer>[] = [];
 
   /** @param onFailure called when the thread has crashed, after which no key can be derived */
   constructor(onFailure: (error: Error) => void, options: KdfOptions = {}) {
     this.#options = options;
+    this.#onFailure = onFailure;
+  }
+
+  #start(): Worker {
     const { file, argv } = entry();
-    this.#worker = new Worker(file, { argv, env: {}, stdin: false });
-    this.#worker.on('message', ({ key }: DeriveResponse) => this.#pending.shift()?.resolve(Buffer.from(key.buffer)));
-    this.#worker.on('error', (error) => {
-      for (const { reject } of this.#pending.splice(0)) reject(error);
-      onFailure(error);
+    const worker = new Worker(file, { argv, env: {}, stdin: false });
+    worker.on('message', ({ key }: DeriveResponse) => {
+      this.#pending.shift()?.resolve(Buffer.from(key.buffer));
+      if (this.#pending.length === 0)
+        this.#idle = setTimeout(() => void this.stop(), this.#options.idleMs ?? IDLE_MS).unref();
     });
-    this.#worker.unref();
+    worker.on('error', (error) => {
+      for (const { reject } of this.#pending.splice(0)) reject(error);
+      this.#onFailure(error);
+    });
+    worker.unref();
+    return worker;
   }
 
   derive(password: string, salt: Buffer, iterations: number): Promise<Buffer> {
@@ -62,6 +77,8 @@ export class KdfThread implements Kdf {
     const bytes = new TextEncoder().encode(password.normalize('NFKC'));
     onDerive?.();
     const request: DeriveRequest = { password: bytes, salt: new Uint8Array(salt), iterations };
+    clearTimeout(this.#idle);
+    this.#worker ??= this.#start();
     // Transferred, not copied: the thread overwrites the only copy of these bytes.
     this.#worker.postMessage(request, [bytes.buffer]);
     const derived = Promise.withResolvers<Buffer>();
@@ -70,13 +87,15 @@ export class KdfThread implements Kdf {
   }
 
   async stop(): Promise<void> {
-    await this.#worker.terminate();
+    const worker = this.#worker;
+    this.#worker = undefined;
+    await worker?.terminate();
   }
 }
 
-/** From source, the thread's entry point is a file. In the image, it is a subcommand of the single bundle. */
+/** From source, the thread's entry point is a file. In the image, it is a subcommand of the bundle. */
 function entry(): { file: URL; argv: string[] } {
   const here = import.meta.url;
   if (fileURLToPath(here).endsWith('.ts')) return { file: new URL('./kdf-main.ts', here), argv: [] };
-  return { file: new URL(here), argv: ['hsm-kdf'] };
+  return { file: new URL('./main.mjs', here), argv: ['hsm-kdf'] };
 }

@@ -72,6 +72,6 @@ export function traceLibraries(modulePath: string, environment: Readonly<Record<
 }
 
 function entry(): string[] {
-  const here = fileURLToPath(import.meta.url);
-  return here.endsWith('.ts') ? [fileURLToPath(new URL('./probe-main.ts', import.meta.url))] : [here, 'hsm-probe'];
+  const sibling = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+  return import.meta.url.endsWith('.ts') ? [sibling('./probe-main.ts')] : [sibling('./main.mjs'), 'hsm-probe'];
 }
