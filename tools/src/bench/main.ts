@@ -9,7 +9,7 @@ import { type Bench, selectBenches } from './bench.ts';
 import { haltBench, outageBench, rollOutBench } from './consensus/consensus.ts';
 import { type Figure, figureLine, summaryLines } from './figures.ts';
 import { callBench } from './gateway/call.ts';
-import { approvedFileBench, fileBench } from './gateway/file.ts';
+import { approvedFileBench, fileBench, memberFileBench } from './gateway/file.ts';
 import { followingBench } from './gateway/following.ts';
 import { fullBlockBench } from './gateway/full-block.ts';
 import { historyBench } from './gateway/history.ts';
@@ -27,6 +27,7 @@ import { scale } from './scale.ts';
 import { floodBench } from './signer/flood.ts';
 import { networkBench } from './signer/network.ts';
 import { signerBench } from './signer/signer.ts';
+import { idleMemoryBench } from './tenants/idle-memory.ts';
 import { idleTenantsBench, tenantTransferBench } from './tenants/tenants.ts';
 
 const benches: readonly Bench[] = [
@@ -35,6 +36,7 @@ const benches: readonly Bench[] = [
   floodBench,
   transferBench,
   fileBench,
+  memberFileBench,
   approvedFileBench,
   backlogBench,
   minedBench,
@@ -47,6 +49,7 @@ const benches: readonly Bench[] = [
   statementBench,
   fullBlockBench,
   idleTenantsBench,
+  idleMemoryBench,
   tenantTransferBench,
   ledgerBench,
   bringUpBench,

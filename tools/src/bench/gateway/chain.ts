@@ -13,7 +13,7 @@ const word = (value: string | bigint): string => toBeHex(value, 32).slice(2);
 const transferData = (to: string, amount: bigint): string => `0xa9059cbb${word(to)}${word(amount)}`;
 const TRANSFER = transferData(PAYEE, 1n);
 
-export type Genesis = Pick<LocalNetworkOptions, 'gasLimit' | 'blockPeriodSeconds' | 'members'>;
+export type Genesis = Partial<Pick<LocalNetworkOptions, 'gasLimit' | 'blockPeriodSeconds' | 'members' | 'validators'>>;
 
 export interface Receipt {
   readonly blockNumber: string;
@@ -29,7 +29,7 @@ function upstreamOf({ httpPort, wsPort }: LocalNode): ChainNode['upstream'] {
   return { http: `http://127.0.0.1:${httpPort}`, ws: `ws://127.0.0.1:${wsPort}` };
 }
 
-/** One real GoQuorum validator with the operator's genesis and flags, and an ERC-20 token that the accounts under test hold. */
+/** Real GoQuorum, by default one validator, with the operator's genesis and flags, and an ERC-20 token that the accounts under test hold. */
 export class TokenChain {
   readonly contract: string;
   readonly #network: LocalNetwork;
@@ -100,10 +100,10 @@ export class TokenChain {
     return upstreamOf(this.#node);
   }
 
-  /** Waits until the members have the validator's blocks. */
+  /** Waits until the members have the first validator's blocks. */
   async members(): Promise<ChainNode[]> {
     const head = await this.#network.blockNumber(this.#node);
-    const members = this.#network.nodes.slice(1);
+    const members = this.#network.nodes.slice(this.#network.validators.length);
     for (const node of members)
       await this.#network.until('a member is synced', 120, async () => (await this.#network.blockNumber(node)) >= head);
     return members.map((node) => ({ pid: node.process!.pid!, upstream: upstreamOf(node) }));

@@ -5,7 +5,7 @@ import type { Bench } from '../bench.ts';
 import { Connections, type Endpoint } from '../connections.ts';
 import { PAYEE } from './chain.ts';
 import { mine, readBlocks, settled } from './mining.ts';
-import { inTurns, medians, pairText } from './rounds.ts';
+import { inTurns, medians, type Pair, pairText } from './rounds.ts';
 import { sustainedRate } from './sustained-rate.ts';
 import { missing, TestBed } from './test-bed.ts';
 import { enrolPayer } from './token-rules.ts';
@@ -14,6 +14,7 @@ const ROUNDS = 3;
 const WARM_UP = 2_000;
 
 type Bed = Awaited<ReturnType<TestBed['single']>>;
+type Sample = Record<'minedPerS' | 'gasUsed' | 'seconds', number>;
 
 const name = {
   rate: 'gateway.file_rate_ratio',
@@ -28,20 +29,43 @@ export const fileBench: Bench = {
   missing,
   async run(log) {
     await using testBed = new TestBed();
-    const bed = await testBed.single();
-    await payFile(bed, WARM_UP);
-    await sendUnchecked(bed, WARM_UP);
-    const sides = { ours: () => measure(bed, payFile), baseline: () => measure(bed, sendUnchecked) };
-    const pairs = await inTurns(ROUNDS, sides, (pair) => log(`file/unchecked: ${pairText(pair)}`));
+    const pairs = await compare(await testBed.single(), log);
     const { ratio, ours } = medians(pairs, 'minedPerS');
     return [
-      { name: name.rate, value: ratio, goal: { comparison: '>=', value: 1 } },
+      { name: name.rate, value: ratio, goal: { comparison: '>=', value: 1.15 } },
       { name: name.perS, value: ours },
       { name: name.gasUsed, value: medians(pairs, 'gasUsed').ours },
       { name: name.time, value: medians(pairs, 'seconds').ratio },
     ];
   },
 };
+
+const atMember = { rate: 'gateway.member_file_rate_ratio', perS: 'gateway.member_file_per_s' };
+
+/** The same at a member, whose transactions four other nodes mine. */
+export const memberFileBench: Bench = {
+  figures: Object.values(atMember),
+  missing,
+  async run(log) {
+    await using testBed = new TestBed();
+    const [token, postgres] = [await testBed.token(), await testBed.postgres()];
+    const chain = await testBed.chain({ [token.record.keys[0]!.address]: 0 }, true, { validators: 4, members: 1 });
+    const [member] = await chain.members();
+    const gateway = await testBed.gateway(chain, token, postgres, { upstream: member!.upstream });
+    const { ratio, ours } = medians(await compare({ chain, postgres, gateway }, log), 'minedPerS');
+    return [
+      { name: atMember.rate, value: ratio },
+      { name: atMember.perS, value: ours },
+    ];
+  },
+};
+
+async function compare(bed: Bed, log: (line: string) => void): Promise<Pair<Sample>[]> {
+  await payFile(bed, WARM_UP);
+  await sendUnchecked(bed, WARM_UP);
+  const sides = { ours: () => measure(bed, payFile), baseline: () => measure(bed, sendUnchecked) };
+  return inTurns(ROUNDS, sides, (pair) => log(`file/unchecked: ${pairText(pair)}`));
+}
 
 const approved = { rate: 'gateway.approved_file_rate_ratio', perS: 'gateway.approved_file_per_s' };
 
@@ -76,7 +100,7 @@ export const approvedFileBench: Bench = {
 const onePayee = (): string => PAYEE;
 const newPayee = (): string => `0x${randomBytes(20).toString('hex')}`;
 
-async function measure(bed: Bed, pay: typeof payFile): Promise<Record<'minedPerS' | 'gasUsed' | 'seconds', number>> {
+async function measure(bed: Bed, pay: typeof payFile): Promise<Sample> {
   const { chain, postgres } = bed;
   const head = async (): Promise<number> => Number(await chain.call('eth_blockNumber'));
   await settled(postgres);

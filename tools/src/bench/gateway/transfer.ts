@@ -36,8 +36,8 @@ export const transferBench: Bench = {
     const pairs = await inTurns(ROUNDS, sides, (pair) => log(`transfer, checked/unchecked: ${pairText(pair)}`));
     const [rate, cpu] = [medians(pairs, 'perS'), medians(pairs, 'cpuUs')];
     return [
-      { name: name.rate, value: rate.ratio, goal: { comparison: '>=', value: 0.6 } },
-      { name: name.cpu, value: cpu.ratio, goal: { comparison: '<=', value: 2 } },
+      { name: name.rate, value: rate.ratio, goal: { comparison: '>=', value: 0.85 } },
+      { name: name.cpu, value: cpu.ratio, goal: { comparison: '<=', value: 1.3 } },
       { name: name.perS, value: rate.ours },
       { name: name.cpuUs, value: cpu.ours },
     ];

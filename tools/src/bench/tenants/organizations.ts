@@ -10,6 +10,17 @@ import { enrolPayer, limitedPolicy } from '../gateway/token-rules.ts';
 import type { Bed } from '../gateway/transfer.ts';
 import { type GatewayOptions, type NodeGateway, startNodeGateway } from '../gateway-process.ts';
 
+export async function startChain(
+  testBed: TestBed,
+  accounts: number,
+  members: number,
+): Promise<{ chain: TokenChain; tokens: TestToken[] }> {
+  const tokens: TestToken[] = [];
+  while (tokens.length < accounts) tokens.push(await testBed.token());
+  const holders = Object.fromEntries(tokens.map(({ record }) => [record.keys[0]!.address, 0]));
+  return { tokens, chain: await testBed.chain(holders, true, { members }) };
+}
+
 /** A member with its gateway. */
 export interface Host {
   readonly node: ChainNode;

@@ -1,11 +1,9 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inParallel } from '@quorum-operator/common/base/parallel.ts';
-import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { runInRelease } from '../../release/checkout.ts';
 import type { Bench } from '../bench.ts';
 import type { Figure } from '../figures.ts';
-import type { TokenChain } from '../gateway/chain.ts';
 import { settled } from '../gateway/mining.ts';
 import { inTurns, medians, pairText } from '../gateway/rounds.ts';
 import { missing, TestBed } from '../gateway/test-bed.ts';
@@ -14,7 +12,7 @@ import type { GatewayOptions } from '../gateway-process.ts';
 import { treeCpuSeconds, treeMemoryMib } from '../processes.ts';
 import { scale, scaled } from '../scale.ts';
 import { median } from '../statistics.ts';
-import { type Host, startHost, startOrganization, tenantOf } from './organizations.ts';
+import { type Host, startChain, startHost, startOrganization, tenantOf } from './organizations.ts';
 
 const FEW = 2;
 const MANY = Math.max(FEW, Math.round(20 * scale));
@@ -128,17 +126,6 @@ async function releasedGateway(): Promise<string> {
   return join(checkout, 'signer-sidecar/src/main.ts');
 }
 
-async function startChain(
-  testBed: TestBed,
-  accounts: number,
-  members: number,
-): Promise<{ chain: TokenChain; tokens: TestToken[] }> {
-  const tokens: TestToken[] = [];
-  while (tokens.length < accounts) tokens.push(await testBed.token());
-  const holders = Object.fromEntries(tokens.map(({ record }) => [record.keys[0]!.address, 0]));
-  return { tokens, chain: await testBed.chain(holders, true, { members }) };
-}
-
 /** CPU that each group of processes, with their children, uses in one round. */
 async function millicores<Group extends string>(groups: Record<Group, number[]>): Promise<Record<Group, number>> {
   const read = (): number[] => Object.values<number[]>(groups).map((pids) => treeCpuSeconds(...pids));
@@ -155,10 +142,9 @@ async function assertFollowsChain({ postgres }: Bed): Promise<void> {
   if (current.length !== 2) throw new Error('the statements of the coin and the token do not follow the chain');
 }
 
-async function sizes({ gateway, postgres }: Bed): Promise<Figure[]> {
+async function sizes({ postgres }: Bed): Promise<Figure[]> {
   const [stored] = await postgres.sql<{ bytes: string }>('SELECT pg_database_size(current_database()) AS bytes');
   return [
-    { name: 'tenants.gateway_mib', value: treeMemoryMib(gateway.pid) },
     { name: 'tenants.database_mib', value: treeMemoryMib(postgres.pid!) },
     { name: 'tenants.stored_mib', value: Number(stored!.bytes) / 2 ** 20 },
   ];
