@@ -149,7 +149,7 @@ export function proposalRoutes(context: ProposalContext): RestRoute[] {
     route({
       ...ACCESS,
       method: 'POST',
-      path: PATH,
+      path: '/v1/payee-proposals',
       quorum: 'vote',
       summary: 'Proposes new payees, new addresses and removals, which administrators confirm as one change.',
       note: "Also requires the user's session or password, except for a dry run. A repeated request returns the proposal that waits.",
@@ -171,7 +171,7 @@ export function proposalRoutes(context: ProposalContext): RestRoute[] {
     route({
       ...ACCESS,
       method: 'GET',
-      path: PATH,
+      path: '/v1/payee-proposals',
       readerScope: PAYMENTS_SCOPE,
       summary: 'Lists proposals of payees.',
       responses: { 200: { description: 'The proposals.', body: payeeProposalList } },
@@ -180,7 +180,7 @@ export function proposalRoutes(context: ProposalContext): RestRoute[] {
     route({
       ...ACCESS,
       method: 'POST',
-      path: `${PATH}/{id}/withdraw`,
+      path: '/v1/payee-proposals/{id}/withdraw',
       quorum: 'notNeeded',
       summary: "Withdraws the caller's waiting proposal.",
       params: z.object({ id: z.uuid().meta({ description: `An id from GET ${PATH}.` }) }),
