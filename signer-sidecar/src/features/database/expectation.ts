@@ -8,6 +8,8 @@ import {
   expectedDatabaseSchema,
 } from '@quorum-operator/common/contracts/signer-database.ts';
 
+import { ABSENT, fileVersion } from '../../adapters/hsm/file-version.ts';
+
 export interface Expected {
   /** The id in the file, or else that of the database that this gateway has adopted. */
   readonly id: string | undefined;
@@ -21,6 +23,8 @@ export class Expectation {
   /** Kept if the file disappears, as the policies are. */
   #file: Expected['file'];
   #adopted: string | undefined;
+  /** The file's `fileVersion` when it was last parsed. Gateways ask several times a second. */
+  #version: string | undefined;
 
   constructor(policiesFile: string | undefined) {
     this.#policiesFile = policiesFile;
@@ -28,7 +32,7 @@ export class Expectation {
 
   /** @throws Error if database.json is invalid */
   read(): Expected {
-    const mount = this.#policiesFile === undefined ? 'withoutFile' : readMount(this.#policiesFile);
+    const mount = this.#policiesFile === undefined ? 'withoutFile' : this.#readIfChanged(this.#policiesFile);
     if (typeof mount === 'object') {
       const isReset = mount.create && this.#file?.create === false;
       if (mount.id !== undefined || isReset) this.#adopted = undefined;
@@ -36,6 +40,14 @@ export class Expectation {
     }
     const file = this.#file;
     return { id: file?.id ?? this.#adopted, create: file?.create ?? mount === 'withoutFile', file };
+  }
+
+  #readIfChanged(policiesFile: string): ReturnType<typeof readMount> {
+    const version = fileVersion(join(dirname(policiesFile), DATABASE_FILE));
+    if (version === this.#version) return this.#file!;
+    const mount = readMount(policiesFile);
+    this.#version = typeof mount === 'object' && version !== ABSENT ? version : undefined;
+    return mount;
   }
 
   /** Returns the last valid file. */

@@ -69,7 +69,10 @@ export class SignerDatabase {
     this.forBackup = this.#guarded(() => undefined);
     this.beforeComparison = this.#guarded(ifClosed);
     this.store = this.#guarded(() => ifClosed() ?? (this.#own?.compared ? undefined : REFUSALS.uncompared));
-    this.#repeater.start(() => this.#check(), checkMs);
+    let turn = 0;
+    // Each new connection is verified, and a closed database refuses writes itself, so a serving one needs fewer checks.
+    const isServing = (): boolean => this.#own?.compared === true && !this.#own.closed;
+    this.#repeater.start(async () => (turn++ % 2 === 1 && isServing()) || this.#check(), checkMs);
   }
 
   /** Returns undefined until the database has been read. */

@@ -6,9 +6,22 @@ import { hasOpenTransfers, markTransfersMined, markTransfersReplaced, openTransf
 
 const AT_ONCE = 1_000;
 
+/** Most accounts never have a signed transfer, so the check is left out in this many passes after it has found none. */
+const IDLE_PASSES = 3;
+
+/** Returns the repair loop's step for one account. */
+export function signedTransferSweep(context: OutcomeContext): (address: string) => Promise<void> {
+  const idle = new Map<string, number>();
+  return async (address) => {
+    const left = idle.get(address) ?? 0;
+    if (left > 0) idle.set(address, left - 1);
+    else if (await hasOpenTransfers(context.store, address)) await followSignedTransfers(context, address);
+    else idle.set(address, IDLE_PASSES);
+  };
+}
+
 /** Marks the account's signed transfers whose nonce is used as mined or replaced. */
-export async function followSignedTransfers({ store, chain, state }: OutcomeContext, address: string): Promise<void> {
-  if (!(await hasOpenTransfers(store, address))) return;
+async function followSignedTransfers({ store, chain, state }: OutcomeContext, address: string): Promise<void> {
   // Use one node, because a lagging node would lack receipts for nonces that another reports as used.
   const node = oneNode(chain);
   const open = await openTransfers(store, address, await getNonce(node, address), AT_ONCE);

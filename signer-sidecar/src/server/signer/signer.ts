@@ -34,7 +34,7 @@ import { FailoverRecovery } from '../../features/nonces/failover.ts';
 import { NonceAllocator } from '../../features/nonces/nonces.ts';
 import { ApprovedRuns, type FileContext } from '../../features/payment-files/approved-runs.ts';
 import { openPayments } from '../../features/payments/payments.ts';
-import { followSignedTransfers } from '../../features/payments/signed-transfers.ts';
+import { signedTransferSweep } from '../../features/payments/signed-transfers.ts';
 import { PolicyAuthorizer } from '../../features/policies/authorizer.ts';
 import type { PolicyEngine } from '../../features/policies/engine.ts';
 import { PolicyHistory } from '../../features/policies/history.ts';
@@ -147,7 +147,7 @@ export class Signer {
     const { repair = defaultRepair } = parts;
     this.#repair = new Repair(this.context, onReport, repair, {
       'checking private outcomes': async (address) => outcomes?.turn(address),
-      'checking signed transfers': (address) => followSignedTransfers(this.context, address),
+      'checking signed transfers': signedTransferSweep(this.context),
     });
   }
 
