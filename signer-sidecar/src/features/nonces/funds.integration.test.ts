@@ -62,7 +62,7 @@ test('counts a mined transaction as pending for a node that is a block behind', 
   await new Funds(store, address).check(nodeAt(1, 40), outflow(40n));
 });
 
-test('a transfer removes the oldest amounts, and a bounded number of them', async () => {
+test('every 250th transfer removes the oldest amounts, and a bounded number of them', async () => {
   const other = `0x${'b2'.repeat(20)}`;
   await store.query(
     "INSERT INTO transaction_amounts SELECT gen_random_uuid(), $1, n, 1, '', 0 FROM generate_series(0, 2499) AS n",
@@ -76,7 +76,8 @@ test('a transfer removes the oldest amounts, and a bounded number of them', asyn
     return store.query('SELECT min(nonce)::int AS oldest FROM transaction_amounts WHERE address = $1', [other]);
   };
   expect(await transfer(2_500)).toEqual([{ oldest: 1_000 }]);
-  expect(await transfer(2_501)).toEqual([{ oldest: 1_501 }]);
+  expect(await transfer(2_501)).toEqual([{ oldest: 1_000 }]);
+  expect(await transfer(2_750)).toEqual([{ oldest: 1_750 }]);
 });
 
 test('allows exactly the balance less the live outflows, after any changes to their rows', async () => {

@@ -150,7 +150,7 @@ export class Funds {
       'amounts-insert',
     );
     const head = await this.#head?.catch(() => undefined);
-    if (head === undefined) return;
+    if (head === undefined || !rows.some(({ nonce }) => nonce % FORGET_EVERY === 0)) return;
     // Limit the deletion: JSON-RPC sends add rows without removing any, and the account is locked meanwhile.
     await this.#queries.query(
       `DELETE FROM transaction_amounts WHERE transaction_id = ANY (ARRAY(
@@ -163,5 +163,7 @@ export class Funds {
 /** Number of mined nonces whose outflows are kept, in case the chain is rolled back a little. */
 const KEPT_NONCES = 1_000;
 const FORGET_AT_ONCE = 1_000;
+/** In nonces. Each deletion passes the index entries of all rows that were deleted since the last vacuum. */
+const FORGET_EVERY = 250;
 
 const withTimeout = <T>(work: Promise<T>): Promise<T> => withNodeTimeout(work, NODE_TIMEOUT_MS);

@@ -1,5 +1,7 @@
 /** Finds references that a spreadsheet or a person could have made from one another. Another number is never similar. */
 
+import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
+
 /** Two references are similar if a form of one is a variant of the other. */
 interface Spellings {
   readonly forms: string[];
@@ -21,7 +23,16 @@ const isNumber = (token: string): boolean => token <= ':';
 /** Drops leading zeros. Only numbers stay apart, because 1-12 is not 11-2. */
 const normal = (token: string): string => (isNumber(token) ? `${token.replace(/^0+(?=\d)/, '')}.` : token);
 
+/** Consecutive payments with the same terms are compared with mostly the same earlier references. */
+const recent = new BoundedMap<string, Spellings>(500);
+
 function spellingsOf(reference: string): Spellings {
+  const spellings = recent.get(reference) ?? findSpellings(reference);
+  recent.set(reference, spellings);
+  return spellings;
+}
+
+function findSpellings(reference: string): Spellings {
   const text = reference
     .normalize('NFKD')
     .toLowerCase()
@@ -102,7 +113,7 @@ export class SimilarReferences<Item extends { readonly reference: string }> {
   add(item: Item): void {
     const { forms, variants } = spellingsOf(item.reference);
     const put = (index: Map<string, Item[]>, key: string): unknown =>
-      index.set(key, [...(index.get(key) ?? []), item].slice(-MAX_PER_SPELLING));
+      index.set(key, index.get(key)?.concat(item).slice(-MAX_PER_SPELLING) ?? [item]);
     for (const form of forms) put(this.#byForm, form);
     for (const variant of new Set(variants)) put(this.#byVariant, variant);
   }

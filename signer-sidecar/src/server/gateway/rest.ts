@@ -15,16 +15,19 @@ interface Match {
 
 export class RestRouter {
   readonly routes: readonly RestRoute[];
+  readonly #patterns: readonly (readonly string[])[];
 
   constructor(routes: readonly RestRoute[]) {
     this.routes = routes;
+    this.#patterns = routes.map(({ path }) => path.split('/'));
   }
 
   /** @throws RpcError 404, or 405 if the path exists for other methods */
   match(method: string, path: string): Match {
     const others: RestMethod[] = [];
-    for (const candidate of this.routes) {
-      const params = paramsOf(candidate.path, path);
+    const parts = path.split('/');
+    for (const [at, candidate] of this.routes.entries()) {
+      const params = paramsOf(this.#patterns[at]!, parts);
       if (params === undefined) continue;
       if (candidate.method === method) return { route: candidate, params };
       others.push(candidate.method);
@@ -33,9 +36,7 @@ export class RestRouter {
   }
 }
 
-function paramsOf(pattern: string, path: string): Record<string, string> | undefined {
-  const patternParts = pattern.split('/');
-  const pathParts = path.split('/');
+function paramsOf(patternParts: readonly string[], pathParts: readonly string[]): Record<string, string> | undefined {
   if (patternParts.length !== pathParts.length) return undefined;
   const params: Record<string, string> = {};
   for (const [index, part] of patternParts.entries()) {
