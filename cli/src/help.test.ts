@@ -8,7 +8,7 @@ const { commands } = await program();
 
 const COMMANDS_HEADING = '\n## Commands\n';
 /** An option that this many commands describe in the same words is listed only once. */
-const SHARED_BY = 10;
+const SHARED_BY = 6;
 /** One option in a help text, with its continuation lines. */
 const OPTION = /^ {2}(-\S+(?: \S+)*) {2,}(.*(?:\n {4,}\S.*)*)\n/gm;
 

@@ -20,8 +20,8 @@ export function referencePage(definition: KindDefinition): string {
     REQUIRED,
     fieldTable(spec, 'spec'),
     '## Rules',
-    `${RULES} [Shared types](shared-types.md) have further rules.`,
-    [...ruleList('', [...messages]), ...rulesOf(spec, 'spec')].join('\n'),
+    `${RULES} Shared advice is shown once. [Shared types](shared-types.md) have further rules.`,
+    withoutRepeatedAdvice([...ruleList('', [...messages]), ...rulesOf(spec, 'spec')]).join('\n'),
     '## Status',
     fieldTable(status, 'status'),
   );
@@ -118,6 +118,15 @@ function ruleList(path: string, messages: readonly string[]): string[] {
   if (path === '') return items.map((item) => `- ${item}`);
   if (items.length < 2) return items.map((item) => `- ${code(path)}: ${item}`);
   return [`- ${code(path)}:`, ...items.map((item) => `  - ${item}`)];
+}
+
+/** Leaves out each later sentence of a message that an earlier message has. */
+function withoutRepeatedAdvice(lines: readonly string[]): string[] {
+  const shown = new Set<string>();
+  return lines.map((line) => {
+    const [rule, ...advice] = line.split(/(?<=\.) (?=[A-Z])/);
+    return [rule, ...advice.filter((sentence) => !shown.has(sentence) && shown.add(sentence))].join(' ');
+  });
 }
 
 function rulesOf(parent: StructuralSchema, parentPath: string): string[] {
