@@ -17,19 +17,21 @@ const MAX_ATTEMPTS = 3;
 /**
  * Runs `pay` with the key that signed an earlier copy of the request, or else with `payingKey`. The choice takes no
  * lock, so it is made again if the funds, or a concurrent copy of the request, went to another key meanwhile.
+ * @param isKeyNew whether the caller has just found the idempotency key unused
  */
 export async function withPayingKey<T>(
   context: PaymentContext,
   transfer: Transfer,
   caller: Caller,
   pay: (transfer: Transfer) => Promise<T>,
+  isKeyNew = false,
 ): Promise<T> {
   const choose = async (): Promise<Account> => {
     const use = await useOfKey(context, caller, transfer.account);
     const earlier = use && (await context.accounts.find(context.store, use.address));
     return earlier ?? payingKey(context, transfer, caller.stopWaiting);
   };
-  let account = await choose();
+  let account = await (isKeyNew ? payingKey(context, transfer, caller.stopWaiting) : choose());
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await pay({ ...transfer, account });

@@ -13,7 +13,12 @@ import { type CallRequest, requestOf, type Transfer } from './transfer.ts';
 /** The operations that approvals, POST /v1/transfers and POST /v1/calls build on. */
 export interface Payments {
   payingKey(transfer: Transfer, stop?: AbortSignal): Promise<Account>;
-  withPayingKey<T>(transfer: Transfer, caller: Caller, pay: (transfer: Transfer) => Promise<T>): Promise<T>;
+  withPayingKey<T>(
+    transfer: Transfer,
+    caller: Caller,
+    pay: (transfer: Transfer) => Promise<T>,
+    isKeyNew?: boolean,
+  ): Promise<T>;
   simulate(transfer: Transfer): Promise<PricedIntent>;
   /** Repeats a failed simulation once the account's earlier transactions are mined. */
   simulateInTurn(transfer: Transfer, caller: Caller): Promise<PricedIntent>;

@@ -8,7 +8,7 @@ import { invalidRequest, throwDatabaseError } from '../../base/errors.ts';
 import { requestApproval, sameTransfer } from '../approvals/request.ts';
 import { approvalOfKey } from '../approvals/rows.ts';
 import { type ApprovalResponse, approvalResponse } from '../approvals/views.ts';
-import { transferIntent } from '../payments/transfer.ts';
+import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import { typingWarnings } from '../payments/warnings.ts';
 import { accountOfKey, mayRepeat } from '../transactions/idempotency.ts';
 import { type DryRun, dryRun } from './dry-run.ts';
@@ -43,7 +43,7 @@ export async function transfer(
     await context.authorization.authenticate(caller, requested.account, transferIntent(requested));
     return approvalResponse(context, sameTransfer(context, earlier, requested), options);
   }
-  return context.payments.withPayingKey(requested, caller, async (paying) => {
+  const pay = async (paying: Transfer): Promise<ApprovalResponse> => {
     const sent = await context.payments.send(paying, caller);
     if (!('needsApproval' in sent)) return context.payments.awaitTransfer(paying, sent, options);
     return approvalResponse(
@@ -51,7 +51,8 @@ export async function transfer(
       await requestApproval(context, paying, caller, sent.needsApproval, typingWarnings(body)),
       options,
     );
-  });
+  };
+  return context.payments.withPayingKey(requested, caller, pay, !isKeyUsed);
 }
 
 function withPassword(caller: Caller, password: string | undefined): Caller {

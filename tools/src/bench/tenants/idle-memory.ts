@@ -8,15 +8,14 @@ import { repository } from '@quorum-operator/common/test/programs/repository.ts'
 import { runInRelease } from '../../release/checkout.ts';
 import type { Bench } from '../bench.ts';
 import { settled } from '../gateway/mining.ts';
-import { inTurns, medians, pairText } from '../gateway/rounds.ts';
+import { inTurns, medians, type Pair, pairText } from '../gateway/rounds.ts';
 import { missing, TestBed } from '../gateway/test-bed.ts';
 import { type Bed, measure } from '../gateway/transfer.ts';
 import { treeMemoryMib } from '../processes.ts';
 import { scaled } from '../scale.ts';
-import { median } from '../statistics.ts';
 import { startChain, startHost, startOrganization, tenantOf } from './organizations.ts';
 
-const TENANTS_PER_SIDE = 3;
+const TENANTS_PER_SIDE = 4;
 const ROUNDS = 3;
 /** Longer than any delay after which a gateway releases memory, and shorter than a third of a session. */
 const PAUSE_MS = scaled(180_000);
@@ -54,11 +53,11 @@ export const idleMemoryBench: Bench = {
       return beds;
     };
     const [ours, baseline] = [await start('ours'), await start('baseline')];
-    const pairs = [];
-    while (pairs.length < ROUNDS) {
+    const pairs: Pair<Sample>[] = [];
+    for (let round = 0; round < ROUNDS; round += 1) {
       await sleep(PAUSE_MS);
-      const sides = { ours: () => afterPause(ours), baseline: () => afterPause(baseline) };
-      pairs.push(...(await inTurns(1, sides, (pair) => log(`idle tenant, now/0.6.0: ${pairText(pair)}`))));
+      const sides = { ours: samplerOf(ours), baseline: samplerOf(baseline) };
+      pairs.push(...(await inTurns(TENANTS_PER_SIDE, sides, (pair) => log(`idle, now/0.6.0: ${pairText(pair)}`))));
     }
     const [memory, latency] = [medians(pairs, 'mib'), medians(pairs, 'ms')];
     return [
@@ -70,10 +69,13 @@ export const idleMemoryBench: Bench = {
   },
 };
 
-/** Reads the memory of the gateways with their HSM processes, and then times one payment at each. */
-async function afterPause(beds: readonly Bed[]): Promise<Record<'mib' | 'ms', number>> {
-  const mib = median(beds.map(({ gateway }) => treeMemoryMib(gateway.pid)));
-  const times: number[] = [];
-  for (const bed of beds) times.push(1_000 / (await measure(bed, true, 1, () => settled(bed.postgres))).perS);
-  return { mib, ms: median(times) };
+type Sample = Record<'mib' | 'ms', number>;
+
+/** Reads the memory of each gateway with its HSM processes now. Each call of the result times a payment at the next tenant. */
+function samplerOf(beds: readonly Bed[]): () => Promise<Sample> {
+  const left = beds.map((bed) => ({ bed, mib: treeMemoryMib(bed.gateway.pid) }));
+  return async () => {
+    const { bed, mib } = left.pop()!;
+    return { mib, ms: 1_000 / (await measure(bed, true, 1, () => settled(bed.postgres))).perS };
+  };
 }
