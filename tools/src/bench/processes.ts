@@ -67,9 +67,15 @@ export function treeCpuSeconds(...ancestors: number[]): number {
 
 /** Memory of a process and its descendants. A shared page is divided among the processes that map it. */
 export function treeMemoryMib(ancestor: number): number {
-  return [ancestor, ...descendants(ancestor)]
-    .map((pid) => Number(/^Pss:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]))
-    .reduce((sum, kib) => sum + kib / 1024, 0);
+  const kibOf = (pid: number): number => {
+    try {
+      return Number(/^Pss:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1] ?? 0);
+    } catch (error) {
+      if (pid === ancestor) throw error;
+      return 0; // a child, such as a Postgres backend, has exited since it was listed
+    }
+  };
+  return [ancestor, ...descendants(ancestor)].reduce((sum, pid) => sum + kibOf(pid) / 1024, 0);
 }
 
 export function residentMib(pid: number): number {
