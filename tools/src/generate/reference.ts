@@ -14,14 +14,16 @@ const page = (...blocks: string[]): string => `${[GENERATED, ...blocks].join('\n
 export function referencePage(definition: KindDefinition): string {
   const { spec, status } = schemas(definition);
   const messages = new Set(definition.rules.map(({ message }) => message));
+  const shown = new Set<string>();
+  for (const { schema } of SHARED_TYPES) rulesOf(schema, '', shown);
   return page(
     ...pageHead(definition, 'spec'),
     '## Spec',
     REQUIRED,
     fieldTable(spec, 'spec'),
     '## Rules',
-    `${RULES} Shared advice is shown once. [Shared types](shared-types.md) have further rules.`,
-    withoutRepeatedAdvice([...ruleList('', [...messages]), ...rulesOf(spec, 'spec')]).join('\n'),
+    `${RULES} [Shared types](shared-types.md) have further rules. Repeated advice is left out.`,
+    [...ruleList('', [...messages], shown), ...rulesOf(spec, 'spec', shown)].join('\n'),
     '## Status',
     fieldTable(status, 'status'),
   );
@@ -33,13 +35,14 @@ export function reportPage(definition: ReportDefinition): string {
 }
 
 export function sharedTypesPage(): string {
+  const shown = new Set<string>();
   const sections = SHARED_TYPES.flatMap(({ name, schema }) => {
-    const rules = rulesOf(schema, '');
+    const rules = rulesOf(schema, '', shown);
     return [`## ${name}`, fieldTable(schema, ''), ...(rules.length > 0 ? ['Rules:', rules.join('\n')] : [])];
   });
   return page(
     '# Shared types',
-    `Several fields of the [custom resources](README.md) have these types. ${REQUIRED} ${RULES}`,
+    `Several fields of the [custom resources](README.md) have these types. ${REQUIRED} ${RULES} Repeated advice is left out.`,
     ...sections,
   );
 }
@@ -113,28 +116,26 @@ function fieldTable(parent: StructuralSchema, parentPath: string): string {
   return table(['Field', 'Type', 'Description'], rows);
 }
 
-function ruleList(path: string, messages: readonly string[]): string[] {
-  const items = messages.map(prose);
+function ruleList(path: string, messages: readonly string[], shown: Set<string>): string[] {
+  const items = messages.map((message) => prose(withNewAdvice(message, shown)));
   if (path === '') return items.map((item) => `- ${item}`);
   if (items.length < 2) return items.map((item) => `- ${code(path)}: ${item}`);
   return [`- ${code(path)}:`, ...items.map((item) => `  - ${item}`)];
 }
 
-/** Leaves out each later sentence of a message that an earlier message has. */
-function withoutRepeatedAdvice(lines: readonly string[]): string[] {
-  const shown = new Set<string>();
-  return lines.map((line) => {
-    const [rule, ...advice] = line.split(/(?<=\.) (?=[A-Z])/);
-    return [rule, ...advice.filter((sentence) => !shown.has(sentence) && shown.add(sentence))].join(' ');
-  });
+/** Leaves out the advice in a message, after a colon or a full stop, that is in `shown` already. Adds the rest to it. */
+function withNewAdvice(message: string, shown: Set<string>): string {
+  const [rule, ...advice] = message.split(/(?=: |\. [A-Z])/);
+  return [rule, ...advice.filter((part) => !shown.has(part) && shown.add(part))].join('');
 }
 
-function rulesOf(parent: StructuralSchema, parentPath: string): string[] {
+function rulesOf(parent: StructuralSchema, parentPath: string, shown: Set<string>): string[] {
   const own = fieldsOf(parent, parentPath).filter(({ schema }) => !sharedTypeOf(schema));
   return [{ path: parentPath, schema: parent }, ...own].flatMap(({ path, schema }) =>
     ruleList(
       path,
       (schema['x-kubernetes-validations'] ?? []).map(({ message }) => message),
+      shown,
     ),
   );
 }
