@@ -180,6 +180,7 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
     await declare();
     await tab.upload(...Array.from({ length: 21 }, (_, n) => row(`many ${n}`)));
     await tab.press('Propose as payees');
+    await tab.audit('payee-many-recipients');
     let count = 0;
     const unnamed = String(await download(tab, 'Download the addresses'));
     await uploadPayees(
@@ -197,7 +198,9 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
     const tab = await visit('paula');
     await tab.sees('1 conflict', 'Not in effect yet');
     await tab.audit('payees-conflict');
-    for (const name of ['Remove: Globex', 'Review proposal']) await tab.press(name);
+    await tab.press('Remove: Globex');
+    await tab.audit('payee-removal');
+    await tab.press('Review proposal');
     await sendProposal(tab, PASSWORD);
     await tab.sees('Removal Globex');
     await confirmNewest();
@@ -219,6 +222,7 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
       .nth(2)
       .waitFor({ state: 'detached' });
     await tab.press(`New address: ${MARKUP}`);
+    await tab.audit('payee-new-address');
     await tab.submit({ 'New address': addressOf('elsewhere') });
     await tab.sees(`From ${checksummed(MARKUP)} To ${checksummed('elsewhere')}`);
     await tab.page.keyboard.press('Escape');
