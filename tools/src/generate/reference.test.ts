@@ -6,7 +6,8 @@ import { prose, referencePage, sharedTypesPage } from './reference.ts';
 function textsOf(schema: StructuralSchema): string[] {
   const fields = Object.values(schema.properties ?? {});
   return [
-    ...(schema['x-kubernetes-validations'] ?? []).map(({ message }) => message),
+    // The parts of a message can be in different places, because repeated advice is left out.
+    ...(schema['x-kubernetes-validations'] ?? []).flatMap(({ message }) => message.split(/: |\. /)),
     ...fields.map(({ description }) => description ?? ''),
     ...[...fields, schema.items, schema.additionalProperties].flatMap((child) => (child ? textsOf(child) : [])),
   ];
