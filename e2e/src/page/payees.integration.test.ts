@@ -236,7 +236,7 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
 
   test('offers no writes to an accountant, or behind a read-only proxy', async () => {
     const { pki } = bank;
-    await signed('paula', '/v1/payee-proposals', { payees: [entry('Soylent')] });
+    await signed('paula', '/v1/payee-proposals', { remove: ['Supplier 1'] });
     writeFileSync(pki.file('jwt'), await bank.provider.token('paula'));
     const proxy = new ProxyProcess([
       ...['--url', new URL(bank.url).origin, '--ca-file', pki.tls.organizationCaFile, '--port', '0'],
