@@ -36,7 +36,7 @@ function providerNetwork(): Manifest[] {
   ];
 }
 
-/** What the page tells the provider to create, and a stand-in for the result of the token Job, which needs a kubelet. */
+/** The objects that docs/tenants.md has the provider create, and a stand-in for the token Job's result, because that Job needs a kubelet. */
 async function prerequisites(): Promise<Manifest[]> {
   const validity = { now: new Date(), days: 90 };
   const ca = await createCa({ commonName: 'company', ...validity });

@@ -1,4 +1,4 @@
-/** What an organization's people do on the page to run their signer. Each step takes a tab that is signed in. */
+/** Browser steps that set up a signer and manage its users. Each step takes a tab that is signed in. */
 import type { Locator } from 'playwright-core';
 import { PASSWORD } from './bank.ts';
 import type { Tab } from './tab.ts';

@@ -1,7 +1,7 @@
 import type { ChatMessage } from './message.ts';
 import type { RateLimit } from './rate-limit.ts';
 
-/** What differs between Slack and Microsoft Teams. */
+/** The payload format, rate limits and error codes of a chat service. */
 export interface ChatService {
   /** The option that names the file with the webhook's URL. */
   readonly option: string;
