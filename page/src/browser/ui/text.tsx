@@ -69,3 +69,21 @@ export function Figure({ of, minor }: { of: string; minor?: boolean }): VNode {
     </p>
   );
 }
+
+/** Shows the user who closed a change or a proposal, and the recorded reason. */
+export function Closure({ by, reason }: { by: Schemas['Actor'] | undefined; reason: string | undefined }): VNode {
+  return (
+    <>
+      {by && (
+        <div>
+          By <Person of={by} />
+        </div>
+      )}
+      {reason && (
+        <p>
+          Reason: <Text of={reason} />
+        </p>
+      )}
+    </>
+  );
+}

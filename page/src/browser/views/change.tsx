@@ -6,7 +6,7 @@ import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Dialog, Facts, Failure, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
 import { replaceView } from '../ui/navigation.ts';
-import { counted, isSamePerson, Person, Text, Time, timeText } from '../ui/text.tsx';
+import { Closure, counted, isSamePerson, Person, Text, Time, timeText } from '../ui/text.tsx';
 import { type ChangeView, Requester, TITLES, withPlainAmounts } from './changes.tsx';
 import { FinishInvitation, InvitationOutcome, InvitationStep, type Invited, isReadyToFinish } from './invite.tsx';
 
@@ -68,16 +68,7 @@ function Details(change: ChangeView): VNode {
   return (
     <>
       <Notice tone={tone} title={title}>
-        {isClosedByUser && (
-          <div>
-            By <Person of={closedBy} />
-          </div>
-        )}
-        {reason && (
-          <p>
-            Reason: <Text of={reason} />
-          </p>
-        )}
+        <Closure by={isClosedByUser ? closedBy : undefined} reason={reason} />
         {change.invitation ? <InvitationStep {...change} /> : dueAt ? nextStep?.replace(dueAt, timeText) : nextStep}
       </Notice>
       {groups

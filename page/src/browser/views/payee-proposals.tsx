@@ -6,7 +6,7 @@ import { Button, Form } from '../ui/form.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { Badge, Dialog, Loaded, type Tone } from '../ui/layout.tsx';
 import { type Columns, Table } from '../ui/table.tsx';
-import { isSamePerson, Person, Text, Time } from '../ui/text.tsx';
+import { Closure, isSamePerson, Person, Text, Time } from '../ui/text.tsx';
 import { Edits } from './payee-edits.tsx';
 
 type Proposal = Schemas['PayeeProposal'];
@@ -45,16 +45,7 @@ function Status({ proposal, onWithdraw }: { proposal: Proposal; onWithdraw(): vo
     <>
       <Badge tone={STATES[state][0]}>{STATES[state][1]}</Badge>
       {state === 'pending' && <small>{nextStep}</small>}
-      {state === 'rejected' && closedBy && (
-        <div>
-          By <Person of={closedBy} />
-        </div>
-      )}
-      {reason && (
-        <p>
-          Reason: <Text of={reason} />
-        </p>
-      )}
+      <Closure by={state === 'rejected' ? closedBy : undefined} reason={reason} />
       {state === 'pending' && (
         <div class="links">
           {can.changes && <a href={`#/changes/${id}`}>Review</a>}
