@@ -1,7 +1,7 @@
 /** An organization keeps its own payees, first without the quorum and then with it. The chain shows who was paid. */
 import { hash } from 'node:crypto';
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
-import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { nodeUri, post, type Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { getAddress } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -259,6 +259,15 @@ describe.skipIf(postgresBinaries() === undefined)(
       expect(await reasonOf(pay('Bolt AG', 0))).toBe('database_not_accepted');
       expect(await reasonOf(propose({ remove: ['Bolt AG'] }))).toBe('database_not_accepted');
       await admins.agree(id);
+    });
+
+    test("the backup's dump has the payees that are in force", async () => {
+      const { pki, gateways } = treasury;
+      const client = await pki.issue(pki.organization, nodeUri('backup'));
+      const { text } = await post(gateways[0]!.ports.ops, pki, '', { method: 'GET', path: '/backup/database', client });
+      const { r: row } = JSON.parse(text.split('\n').find((line) => line.startsWith('{"t":"own_payees"'))!);
+      const dumped = JSON.parse(row.document).map(({ name }: Payee) => name);
+      expect([GIT.name, ...dumped]).toEqual(await names());
     });
 
     test('the payees are in force after a restart', async () => {
