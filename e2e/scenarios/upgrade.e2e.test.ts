@@ -47,6 +47,7 @@ import {
   storePayments,
   WAITING,
 } from '../src/scenario/stored-payments.ts';
+import { PAYEE, type StoredTenant, storeTenant } from '../src/scenario/stored-tenant.ts';
 
 const possible = hasCluster() && isLocal() && hasGoQuorum() && process.env.QUORUM_NIGHTLY === '1';
 const [NAMESPACE, MEMBER, SIGNER, USER] = ['demo-alpha', 'alpha-member', 'alpha-signer', 'steady'] as const;
@@ -67,6 +68,7 @@ interface Transaction {
 describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM_NIGHTLY=1, GOQUORUM_BIN)', (from) => {
   const hasPayments = from !== '0.1.0';
   const hasFilesAndEvents = from === '0.5.0' || from === '0.6.0';
+  const hasTenant = from === '0.6.0';
   const output = consoleOutput();
   let cluster: Cluster;
   let images: Images;
@@ -74,6 +76,7 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
   let release: Release;
   let issuers: Map<string, Issuer>;
   let payments: StoredPayments | undefined;
+  let tenant: StoredTenant | undefined;
   let fileRequest: string;
   let followed: () => Record<string, unknown>[];
   let volume: BackupVolume | undefined;
@@ -168,6 +171,7 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
     const example = parseAllDocuments(await readFile(join(release.examples, 'consortium.yaml'), 'utf8'));
     issuers = await applyExample(cluster, example.map((document) => document.toJS()).filter(Boolean));
     await waitReady(cluster, output, 600);
+    if (hasTenant) tenant = await storeTenant(cluster, release.plugin);
     before = await identities();
     if (hasPayments) {
       payments = await storePayments(cluster, images, issuers, release.plugin);
@@ -187,6 +191,7 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
   afterAll(async () => {
     await volume?.close();
     await payments?.close();
+    await tenant?.close();
     if (process.env.QUORUM_E2E_KEEP !== '1') await cluster?.down();
   });
 
@@ -280,6 +285,40 @@ describe.skipIf(!possible).each(VERSIONS)('an upgrade from %s under load (QUORUM
       const stored = payments!.readEvents(PROGRAM, '--follow');
       const ids = (events: Record<string, unknown>[]) => events.map(({ id }) => id);
       await vi.waitFor(() => expect(ids(followed())).toEqual(ids(stored())), POLL_OPTIONS);
+    });
+  }
+
+  if (hasTenant) {
+    const received = () =>
+      Promise.all(
+        [PAYEE.confirmed, PAYEE.waiting].map((payee) =>
+          balanceOf(cluster, EXAMPLE_NETWORK, MEMBER, { token: tenant!.token, payee }),
+        ),
+      );
+
+    test("the tenant's change still waits, with its description and its first confirmation", async () => {
+      for (const plugin of [release.plugin, PROGRAM])
+        expect(await tenant!.as('boris', plugin, 'signer', 'changes')).toMatchObject(tenant!.changes);
+      expect(await tenant!.quorumReason()).toBe('ChangesPending');
+    });
+
+    test("the tenant's pending file is paid once, to the confirmed address", async () => {
+      const { as, payFile, fileRequest } = tenant!;
+      expect(await received()).toEqual([0, 0]);
+      const paid = { state: 'paid', count: 2 };
+      expect(await as('boris', PROGRAM, 'approvals', 'approve', fileRequest, '--yes')).toMatchObject(paid);
+      for (const plugin of [release.plugin, PROGRAM]) expect(await payFile(plugin)).toMatchObject(paid);
+      await expect.poll(received).toEqual([110, 0]);
+    });
+
+    test("the second confirmation applies the tenant's change, and the new address is paid", async () => {
+      const { as, changes, token, quorumReason } = tenant!;
+      const confirmed = await as('boris', PROGRAM, 'signer', 'confirm', changes.changes[0]!.id, '--yes');
+      expect(confirmed).toMatchObject({ state: 'applied' });
+      await expect.poll(quorumReason, POLL_OPTIONS).toBe('ChangesConfirmed');
+      const payment = ['pay', '7', PAYEE.name, '--token', token, '--reference', 'Order-3'];
+      expect(await as('adele', PROGRAM, ...payment)).toMatchObject({ state: 'mined' });
+      await expect.poll(received).toEqual([110, 7]);
     });
   }
 
