@@ -141,7 +141,7 @@ const isDemo = program === 'tools/src/demo/main.ts';
 const missing = [...(isInstalled() ? [] : missingForInstall()), ...(isDemo ? missingForDemo(args) : [])];
 if (missing.length > 0) fail(['missing:', ...missing].join('\n  - '));
 if (isDemo && !args.includes('--down') && !args.includes('--help')) {
-  say('On 2 cores, the demo takes about 5 minutes the first time, and about 2 minutes after that.');
+  say('On 2 cores, the demo takes 2 to 8 minutes the first time, and about 2 minutes after that.');
   if (!isInstalled()) precompileForDemo();
 }
 if (!isInstalled()) await withLock(install);
