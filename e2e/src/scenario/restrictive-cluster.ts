@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Cluster, ClusterDns, ImageFile } from '@quorum-operator/common/test/programs/cluster.ts';
 import type { TestRegistry } from '@quorum-operator/common/test/programs/registry.ts';
 import type { Log } from '@quorum-operator/common/test/programs/tools.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
 import { additionalNodes, registryHosts } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { ENVIRONMENT, inside, nodeInitPid } from '@quorum-operator/tools/cluster/local/namespaces.ts';
@@ -45,6 +46,11 @@ export async function openRestrictiveCluster(
     spawn(command!, args, { stdio: 'ignore', env: ENVIRONMENT, detached: true }).unref();
   }
   await applyManifests(cluster, labelPolicy());
+  // The API server takes up to a second to load a new policy.
+  const dryRun = ['run', 'unlabelled', '-n', 'default', '--image', client.name, '--dry-run=server'];
+  const isRefused = async (): Promise<boolean> =>
+    (await cluster.kubectl(dryRun, { allowFailure: true })).stderr.includes(REQUIRED_LABEL);
+  await until(isRefused, 'the label policy to be enforced');
   return cluster;
 }
 
