@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { localStatus } from '@quorum-operator/tools/cluster/local/cluster.ts';
 import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 
@@ -29,13 +30,20 @@ export async function quorum(cluster: Cluster | undefined, ...args: string[]) {
   return runQuorum(process.execPath, [PROGRAM, ...args, ...access, ...context]);
 }
 
+/** Returns the JSON output of the plugin with the given main file, also for a refusal. */
+export async function pluginJson<T>(plugin: string, args: readonly string[]): Promise<T> {
+  const { stdout, stderr } = await run(process.execPath, [plugin, ...args, '-o', 'json'], { allowFailure: true });
+  if (stdout === '') throw new Error(`kubectl quorum ${args.join(' ')}: ${stderr}`);
+  return JSON.parse(stdout);
+}
+
 async function runQuorum(program: string, args: readonly string[]) {
   try {
-    const run = promisify(execFile)(program, args, {
+    const running = promisify(execFile)(program, args, {
       env: { PATH: process.env.PATH, KUBECONFIG: '/nonexistent', HOME: '/nonexistent' },
       maxBuffer: 64 * 1024 * 1024,
     });
-    return { code: 0, ...(await run) };
+    return { code: 0, ...(await running) };
   } catch (error) {
     const { code, stdout, stderr } = error as { code: number; stdout: string; stderr: string };
     return { code, stdout, stderr };

@@ -50,16 +50,18 @@ export async function enrolPayer(
 
 /** Returns the address of a new token, whose supply belongs to the signer's first account. */
 export function deployTokenAs(cluster: Cluster, payer: Payer): Promise<string> {
-  return withLogin(payer, async (login) => {
-    const command = [PROGRAM, 'proxy', '--port', '0', '--kubeconfig', cluster.kubeconfig, ...login];
-    const proxy = await startProxy(process.execPath, command, process.env);
-    try {
-      const [account] = await call<[string]>(proxy.url, 'eth_accounts');
-      return (await deployToken(proxy.url, account)).contractAddress;
-    } finally {
-      await proxy.stop();
-    }
-  });
+  return withLogin(payer, (login) => deployTokenThrough(PROGRAM, ['--kubeconfig', cluster.kubeconfig, ...login]));
+}
+
+/** Like `deployTokenAs`, through the proxy of the plugin with the given main file. */
+export async function deployTokenThrough(plugin: string, flags: readonly string[]): Promise<string> {
+  const proxy = await startProxy(process.execPath, [plugin, 'proxy', '--port', '0', ...flags], process.env);
+  try {
+    const [account] = await call<[string]>(proxy.url, 'eth_accounts');
+    return (await deployToken(proxy.url, account)).contractAddress;
+  } finally {
+    await proxy.stop();
+  }
 }
 
 /** Returns the JSON output of `kubectl quorum pay`, also for a refusal. Throws if no gateway was reached. */

@@ -6,16 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { RECEIVER } from '@quorum-operator/tools/demo/commands.ts';
-import { call, deployToken } from '@quorum-operator/tools/demo/contracts.ts';
 import { ADMINISTRATOR, enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
 import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { jsonLines } from '@quorum-operator/tools/demo/jobs.ts';
 import { organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
-import { startProxy } from '@quorum-operator/tools/demo/proxy.ts';
 import { ADMIN_SCOPE, type Issuer, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 import { expect } from 'vitest';
+import { pluginJson } from './kubectl-quorum.ts';
+import { deployTokenThrough } from './payer.ts';
 
 export const [PAID, WAITING] = ['Invoice-1', 'Invoice-2'];
 
@@ -68,18 +67,9 @@ export async function storePayments(
     ...['--token-file', join(folder, `${role}.jwt`)],
     ...(['freeze', 'payments', 'events'].includes(args[0]!) ? [] : ['--password-file', join(folder, role)]),
   ];
-  const as: StoredPayments['as'] = async (role, plugin, ...args) => {
-    const command = [plugin, ...flags(role, args), '-o', 'json'];
-    const { stdout, stderr } = await run(process.execPath, command, { allowFailure: true });
-    if (stdout === '') throw new Error(`kubectl quorum ${args.join(' ')}: ${stderr}`);
-    return JSON.parse(stdout);
-  };
+  const as: StoredPayments['as'] = (role, plugin, ...args) => pluginJson(plugin, flags(role, args));
 
-  const proxyCommand = [releasedPlugin, ...flags('developer', ['proxy', '--port', '0'])];
-  const proxy = await startProxy(process.execPath, proxyCommand, process.env);
-  const { contractAddress: token } = await call<[string]>(proxy.url, 'eth_accounts')
-    .then(([account]) => deployToken(proxy.url, account))
-    .finally(proxy.stop);
+  const token = await deployTokenThrough(releasedPlugin, flags('developer', []));
   await requireApproval(cluster, token);
   const pay: StoredPayments['pay'] = (plugin, amount, reference) =>
     as('payer', plugin, 'pay', amount, RECEIVER, '--token', token, '--units', 'token', '--reference', reference);

@@ -8,11 +8,11 @@ import type { PaymentFile } from '@quorum-operator/common/contracts/payment-file
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { getField, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
-import { call, deployToken } from '@quorum-operator/tools/demo/contracts.ts';
 import { CONSORTIUM, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
-import { startProxy } from '@quorum-operator/tools/demo/proxy.ts';
 import { ADMIN_SCOPE, createIssuer, createLoginKey, USER_SCOPE } from '@quorum-operator/tools/demo/users.ts';
 import { expect, vi } from 'vitest';
+import { pluginJson } from './kubectl-quorum.ts';
+import { deployTokenThrough } from './payer.ts';
 
 const [TENANT, HOST] = ['acme', 'delta'];
 const SIGNER = ['hsmsigner/signer', '-n', organizationNamespace(TENANT)];
@@ -91,12 +91,7 @@ export async function storeTenant(cluster: Cluster, releasedPlugin: string): Pro
   ];
   const released = (user: Administrator, ...args: string[]) =>
     run(process.execPath, [releasedPlugin, ...flags(user, args)]);
-  const as: StoredTenant['as'] = async (user, plugin, ...args) => {
-    const command = [plugin, ...flags(user, args), '-o', 'json'];
-    const { stdout, stderr } = await run(process.execPath, command, { allowFailure: true });
-    if (stdout === '') throw new Error(`kubectl quorum ${args.join(' ')}: ${stderr}`);
-    return JSON.parse(stdout);
-  };
+  const as: StoredTenant['as'] = (user, plugin, ...args) => pluginJson(plugin, flags(user, args));
   const quorumReason = (): Promise<string> =>
     getField(cluster, SIGNER, '{.status.conditions[?(@.type=="ChangesConfirmed")].reason}');
   const untilReason = (reason: string): Promise<void> =>
@@ -104,11 +99,7 @@ export async function storeTenant(cluster: Cluster, releasedPlugin: string): Pro
 
   // 1. Deploy a token, whose payments above 50 base units need approval.
   await released('adele', 'signer', 'init');
-  const proxyCommand = [releasedPlugin, ...flags('adele', ['proxy', '--port', '0'])];
-  const proxy = await startProxy(process.execPath, proxyCommand, process.env);
-  const { contractAddress: token } = await call<[string]>(proxy.url, 'eth_accounts')
-    .then(([account]) => deployToken(proxy.url, account))
-    .finally(proxy.stop);
+  const token = await deployTokenThrough(releasedPlugin, flags('adele', []));
   const tokens = [{ address: token, approval: { above: '50', count: 1, roles: ['approver'] } }];
   await patch(cluster, SIGNER, 'add', '/spec/policies', [{ name: 'payments', roles: ['payer'], tokens }]);
   await kubectlWithin(cluster, 180, ['wait', ...SIGNER, '--for=condition=PoliciesLoaded']);
