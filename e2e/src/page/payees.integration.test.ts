@@ -116,6 +116,8 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
     const first = await visit('boris', 'accounts');
     await proposePayee(first, 'Hooli', addressOf('Hooli'), PASSWORD);
     await first.press('Review');
+    // The list of proposals has the next step too, but only the change's own view has this button.
+    await first.button('Reject').waitFor();
     await first.sees('other than its proposer');
     expect(await buttons(first)).toEqual(['Reject']);
     await first.page.close();

@@ -82,7 +82,7 @@ test.each([
     undefined,
     'npm was started',
   ],
-  ['prints its expected duration', {}, [], undefined, '5 minutes'],
+  ['prints its expected duration', {}, [], undefined, '2 to 8 minutes'],
   ['does not need Docker for --down', { docker: 'exit 1' }, ['--down'], undefined, 'npm was started'],
   ['refuses a GOQUORUM_BIN for amd64', {}, [], elf('3e'), 'a Linux arm64 program at GOQUORUM_BIN'],
   [
