@@ -20,6 +20,13 @@ const keys = Array.from({ length: 5 }, () => generateNodeKey());
 const addresses = keys.map(({ address }) => address);
 const target = {} as never;
 
+const BLOCK_AFTER_CHANGE = 'a block after the change of the set';
+/**
+ * GoQuorum reads the contract only at the second request for a block's snapshot (consensus/istanbul/backend/engine.go).
+ * In about one of 100 changes, so many validators keep the previous set that the chain halts.
+ */
+const RETRY_AFTER_HALT = { count: 1, condition: new RegExp(BLOCK_AFTER_CHANGE) };
+
 async function start(nodes: number, shape: ContractGenesis, gcMode: 'Archive' | 'Full' = 'Archive') {
   const genesis = contractGenesis(shape);
   const peers = () => keys.map(({ publicKey }) => publicKey);
@@ -48,8 +55,14 @@ async function start(nodes: number, shape: ContractGenesis, gcMode: 'Archive' | 
     gateways: {
       consensus: (_: unknown, method: string, params?: readonly unknown[]) => network.call(first, method, params),
     },
-    select: async (set: readonly string[]) =>
-      network.call(first, 'eth_sendRawTransaction', [await selectValidators(set)]),
+    /** Returns once a block follows the one that changed the contract. */
+    select: async (set: readonly string[]) => {
+      const hash = await network.call(first, 'eth_sendRawTransaction', [await selectValidators(set)]);
+      const receipt = () => network.call<{ blockNumber: string } | null>(first, 'eth_getTransactionReceipt', [hash]);
+      await network.until('a receipt', 120, async () => (await receipt()) !== null);
+      const changedAt = Number((await receipt())!.blockNumber);
+      await network.until(BLOCK_AFTER_CHANGE, 60, async () => (await network.blockNumber(first)) > changedAt);
+    },
     /** Indexes the whole chain as the gateway of a member without declared validators. */
     index: async () => {
       const folder = mkdtempSync(join(tmpdir(), 'members-'));
@@ -75,7 +88,10 @@ function clientOf({ httpPort }: LocalNode): Upstream {
 }
 
 describe.skipIf(!process.env.GOQUORUM_BIN)('validators that a contract selects (GOQUORUM_BIN)', () => {
-  test('indexes changes of the set, and repairs a validator that restarts after one', async () => {
+  test('indexes changes of the set, and repairs a validator that restarts after one', {
+    retry: RETRY_AFTER_HALT,
+    timeout: 400_000,
+  }, async () => {
     const chain = await start(5, { selected: addresses.slice(0, 4) });
     const { network, gateways, consortium } = chain;
     const [restarted, added] = [network.nodes[1]!, network.nodes[4]!];
@@ -108,7 +124,7 @@ describe.skipIf(!process.env.GOQUORUM_BIN)('validators that a contract selects (
     ]);
     expect(await metric('quorum_ledger_validators')).toBe(4);
     expect(await metric('quorum_ledger_validator_difference')).toBeUndefined();
-  }, 400_000);
+  });
 
   test('indexes transitions from votes to a contract and back', async () => {
     // GoQuorum can halt if this transition also changes the set.
