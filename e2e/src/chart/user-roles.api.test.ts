@@ -164,6 +164,7 @@ const BOTH = [
     `pay 5 ${PAYEE} --token ERC20 --reference ROLE @paula --session-file USERS/paula.session -o json`,
     /"received": "5"/,
   ],
+  ['call ERC20 pause() --dry-run @paula -o json', /"verdict": "refused"/],
   ['payments @paula -o json', /"reference": "editor"/],
   ['balance @paula', /maxPerDay/],
   [`settle 0x${'0'.repeat(64)} --as paid --reason test @adele --session-file USERS/adele.session`, /\(404\)/],
