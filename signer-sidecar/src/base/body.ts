@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { bodyTooLarge, memoryExhausted, parseError, unsupportedMedia } from './errors.ts';
+import { noteLargeMessage } from './garbage.ts';
 import { type Charge, CLIENT_GRACE_MS } from './memory-pool.ts';
 import { Spool } from './spool.ts';
 
@@ -58,10 +59,9 @@ export function collect(body: Readable, maxBytes: number, charge?: Charge): Prom
         discard();
         reject(bodyTooLarge(maxBytes, charge !== undefined));
         body.destroy();
-      } else if (!discarded) {
-        if (charge?.take(chunk.length + CHUNK_BYTES) === false) discard();
-        else spool.add(chunk);
-      }
+      } else if (discarded) noteLargeMessage(chunk.length);
+      else if (charge?.take(chunk.length + CHUNK_BYTES) === false) discard();
+      else spool.add(chunk);
     });
     body.on('end', () => (discarded ? reject(memoryExhausted()) : resolve(spool)));
     // Also emitted when the client disconnects mid-body.

@@ -24,10 +24,15 @@ let sinceCheck = 0;
 /** Call only in the gateway process. */
 export function enableEarlyCollection(): void {
   setFlagsFromString('--expose-gc');
+  // V8 would take these repeated collections for thrashing, and abort once four fifths of the heap are in use.
+  setFlagsFromString('--no-detect-ineffective-gcs-near-heap-limit');
   collect = runInNewContext('gc') as Collect;
 }
 
-/** Reports that a large message has grown by `bytes`. May pause for a full collection. */
+/**
+ * Reports that a large message has grown by `bytes`, or is about to be copied. May pause for a full collection. Without
+ * the report before a copy, responses that end together would keep all of their copies at once.
+ */
 export function noteLargeMessage(bytes: number): void {
   sinceCheck += bytes;
   if (collect === undefined || sinceCheck < CHECK_BYTES) return;

@@ -2,6 +2,7 @@
  * Collects the chunks of a message. A large message is copied into a resizable buffer, whose memory returns to the OS
  * without a garbage collection.
  */
+import { noteLargeMessage } from './garbage.ts';
 
 /** Up to this size, the chunks themselves are kept. */
 const CHUNKED_BYTES = 256 * 1024;
@@ -35,8 +36,10 @@ export class Spool {
   /** Decodes the message and frees it. `decode` must not keep the bytes. */
   take(decode: (bytes: Buffer) => string): string {
     try {
-      if (this.#large !== undefined) return decode(Buffer.from(this.#large, 0, this.#length));
-      return decode(this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks));
+      if (this.#large === undefined)
+        return decode(this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks));
+      noteLargeMessage(this.#length);
+      return decode(Buffer.from(this.#large, 0, this.#length));
     } finally {
       this.discard();
     }

@@ -22,6 +22,7 @@ import {
   toRpcError,
   tracingDisabled,
 } from '../../base/errors.ts';
+import { noteLargeMessage } from '../../base/garbage.ts';
 import { identityKey } from '../../base/identity.ts';
 import { jsonParts } from '../../base/json-parts.ts';
 import { exactIds, failure, type ParsedBody, type RpcCall, type RpcResponse, success } from '../../base/jsonrpc.ts';
@@ -141,7 +142,9 @@ export class Dispatcher {
     );
     const exact = (text: string) => exactIds(parsed, text);
     if (typeof body === 'string') return { ...response, body: exact(body) };
-    return { ...response, body: budget.bytes > PARTS_BYTES ? jsonParts(body, exact) : exact(JSON.stringify(body)) };
+    if (budget.bytes <= PARTS_BYTES) return { ...response, body: exact(JSON.stringify(body)) };
+    noteLargeMessage(budget.bytes);
+    return { ...response, body: jsonParts(body, exact) };
   }
 
   async #single(call: ParsedBody['calls'][number], caller: RpcCaller, budget: ResponseBudget): Promise<Reply> {
