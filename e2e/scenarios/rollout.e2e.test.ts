@@ -211,8 +211,9 @@ describe.skipIf(!runsSlowScenarios())(
           const logs = await atMember<{ topics: string[] }[]>('eth_getLogs', { address: token, fromBlock: '0x0' });
           return logs.map(({ topics }) => `0x${topics[2]!.slice(-40)}`).filter((to) => payees.includes(to));
         };
-        // The rows wait behind these blocks, which outlast the restart of the first validators.
-        await fillBlocks(cluster, 'bravo', 60);
+        // The rows wait behind these blocks until the first validator has restarted. The signer also has a gateway on
+        // alpha's validator, so the rows can become local transactions there.
+        await fillBlocks(cluster, 'alpha', 60);
         expect(await payFile(cluster, payer, token, payees)).toMatchObject({ signed: payees.length });
         const paidAtRestart: number[] = [];
         const watched = watchReplacement(cluster, 400, async () => void paidAtRestart.push((await paid()).length));

@@ -143,17 +143,20 @@ export async function head(cluster: Cluster, organization: string): Promise<numb
   return Number(await callGeth<string>(cluster, organizationNamespace(organization), pod, 'eth_blockNumber'));
 }
 
-/** Sends transactions that each use a block's gas, as another member can. Later ones wait behind them. */
+/**
+ * Sends transactions that each use a block's gas to the organization's validator. Later ones wait behind them, except at
+ * another validator that received them over RPC: geth mines its local transactions first.
+ */
 export async function fillBlocks(cluster: Cluster, organization: string, blocks: number): Promise<void> {
-  const member = [cluster, organizationNamespace(organization), `${organization}-member-0`] as const;
-  const chainId = await callGeth<string>(...member, 'eth_chainId');
-  const { gasLimit } = await callGeth<{ gasLimit: string }>(...member, 'eth_getBlockByNumber', ['latest', false]);
+  const node = [cluster, organizationNamespace(organization), `${organization}-validator-0`] as const;
+  const chainId = await callGeth<string>(...node, 'eth_chainId');
+  const { gasLimit } = await callGeth<{ gasLimit: string }>(...node, 'eth_getBlockByNumber', ['latest', false]);
   const wallet = Wallet.createRandom();
   const send = async (_: unknown, nonce: number) => ({
     method: 'eth_sendRawTransaction',
     params: [await wallet.signTransaction({ type: 0, chainId, nonce, gasLimit, gasPrice: 0, data: '0xfe' })],
   });
-  await callGethBatch(...member, await Promise.all(Array.from({ length: blocks }, send)));
+  await callGethBatch(...node, await Promise.all(Array.from({ length: blocks }, send)));
 }
 
 /** In seconds. */
