@@ -23,9 +23,9 @@ const target = {} as never;
 const BLOCK_AFTER_CHANGE = 'a block after the change of the set';
 /**
  * GoQuorum reads the contract only at the second request for a block's snapshot (consensus/istanbul/backend/engine.go).
- * In about one of 100 changes, so many validators keep the previous set that the chain halts.
+ * In a few of 100 changes, so many validators keep the previous set that the chain halts.
  */
-const RETRY_AFTER_HALT = { count: 1, condition: new RegExp(BLOCK_AFTER_CHANGE) };
+const RETRY_AFTER_HALT = { count: 2, condition: new RegExp(BLOCK_AFTER_CHANGE) };
 
 async function start(nodes: number, shape: ContractGenesis, gcMode: 'Archive' | 'Full' = 'Archive') {
   const genesis = contractGenesis(shape);
@@ -39,6 +39,8 @@ async function start(nodes: number, shape: ContractGenesis, gcMode: 'Archive' | 
     const end = (await network.blockNumber(first).catch(() => 0)) + count;
     await network.until(`block ${end}`, 120, async () => (await network.blockNumber(first)) >= end);
   };
+  const passesChange = (block: number) =>
+    network.until(BLOCK_AFTER_CHANGE, 60, async () => (await network.blockNumber(first)) > block);
   const proposes = async ({ key }: LocalNode) => {
     const from = await network.blockNumber(first);
     await network.until(`a block of ${key.address}`, 120, async () => {
@@ -50,6 +52,7 @@ async function start(nodes: number, shape: ContractGenesis, gcMode: 'Archive' | 
   return {
     network,
     blocksPass,
+    passesChange,
     proposes,
     consortium: { status: { genesis: { sha256: '', configHash: '', chainId: 1, validatorSelection } } },
     gateways: {
@@ -60,8 +63,7 @@ async function start(nodes: number, shape: ContractGenesis, gcMode: 'Archive' | 
       const hash = await network.call(first, 'eth_sendRawTransaction', [await selectValidators(set)]);
       const receipt = () => network.call<{ blockNumber: string } | null>(first, 'eth_getTransactionReceipt', [hash]);
       await network.until('a receipt', 120, async () => (await receipt()) !== null);
-      const changedAt = Number((await receipt())!.blockNumber);
-      await network.until(BLOCK_AFTER_CHANGE, 60, async () => (await network.blockNumber(first)) > changedAt);
+      await passesChange(Number((await receipt())!.blockNumber));
     },
     /** Indexes the whole chain as the gateway of a member without declared validators. */
     index: async () => {
@@ -126,7 +128,10 @@ describe.skipIf(!process.env.GOQUORUM_BIN)('validators that a contract selects (
     expect(await metric('quorum_ledger_validator_difference')).toBeUndefined();
   });
 
-  test('indexes transitions from votes to a contract and back', async () => {
+  test('indexes transitions from votes to a contract and back', {
+    retry: RETRY_AFTER_HALT,
+    timeout: 200_000,
+  }, async () => {
     // GoQuorum can halt if this transition also changes the set.
     const back = { block: 12, validatorselectionmode: 'blockheader', validators: addresses.slice(0, 2) };
     const chain = await start(2, {
@@ -134,12 +139,13 @@ describe.skipIf(!process.env.GOQUORUM_BIN)('validators that a contract selects (
       selected: addresses.slice(0, 2),
       transitions: [toContract(6), back],
     });
-    await chain.blocksPass(16);
+    await chain.passesChange(7);
+    await chain.blocksPass(8);
     const { changes, lines } = await chain.index();
     expect(changes).toEqual([['validator_added', 1]]);
     const sizes = lines.filter(({ event }) => event === 'block').map(({ validators }) => validators);
     expect(sizes.slice(1, 17)).toEqual([...Array(6).fill(1), ...Array(10).fill(2)]);
-  }, 200_000);
+  });
 
   test('indexes blocks whose state a node with gcMode Full has discarded', async () => {
     const chain = await start(1, { selected: addresses.slice(0, 1) }, 'Full');
