@@ -1,6 +1,7 @@
 /** An organization keeps its own payees, first without the quorum and then with it. The chain shows who was paid. */
 import { hash } from 'node:crypto';
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
+import { transferData } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
 import { nodeUri, post, type Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { getAddress } from 'ethers';
@@ -153,6 +154,27 @@ describe.skipIf(postgresBinaries() === undefined)(
       expect(await names()).toContain('Zulu');
       await admins.confirm('boris', await opened({ remove: ['Zulu'] }, 'bob'), { gateway: 0 });
       expect(await names()).not.toContain('Zulu');
+    });
+
+    test('a gateway pays at once a payee that was confirmed at another', async () => {
+      await admins.confirm('boris', await add('Yankee', at('f2'), 'bob'), { gateway: 0 });
+      expect(await reasonOf(pay('Yankee', 1))).toBe(200);
+      expect(await lastPaid()).toBe(at('f2'));
+    });
+
+    test('a gateway does not pay the former address after a new one was confirmed at another', async () => {
+      await admins.agree(await add('Whiskey', at('f3'), 'bob'), ['boris']);
+      await admins.confirm('boris', await add('Whiskey', at('f4'), 'bob'), { gateway: 0 });
+      await pay('Whiskey', 1);
+      expect(await lastPaid()).toBe(at('f4'));
+    });
+
+    test('a gateway refuses over JSON-RPC a payee whose removal was confirmed at another', async () => {
+      await admins.agree(await add('Victor', at('f5'), 'bob'), ['boris']);
+      await admins.confirm('boris', await opened({ remove: ['Victor'] }, 'bob'), { gateway: 0 });
+      const transaction = { from: treasury.account, to: token, data: transferData(at('f5'), 1n) };
+      const { error } = await treasury.rpc('alice', 'eth_sendTransaction', [transaction], { gateway: 1 });
+      expect(error?.data).toMatchObject({ reason: 'policy_refused', rule: 'recipients' });
     });
 
     test('a later entry of spec.payees takes over nothing: neither side is paid until one is removed', async () => {

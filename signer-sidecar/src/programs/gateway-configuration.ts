@@ -83,6 +83,14 @@ export class GatewayConfiguration {
     return { ...context, refresh: () => watch.refresh() };
   }
 
+  /**
+   * Await it before a request is served. The watch polls only once a second, and a client that has seen a payee's new
+   * address confirmed at one gateway must not pay the former address at another.
+   */
+  async syncPayees(): Promise<void> {
+    if (this.policies?.snapshot()?.ownPayees) await this.#watch?.syncPayees();
+  }
+
   /** A signer without loaded policies signs nothing, so it is not ready. */
   addTo(signer: SignerStatus): SignerStatus {
     const status = { ...signer, quorum: this.#watch?.latest() ?? null };

@@ -135,6 +135,10 @@ export async function startSigner(
     reportKey: service?.key,
     hasLedger: config.ledger.enabled,
   });
+  const withCurrentPayees = (route: RestRoute): RestRoute => ({
+    ...route,
+    handle: (request) => configuration.syncPayees().then(() => route.handle(request)),
+  });
   const written = overrides.chained && { log: overrides.chained, folder: tmpdir() };
   return {
     signer,
@@ -145,7 +149,7 @@ export async function startSigner(
     store,
     tickets,
     disabled: credentials?.disabled,
-    routes: routes.map((route) => credentials?.guard(route) ?? route),
+    routes: routes.map(withCurrentPayees).map((route) => credentials?.guard(route) ?? route),
     selfTests: (all) =>
       runSelfTests(
         { organization, queries: store, chain: forwarding.nodes, key: service?.key, audit: audit(), written },
@@ -170,9 +174,10 @@ export async function startSigner(
 
 function createSigner(
   { config, signerConfig, forwarding, database, store, hsm, service, metrics, log, overrides }: SignerParts,
-  { policies, enforcement }: GatewayConfiguration,
+  configuration: GatewayConfiguration,
   credentials: () => Credentials,
 ): Signer {
+  const { policies, enforcement } = configuration;
   const { nodes, privates, state } = forwarding;
   return new Signer({
     config: signerConfig,
@@ -198,6 +203,7 @@ function createSigner(
     },
     policies,
     assertMaySign: (account) => enforcement.assertMaySign(account),
+    beforeRequest: () => configuration.syncPayees(),
     authorizers:
       accountOf(hsm) === undefined
         ? []

@@ -9,7 +9,7 @@ import { type AcceptedIssuers, acceptedIssuersAt } from '../configuration/accept
 import { type Configuration, compiledPolicies, hasAccount, isSame } from '../configuration/configuration.ts';
 import type { LoadedPolicies } from '../policies/engine.ts';
 import { snapshotWith } from '../policies/own-payees.ts';
-import { readOwnPayees } from './payee-rows.ts';
+import { readOwnPayees, readPayeesVersion } from './payee-rows.ts';
 import { readConfirmed } from './rows.ts';
 import { type QuorumSource, type QuorumState, readState } from './state.ts';
 
@@ -45,6 +45,10 @@ export class Enforcement {
     this.#latest = { number, state, confirmed, ownPayees, policies: confirmed && compiledPolicies(confirmed) };
     this.onChange?.();
     return state;
+  }
+
+  async hasCurrentPayees(queries: Queries): Promise<boolean> {
+    return (await readPayeesVersion(queries, this.source.organization)) === this.#latest?.state.payeesVersion;
   }
 
   /** Returns undefined while the organization's own payees are needed and unknown. */

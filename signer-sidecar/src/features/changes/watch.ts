@@ -88,6 +88,12 @@ export class ChangeWatch {
     return this.#next;
   }
 
+  /** Resolves once the payees that any gateway confirmed before the call are in force here. Never rejects. */
+  async syncPayees(): Promise<void> {
+    const { store } = this.#context;
+    if (store.ready() && !(await this.#enforcement.hasCurrentPayees(store).catch(() => false))) await this.refresh();
+  }
+
   async #pass(): Promise<void> {
     const { store } = this.#context;
     let state = await this.#enforcement.read(store);

@@ -14,8 +14,7 @@ function listOf(context: PayeeContext): PayeeList {
   };
 }
 
-/** @param refresh reads the changes that other gateways have applied */
-export function payeeRoutes(context: PayeeContext, refresh: () => Promise<void>): RestRoute[] {
+export function payeeRoutes(context: PayeeContext): RestRoute[] {
   return [
     route({
       method: 'GET',
@@ -24,11 +23,7 @@ export function payeeRoutes(context: PayeeContext, refresh: () => Promise<void>)
       readerScope: PAYMENTS_SCOPE,
       summary: "Lists the payees in spec.payees of the HsmSigner, and the organization's own.",
       responses: { 200: { description: 'The payees, in the declared order.', body: payeeList } },
-      async handle() {
-        // A client that has seen a proposal confirmed must find its result here, at whichever gateway.
-        if (context.policies?.engine.snapshot()?.ownPayees) await refresh();
-        return { status: 200, body: listOf(context) };
-      },
+      handle: async () => ({ status: 200, body: listOf(context) }),
     }),
   ];
 }

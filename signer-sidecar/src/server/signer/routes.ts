@@ -66,7 +66,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     named(freezeRoutes(context)),
     ledgerRoutes(store, organization, hasLedger),
     paymentFileRoutes(context),
-    payeeRoutes(context, () => changes.refresh()),
+    payeeRoutes(context),
     quorum ? named(proposalRoutes({ ...changes, policies: context.policies, authenticate })) : [],
     policyRoutes(store, organization),
     named(replacementRoutes(context)),

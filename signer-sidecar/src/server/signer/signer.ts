@@ -82,6 +82,8 @@ export interface SignerParts {
   policies?: PolicyEngine | undefined;
   /** See `Enforcement`. */
   assertMaySign?: (account?: Account) => void;
+  /** Awaited before a JSON-RPC request is served. */
+  beforeRequest?: () => Promise<void>;
   onRefusal?: (rule: string) => void;
   /** Checked in this order before anything is signed, after the policies. */
   authorizers?: readonly Authorizer[];
@@ -229,6 +231,7 @@ export class Signer {
   }
 
   async handle(method: LocalMethod, params: unknown, caller: Caller): Promise<unknown> {
+    await this.#parts.beforeRequest?.();
     try {
       return await this.#handle(method, params, caller);
     } catch (error) {
