@@ -177,6 +177,16 @@ describe.skipIf(postgresBinaries() === undefined)(
       expect(error?.data).toMatchObject({ reason: 'policy_refused', rule: 'recipients' });
     });
 
+    test('a gateway that cannot read the payees pays nobody', async () => {
+      const count = (await treasury.transfersOnChain(token)).length;
+      await treasury.store.query('ALTER TABLE own_payees RENAME TO unreadable_payees');
+      const reason = await reasonOf(pay('Whiskey'));
+      await treasury.store.query('ALTER TABLE unreadable_payees RENAME TO own_payees');
+      expect(reason).toBe('internal');
+      await pay('Whiskey');
+      expect(await treasury.transfersOnChain(token)).toHaveLength(count + 1);
+    });
+
     test('a later entry of spec.payees takes over nothing: neither side is paid until one is removed', async () => {
       await treasury.declare(...rules([GIT, { name: 'Bolt AG', address: OTHER }]));
       const count = (await treasury.transfersOnChain(token)).length;

@@ -3,6 +3,7 @@ import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-co
 import type { PolicyFileStatus, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { Logger } from 'pino';
 import type { Queries } from '../adapters/store/store.ts';
+import { throwDatabaseError } from '../base/errors.ts';
 import type { Metrics } from '../base/metrics.ts';
 import { Enforcement } from '../features/changes/enforcement.ts';
 import type { ChangeServices } from '../features/changes/routes.ts';
@@ -84,11 +85,11 @@ export class GatewayConfiguration {
   }
 
   /**
-   * Await it before a request is served. The watch polls only once a second, and a client that has seen a payee's new
+   * Await it before a payer's request. The watch polls only once a second, and a client that has seen a payee's new
    * address confirmed at one gateway must not pay the former address at another.
    */
   async syncPayees(): Promise<void> {
-    if (this.policies?.snapshot()?.ownPayees) await this.#watch?.syncPayees();
+    if (this.policies?.snapshot()?.ownPayees) await this.#watch?.syncPayees().catch(throwDatabaseError);
   }
 
   /** A signer without loaded policies signs nothing, so it is not ready. */

@@ -135,10 +135,10 @@ export async function startSigner(
     reportKey: service?.key,
     hasLedger: config.ledger.enabled,
   });
-  const withCurrentPayees = (route: RestRoute): RestRoute => ({
-    ...route,
-    handle: (request) => configuration.syncPayees().then(() => route.handle(request)),
-  });
+  const withCurrentPayees = (route: RestRoute): RestRoute =>
+    route.scope === 'rpc://eth_sendTransaction'
+      ? { ...route, handle: (request) => configuration.syncPayees().then(() => route.handle(request)) }
+      : route;
   const written = overrides.chained && { log: overrides.chained, folder: tmpdir() };
   return {
     signer,
@@ -203,7 +203,7 @@ function createSigner(
     },
     policies,
     assertMaySign: (account) => enforcement.assertMaySign(account),
-    beforeRequest: () => configuration.syncPayees(),
+    beforeTransaction: () => configuration.syncPayees(),
     authorizers:
       accountOf(hsm) === undefined
         ? []

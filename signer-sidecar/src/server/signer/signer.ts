@@ -82,8 +82,8 @@ export interface SignerParts {
   policies?: PolicyEngine | undefined;
   /** See `Enforcement`. */
   assertMaySign?: (account?: Account) => void;
-  /** Awaited before a JSON-RPC request is served. */
-  beforeRequest?: () => Promise<void>;
+  /** Awaited before a JSON-RPC request for a transaction is served. */
+  beforeTransaction?: () => Promise<void>;
   onRefusal?: (rule: string) => void;
   /** Checked in this order before anything is signed, after the policies. */
   authorizers?: readonly Authorizer[];
@@ -231,7 +231,6 @@ export class Signer {
   }
 
   async handle(method: LocalMethod, params: unknown, caller: Caller): Promise<unknown> {
-    await this.#parts.beforeRequest?.();
     try {
       return await this.#handle(method, params, caller);
     } catch (error) {
@@ -249,8 +248,10 @@ export class Signer {
       case 'eth_accounts':
         return this.accounts.list().map(({ address }) => address);
       case 'eth_sendTransaction':
+        await this.#parts.beforeTransaction?.();
         return (await sendTransaction(this.context, params, caller)).hash;
       case 'eth_signTransaction':
+        await this.#parts.beforeTransaction?.();
         return signTransactionOnly(this.context, params, caller);
       case 'eth_sign':
       case 'personal_sign':
