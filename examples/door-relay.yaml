@@ -16,7 +16,7 @@ spec:
     seccompProfile: { type: RuntimeDefault }
   containers:
     - name: relay
-      image: quorum-operator/cli:0.7.0 # target cli of the Dockerfile, in your registry
+      image: quorum-operator/cli:0.8.0 # target cli of the Dockerfile, in your registry
       args: [relay, --to, "alpha-signer.demo-alpha.svc:8443"]
       # The relay listens only on loopback, so the probe runs in the container. kubectl port-forward exits if it connects too early.
       startupProbe:

@@ -44,7 +44,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: webhooks
-          image: quorum-operator/cli:0.7.0 # target cli of the Dockerfile, in your registry
+          image: quorum-operator/cli:0.8.0 # target cli of the Dockerfile, in your registry
           args:
             - events
             - --follow

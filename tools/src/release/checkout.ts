@@ -11,6 +11,7 @@ export const RELEASES = {
   '0.4.0': { commit: 'a54e70038c0c7abb013f5a3c3441ec7d196fb4fc', builder: 'tools' },
   '0.5.0': { commit: '7f8fcf05a6f2e128f144c41ea6a00fffbf44e1ae', builder: 'tools' },
   '0.6.0': { commit: 'eccdd95b4ca449459645f13afa39190de1d64800', builder: 'tools' },
+  '0.7.0': { commit: '2b29ab3f4eb163b95d654999b3f331e3faf7a74e', builder: 'tools' },
 } as const;
 
 /**

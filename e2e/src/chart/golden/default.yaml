@@ -7,9 +7,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   podSelector:
     matchLabels:
@@ -67,9 +67,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   podSelector:
     matchExpressions:
@@ -89,9 +89,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -108,9 +108,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 ---
 # Source: quorum-operator/templates/break-glass-role.yaml
 # Permissions of the break-glass group. Bind the role in each organization's namespace, never cluster-wide: admission
@@ -121,9 +121,9 @@ metadata:
   name: quorum-operator-break-glass
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 rules:
   # Declares and ends an emergency. A RoleBinding grants this only for its own namespace.
   - apiGroups: [""]
@@ -175,9 +175,9 @@ metadata:
   name: quorum-operator
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 rules:
   # Watches its custom resources. It cannot create or delete them.
   - apiGroups: [quorum-operator.io]
@@ -267,9 +267,9 @@ metadata:
   name: quorum-operator-organization
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 rules:
   # Manages node keys, certificates, tokens and configurations. Deletes unused configurations, and keys only
   # with deletionPolicy Delete. Scans Secrets for unencrypted Tessera private keys.
@@ -366,9 +366,9 @@ metadata:
   name: quorum-operator-editor
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 rules:
   # Manages the organization's resources, and runs restart, rollout, backup and rotate.
   - apiGroups: [quorum-operator.io]
@@ -415,9 +415,9 @@ metadata:
   name: quorum-operator-auditor
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 rules:
   # Reads the organization's resources.
   - apiGroups: [quorum-operator.io]
@@ -464,9 +464,9 @@ metadata:
   name: quorum-operator-consortium-viewer
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 rules:
   # Runs status, validators, rollout status and checklist.
   - apiGroups: [quorum-operator.io]
@@ -481,9 +481,9 @@ metadata:
   name: quorum-operator-relay
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 rules:
   # Runs the relay.
   - apiGroups: [batch]
@@ -505,9 +505,9 @@ metadata:
   name: quorum-operator
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -526,9 +526,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 rules:
   # Creates the Secrets of the next rule. RBAC cannot restrict create by name.
   - apiGroups: [""]
@@ -566,9 +566,9 @@ metadata:
   namespace: default
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 rules:
   # The addresses of the API server, for the NetworkPolicy of the token Job.
   - apiGroups: [discovery.k8s.io]
@@ -589,9 +589,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 rules:
   # For users (the Helm value statusReaders.groups), not for the operator: the kubectl plugin reads the leader Lease to report stale status.
   # The Lease holds the name of the leader's pod and the time of its last renewal.
@@ -608,9 +608,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -628,9 +628,9 @@ metadata:
   namespace: default
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -648,9 +648,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -668,9 +668,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   selector:
     app.kubernetes.io/name: quorum-operator
@@ -688,9 +688,9 @@ metadata:
   namespace: quorum-system
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   replicas: 2
   selector:
@@ -717,8 +717,8 @@ spec:
         app.kubernetes.io/component: operator
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: quorum-operator
-        app.kubernetes.io/version: 0.7.0
-        helm.sh/chart: quorum-operator-0.7.0
+        app.kubernetes.io/version: 0.8.0
+        helm.sh/chart: quorum-operator-0.8.0
         istio.io/dataplane-mode: none
         kuma.io/sidecar-injection: disabled
         sidecar.istio.io/inject: "false"
@@ -851,9 +851,9 @@ metadata:
   name: quorum-operator-consortium-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
   failurePolicy: Ignore
@@ -925,9 +925,9 @@ metadata:
   name: quorum-operator-node-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
   failurePolicy: Ignore
@@ -988,9 +988,9 @@ metadata:
   name: quorum-operator-signer-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
   failurePolicy: Ignore
@@ -1051,9 +1051,9 @@ metadata:
   name: quorum-operator-tessera-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   # With Fail, a missing CRD would block every deletion, including those of the namespace controller. Without the CRD nothing uses the keys.
   failurePolicy: Ignore
@@ -1126,9 +1126,9 @@ metadata:
   name: quorum-operator-role-bindings
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1164,9 +1164,9 @@ metadata:
   name: quorum-operator-namespaces
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1208,9 +1208,9 @@ metadata:
   name: quorum-operator-own-resources
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1258,9 +1258,9 @@ metadata:
   name: quorum-operator-workloads
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1497,9 +1497,9 @@ metadata:
   name: quorum-operator-guarded-objects
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1629,9 +1629,9 @@ metadata:
   name: quorum-operator-plugin-policies
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1723,9 +1723,9 @@ metadata:
   name: quorum-operator-image-digests
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1765,9 +1765,9 @@ metadata:
   name: quorum-operator-validator-deletion
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1793,9 +1793,9 @@ metadata:
   name: quorum-operator-backup-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   # With Fail, a CRD that is missing or not loaded yet would block every pod, including those of running workloads.
   failurePolicy: Ignore
@@ -1922,9 +1922,9 @@ metadata:
   name: quorum-operator-node-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   # With Fail, a CRD that is missing or not loaded yet would block every pod, including those of running workloads.
   failurePolicy: Ignore
@@ -2051,9 +2051,9 @@ metadata:
   name: quorum-operator-signer-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   # With Fail, a CRD that is missing or not loaded yet would block every pod, including those of running workloads.
   failurePolicy: Ignore
@@ -2191,9 +2191,9 @@ metadata:
   name: quorum-operator-tessera-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   # With Fail, a CRD that is missing or not loaded yet would block every pod, including those of running workloads.
   failurePolicy: Ignore
@@ -2339,9 +2339,9 @@ metadata:
   name: quorum-operator-remote-management
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2401,9 +2401,9 @@ metadata:
   name: quorum-operator-organization-label
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2500,9 +2500,9 @@ metadata:
   name: quorum-operator-nodes-proxy
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2540,9 +2540,9 @@ metadata:
   name: quorum-operator-typos
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -2653,9 +2653,9 @@ metadata:
   name: quorum-operator-consortium-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-consortium-keys
   paramRef:
@@ -2670,9 +2670,9 @@ metadata:
   name: quorum-operator-node-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-node-keys
   paramRef:
@@ -2687,9 +2687,9 @@ metadata:
   name: quorum-operator-signer-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-signer-keys
   paramRef:
@@ -2704,9 +2704,9 @@ metadata:
   name: quorum-operator-tessera-keys
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-tessera-keys
   paramRef:
@@ -2721,9 +2721,9 @@ metadata:
   name: quorum-operator-role-bindings
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-role-bindings
   validationActions: [Deny]
@@ -2735,9 +2735,9 @@ metadata:
   name: quorum-operator-namespaces
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-namespaces
   validationActions: [Deny]
@@ -2749,9 +2749,9 @@ metadata:
   name: quorum-operator-own-resources
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-own-resources
   validationActions: [Deny]
@@ -2763,9 +2763,9 @@ metadata:
   name: quorum-operator-workloads
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-workloads
   validationActions: [Deny]
@@ -2777,9 +2777,9 @@ metadata:
   name: quorum-operator-guarded-objects
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-guarded-objects
   validationActions: [Deny]
@@ -2791,9 +2791,9 @@ metadata:
   name: quorum-operator-plugin-policies
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-plugin-policies
   validationActions: [Deny]
@@ -2805,9 +2805,9 @@ metadata:
   name: quorum-operator-image-digests
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-image-digests
   validationActions: [Deny]
@@ -2819,9 +2819,9 @@ metadata:
   name: quorum-operator-validator-deletion
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-validator-deletion
   validationActions: [Deny]
@@ -2833,9 +2833,9 @@ metadata:
   name: quorum-operator-backup-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-backup-references
   paramRef:
@@ -2850,9 +2850,9 @@ metadata:
   name: quorum-operator-node-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-node-references
   paramRef:
@@ -2867,9 +2867,9 @@ metadata:
   name: quorum-operator-signer-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-signer-references
   paramRef:
@@ -2884,9 +2884,9 @@ metadata:
   name: quorum-operator-tessera-references
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-tessera-references
   paramRef:
@@ -2901,9 +2901,9 @@ metadata:
   name: quorum-operator-remote-management
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-remote-management
   validationActions: [Deny]
@@ -2915,9 +2915,9 @@ metadata:
   name: quorum-operator-organization-label
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-organization-label
   validationActions: [Deny]
@@ -2929,9 +2929,9 @@ metadata:
   name: quorum-operator-nodes-proxy
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-nodes-proxy
   validationActions: [Deny]
@@ -2943,9 +2943,9 @@ metadata:
   name: quorum-operator-typos
   labels:
     app.kubernetes.io/name: quorum-operator
-    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/version: "0.8.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "quorum-operator-0.7.0"
+    helm.sh/chart: "quorum-operator-0.8.0"
 spec:
   policyName: quorum-operator-typos
   validationActions: [Warn]
