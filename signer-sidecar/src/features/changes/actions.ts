@@ -1,10 +1,10 @@
 /** The quorum's rules for the requests that give or take power. One administrator alone may stop something. */
 import { formatAmount, withToken } from '@quorum-operator/common/ethereum/amounts.ts';
+import { contentKey, type Line } from '../../base/change-lines.ts';
 import { databaseNotAccepted } from '../../base/errors.ts';
 import type { QuorumAction } from '../../base/quorum-check.ts';
 import { quoted } from '../../base/quoted.ts';
 import { namedAccount } from '../accounts/accounts.ts';
-import { contentKey, type Line } from '../configuration/lines.ts';
 import { readFreezes, readLaterFreezes } from '../freezes/rows.ts';
 import { transactionById } from '../payments/history-rows.ts';
 import { storedOutcomes } from '../payments/outcome-rows.ts';

@@ -1,11 +1,11 @@
 /** Opens, confirms and closes changes. Their votes are stored and revoked as those of approval requests are. */
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { ChangeKind } from '@quorum-operator/common/contracts/changes.ts';
+import type { Description, Line } from '../../base/change-lines.ts';
 import { changeRefused, databaseNotAccepted } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
 import type { RestRequest } from '../../base/rest-route.ts';
 import { putVote } from '../approvals/rows.ts';
-import type { Description, Line } from '../configuration/lines.ts';
 import { namedText, reasonText, timeText } from '../users/people.ts';
 import { announce } from './records.ts';
 import {

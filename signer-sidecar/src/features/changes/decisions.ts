@@ -1,12 +1,12 @@
 /** The changes that write the quorum's own state: a configuration, a database, the setting, and a recovery. */
 import { hash } from 'node:crypto';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
+import { contentKey, type Line } from '../../base/change-lines.ts';
 import { changeRefused, databaseNotAccepted, pinNotRandom, tooFewAdministrators } from '../../base/errors.ts';
 import { identityKey, isSameUser } from '../../base/identity.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { type Configuration, NO_CONFIGURATION, payeesIn, versionOf } from '../configuration/configuration.ts';
-import { contentKey, type Line } from '../configuration/lines.ts';
 import { readDeclared } from '../configuration/rows.ts';
 import { insertUserEvent } from '../events/users.ts';
 import { requireUpgraded } from '../upgrades/older-gateways.ts';

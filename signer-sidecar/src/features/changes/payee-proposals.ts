@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { PayeeEdit } from '@quorum-operator/common/contracts/payees.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import type { Description, Line } from '../../base/change-lines.ts';
 import {
   changeClosed,
   changeRefused,
@@ -13,7 +14,6 @@ import {
 import { isSameUser } from '../../base/identity.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 import { type Configuration, policiesIn, withOwnPayees } from '../configuration/configuration.ts';
-import type { Description, Line } from '../configuration/lines.ts';
 import { addedBy, obstacleTo, type PayeeLists, payeeText, planEdits, withEdits } from '../configuration/payee-edits.ts';
 import { readDeclared } from '../configuration/rows.ts';
 import { storeVersion } from '../policies/history.ts';

@@ -1,10 +1,10 @@
 /** Writes the audit entries and events of changes. */
 import { hash } from 'node:crypto';
 import type { Purpose } from '@quorum-operator/common/formats/audit/entry.ts';
+import { arranged, type Description } from '../../base/change-lines.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { type Configuration, isSame, versionOf, withOwnPayees } from '../configuration/configuration.ts';
 import { describeDifference, type OwnPayeeVersions } from '../configuration/describe.ts';
-import { arranged, type Description } from '../configuration/lines.ts';
 import { insertEvents } from '../events/rows.ts';
 import { readOwnPayees } from './payee-rows.ts';
 import { type Change, descriptionOf, insertChange, markClosed } from './rows.ts';

@@ -4,8 +4,8 @@ import { type ChangeKind, type ChangeView, RECOVERY_HOURS } from '@quorum-operat
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { arranged, type Description, type Group, type Line } from '../../base/change-lines.ts';
 import { type Configuration, NO_CONFIGURATION } from '../configuration/configuration.ts';
-import { arranged, type Description, type Group, type Line } from '../configuration/lines.ts';
 import type { SignerName } from '../configuration/rows.ts';
 import { lockOrganization } from '../users/rows.ts';
 import type { StoredQuorum } from './status.ts';

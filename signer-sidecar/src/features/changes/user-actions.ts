@@ -1,9 +1,9 @@
 /** The quorum's rules for requests that change a user. */
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import type { UserRef, UserRole } from '../../adapters/sealing/types.ts';
+import { contentKey, type Line } from '../../base/change-lines.ts';
 import { changeRefused, databaseNotAccepted, tooFewAdministrators } from '../../base/errors.ts';
 import { identityKey, isSameUser } from '../../base/identity.ts';
-import { contentKey, type Line } from '../configuration/lines.ts';
 import { formerHolders, withName } from '../users/names.ts';
 import { namedText, timeText, userText } from '../users/people.ts';
 import { notAdministrator } from '../users/refusals.ts';

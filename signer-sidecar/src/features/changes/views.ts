@@ -2,8 +2,8 @@ import { hash } from 'node:crypto';
 import type { ChangeView } from '@quorum-operator/common/contracts/changes.ts';
 import type { PayeeProposal } from '@quorum-operator/common/contracts/payees.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { isWarning, titleOf, WARNING_PREFIX } from '../../base/change-lines.ts';
 import { confirmationRequired, noSuchRecord, type RpcError } from '../../base/errors.ts';
-import { isWarning, titleOf, WARNING_PREFIX } from '../configuration/lines.ts';
 import { type Change, changeById, descriptionOf, isDeclared, needsRepeating, type Outline } from './rows.ts';
 
 export async function findChange(

@@ -4,9 +4,9 @@ import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-fil
 import { COIN } from '@quorum-operator/common/ethereum/amounts.ts';
 import { canonicalPolicies } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
+import { arranged, isWarning } from '../../base/change-lines.ts';
 import { type Configuration, NO_CONFIGURATION } from './configuration.ts';
 import { describeDifference } from './describe.ts';
-import { arranged, isWarning } from './lines.ts';
 
 const [TOKEN, PAYEE, OTHER, REGISTRY] = ['70', 'ac', '66', '12'].map((byte) => `0x${byte.repeat(20)}`) as [
   string,

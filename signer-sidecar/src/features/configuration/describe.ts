@@ -1,5 +1,6 @@
 /** Describes an edit of the configuration: its effects, its warnings and each changed field. */
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
+import { contentKey, type Description, type Group, isWarning, type Line } from '../../base/change-lines.ts';
 import {
   type Configuration,
   hasSameSource,
@@ -11,7 +12,6 @@ import {
 } from './configuration.ts';
 import { type Difference, findDifferences, payeeKeyOf, sentence } from './differences.ts';
 import { describeEffects, type Units } from './effects.ts';
-import { contentKey, type Description, type Group, isWarning, type Line } from './lines.ts';
 import { overlapLines } from './payee-overlaps.ts';
 import { payeeWarnings } from './payee-warnings.ts';
 

@@ -3,9 +3,9 @@ import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amount
 import { allBypasses, describeBypass, MOVES_TOKENS } from '@quorum-operator/common/policies/bypasses.ts';
 import type { CompiledPolicy, TokenRules } from '@quorum-operator/common/policies/compile.ts';
 import { ALL_PAYEES } from '@quorum-operator/common/policies/payees.ts';
+import { contentKey, type Group, type Line } from '../../base/change-lines.ts';
 import { quoted } from '../../base/quoted.ts';
 import { type Configuration, compiledPolicies, policiesIn } from './configuration.ts';
-import { contentKey, type Group, type Line } from './lines.ts';
 import {
   ANY,
   findGains,

@@ -1,8 +1,8 @@
 /** Describes what a comparison of the payees in force cannot show: the entries that both lists claim. */
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
+import { contentKey, type Line } from '../../base/change-lines.ts';
 import { type MergedPayees, payeeIdentity } from '../policies/own-payees.ts';
-import { contentKey, type Line } from './lines.ts';
 import { payeeText } from './payee-edits.ts';
 
 function onlyIn<Item>(some: readonly Item[], others: readonly Item[], keyOf: (item: Item) => string): Item[] {

@@ -18,6 +18,7 @@ import {
   policiesNotLoaded,
   throwDatabaseError,
 } from '../../base/errors.ts';
+import { inOrder } from '../../base/file-problems.ts';
 import { isSameUser } from '../../base/identity.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
@@ -32,7 +33,6 @@ import { briefView } from '../changes/views.ts';
 import { payeeKeyOf } from '../configuration/differences.ts';
 import { planEdits, type RequestedPayee, withEdits } from '../configuration/payee-edits.ts';
 import { payeeWarnings } from '../configuration/payee-warnings.ts';
-import { inOrder } from '../payment-files/problems.ts';
 import type { ViewContext } from '../payments/context.ts';
 import { mayUseAccount } from '../policies/check.ts';
 import { mergePayees } from '../policies/own-payees.ts';

@@ -2,10 +2,10 @@
 import { MAX_PAYEES } from '@quorum-operator/common/api/payees.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { payeesRefused, RpcError } from '../../base/errors.ts';
+import { quoted } from '../../base/file-problems.ts';
 import { FORMULA_ERROR } from '../../base/reference.ts';
+import { MISREAD_UTF8, plainName, readTable, type Table, type TableRecord } from '../../base/table.ts';
 import type { RequestedPayee } from '../configuration/payee-edits.ts';
-import { quoted } from '../payment-files/problems.ts';
-import { MISREAD_UTF8, plainName, readTable, type Table, type TableRecord } from '../payment-files/table.ts';
 
 /** Leaves room to replace every payee. */
 export const MAX_ROWS: number = 2 * MAX_PAYEES;

@@ -5,6 +5,7 @@ import type { FileProblem } from '@quorum-operator/common/contracts/payment-file
 import { ZeroAddress } from 'ethers';
 import type { Caller } from '../../base/caller.ts';
 import { noSuchApproval, tooManyApprovals } from '../../base/errors.ts';
+import { quoted } from '../../base/file-problems.ts';
 import { isSameUser } from '../../base/identity.ts';
 import { insertFile, rowsOfRequest } from '../approvals/file-rows.ts';
 import { approvalEntry, MAX_PENDING_PER_USER, participantOf } from '../approvals/request.ts';
@@ -18,7 +19,6 @@ import type { TransferContext } from '../transfers/request.ts';
 import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { FILE } from '../upgrades/older-rows.ts';
 import type { Due, FileRule } from './checks.ts';
-import { quoted } from './problems.ts';
 import type { ParsedFile } from './request.ts';
 import { attemptsOf, requestsOf } from './rows.ts';
 

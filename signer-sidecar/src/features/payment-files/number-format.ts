@@ -1,7 +1,7 @@
 /** Decides once per file whether the point or the comma separates decimal places. */
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { type DecimalMark, readingsOf, twoReadings } from '@quorum-operator/common/formats/decimal-mark.ts';
-import { quoted } from './problems.ts';
+import { quoted } from '../../base/file-problems.ts';
 
 export interface NumberFormat {
   /** Converts any of the amounts for `parseAmount`, or explains why it cannot. */

@@ -5,6 +5,7 @@ import { DECIMAL_MARKS, MAX_AMOUNT_LENGTH } from '@quorum-operator/common/format
 import { MaxUint256 } from 'ethers';
 import { z } from 'zod';
 import { invalidParams, RpcError } from '../../base/errors.ts';
+import { quoted, unreadable } from '../../base/file-problems.ts';
 import { newReference } from '../../base/reference.ts';
 import { address, requiredReason } from '../../base/rest-shared.ts';
 import type { Account } from '../accounts/accounts.ts';
@@ -21,11 +22,11 @@ import {
   unitOf,
 } from '../transfers/request.ts';
 import { compareAssets, type PaidAsset } from './assets.ts';
-import { problemOf, quoted, refusal, unreadable } from './problems.ts';
+import type { Column } from './columns.ts';
+import { problemOf, refusal } from './problems.ts';
 import { unusualKeys } from './rows.ts';
 import { runField } from './run-id.ts';
 import { readSheet, type Sheet, type TextRow } from './sheet.ts';
-import type { Column } from './table.ts';
 
 const MAX_TOKENS = 20;
 /** Each suggestion compares a name with every payee. */

@@ -4,6 +4,7 @@ import { inParallel } from '@quorum-operator/common/base/parallel.ts';
 import type { FileProblem, RowResult } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Caller } from '../../base/caller.ts';
 import { type RpcError, referenceConflict, unconfirmed } from '../../base/errors.ts';
+import { quoted } from '../../base/file-problems.ts';
 import { transactionAccess } from '../payments/access.ts';
 import type { FileRow } from '../payments/file.ts';
 import { signedBytes, type TransactionView, transactionsByIds } from '../payments/history-rows.ts';
@@ -14,7 +15,7 @@ import { matchingTerms } from '../payments/references.ts';
 import { requestOf, transferIntent } from '../payments/transfer.ts';
 import { repeated } from '../transactions/idempotency.ts';
 import type { TransferContext } from '../transfers/request.ts';
-import { problemOf, quoted } from './problems.ts';
+import { problemOf } from './problems.ts';
 import type { Attempt } from './rows.ts';
 
 const AT_ONCE = 1_000;

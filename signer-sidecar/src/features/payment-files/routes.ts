@@ -1,5 +1,6 @@
 import { MAX_FILE_ROWS, type PaymentFile, paymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { approvalClosed, fileRefused, RpcError, throwDatabaseError, tooManyFiles } from '../../base/errors.ts';
+import { inOrder } from '../../base/file-problems.ts';
 import { type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { asRequester, vote } from '../approvals/approvals.ts';
 import { rowsOfRequest } from '../approvals/file-rows.ts';
@@ -13,7 +14,6 @@ import { transferIntent } from '../payments/transfer.ts';
 import type { FileContext } from './approved-runs.ts';
 import { checkRows } from './checks.ts';
 import { type Options, payFile, timerOf } from './pay.ts';
-import { inOrder } from './problems.ts';
 import { fileBody, parseFile, sheetOf } from './request.ts';
 import { RowBudget } from './row-budget.ts';
 import { databaseTime } from './rows.ts';

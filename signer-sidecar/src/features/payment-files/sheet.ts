@@ -2,21 +2,13 @@
 import { type FileProblem, MAX_FILE_ROWS } from '@quorum-operator/common/contracts/payment-file.ts';
 import { type DecimalMark, MAX_AMOUNT_LENGTH, readingsOf } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { fileRefused } from '../../base/errors.ts';
+import { quoted, unreadable } from '../../base/file-problems.ts';
 import { FORMULA_ERROR } from '../../base/reference.ts';
+import { MISREAD_UTF8, plainName, readTable, type Table, type TableRecord, tooManyRows } from '../../base/table.ts';
 import { parseQuantity } from '../payments/amount.ts';
 import { type AssetCell, assetColumnsOf } from './assets.ts';
+import { type Column, columnOf, PAYMENT_HEADER } from './columns.ts';
 import { type NumberFormat, numberFormat } from './number-format.ts';
-import { quoted, unreadable } from './problems.ts';
-import {
-  type Column,
-  columnOf,
-  MISREAD_UTF8,
-  plainName,
-  readTable,
-  type Table,
-  type TableRecord,
-  tooManyRows,
-} from './table.ts';
 
 /** An absent recipient, amount or reference has an error already. `token` is absent if the file has no such column. */
 export type TextRow = { line: number; assets?: readonly AssetCell[] | undefined } & Partial<
@@ -38,7 +30,7 @@ const TOTAL = /^((grand |sub-?)?total(s|e|t)?|totaal|(gesamt)?summe|gesamt|sum(m
 
 /** @throws RpcError file_refused if no row can be read */
 export function readSheet(bytes: Buffer, decimalMark?: DecimalMark): Sheet {
-  const table = readTable(bytes);
+  const table = readTable(bytes, PAYMENT_HEADER);
   const columns = columnsOf(table);
   const assetColumns = assetColumnsOf(table, columns);
   const formatOf = (rows: readonly Cells[]): NumberFormat =>

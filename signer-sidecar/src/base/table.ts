@@ -3,21 +3,9 @@ import { isUtf8 } from 'node:buffer';
 import { MAX_FILE_BYTES, MAX_FILE_ROWS } from '@quorum-operator/common/contracts/payment-file.ts';
 import { encodingOf } from '@quorum-operator/common/formats/secret-file.ts';
 import { CsvError, type Options, parse } from 'csv-parse/sync';
-import type { RpcError } from '../../base/errors.ts';
-import { unreadable } from './problems.ts';
+import type { RpcError } from './errors.ts';
+import { unreadable } from './file-problems.ts';
 
-export type Column = 'recipient' | 'amount' | 'reference' | 'token';
-
-const COLUMNS = new Map<string, Column>([
-  ['recipient', 'recipient'],
-  ['receiver', 'recipient'],
-  ['payee', 'recipient'],
-  ['amount', 'amount'],
-  ['reference', 'reference'],
-  ['token', 'token'],
-  // Ignoring this column would pay its rows in the default token.
-  ['tokenaddress', 'token'],
-]);
 const MAX_TITLE_LINES = 50;
 const MAX_LINE_LENGTH = 32_768;
 /** Leaves room for totals rows. */
@@ -32,7 +20,6 @@ export const plainName = (header: string): string =>
     .normalize('NFKC')
     .toLowerCase()
     .replace(/[\s_:*#\p{Cf}-]/gu, '');
-export const columnOf = (header: string): Column | undefined => COLUMNS.get(plainName(header));
 
 export interface TableRecord {
   readonly line: number;
@@ -56,10 +43,8 @@ export interface Header {
   readonly required: string;
 }
 
-const PAYMENTS: Header = { columnOf, required: 'recipient, amount and reference' };
-
 /** @throws RpcError file_refused */
-export function readTable(bytes: Buffer, expected: Header = PAYMENTS): Table {
+export function readTable(bytes: Buffer, expected: Header): Table {
   const text = decode(bytes).replace(/\r{1,2}\n|\r/g, '\n');
   const declared = /^"?sep=([^"\n])/i.exec(text)?.[1];
   const lines = text.split('\n', MAX_TITLE_LINES);
