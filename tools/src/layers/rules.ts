@@ -78,6 +78,12 @@ const rules: IForbiddenRuleType[] = [
     to: { path: '^signer-sidecar/src/adapters/geth/(upstream|post|call-socket)\\.ts$' },
   },
   {
+    name: 'independent-payees',
+    comment: 'Policies, payments and changes import payees. Declare what payees need of a feature as an interface.',
+    from: { path: `${FEATURES.source}payees/`, pathNot: TESTS },
+    to: { path: FEATURES.source, pathNot: `${FEATURES.source}payees/` },
+  },
+  {
     name: 'generic-runtime',
     comment: 'The Kubernetes client and the controller runtime know nothing of our resources.',
     from: { path: '^(operator/src/runtime|common/src/kube)/', pathNot: TESTS },

@@ -44,6 +44,7 @@ test.each([
   [['operator-layers'], [`${O}/main.ts > ${O}/misc/x.ts`]],
   [['signer-sidecar-layers'], ['signer-sidecar/src/adapters/a.ts > signer-sidecar/src/server/b.ts']],
   [['typed-node'], ['signer-sidecar/src/features/a/x.ts > signer-sidecar/src/adapters/geth/upstream.ts']],
+  [['independent-payees'], ['signer-sidecar/src/features/payees/x.ts > signer-sidecar/src/features/a/x.ts']],
   [['independent-controllers'], [`${O}/controllers/a/x.ts > ${O}/controllers/b/x.ts`]],
   [['package-order'], ['common/src/a.test.ts > @quorum-operator/tools/open.ts']],
   [['no-path-to-package'], ['cli/src/a.ts > common/src/open.ts']],

@@ -4,12 +4,12 @@ import { z } from 'zod';
 import { approvalClosed, type RpcError, throwDatabaseError } from '../../base/errors.ts';
 import type { RestResponse } from '../../base/rest-route.ts';
 import { userSchema } from '../../base/rest-shared.ts';
+import { changedPayees } from '../payees/changed-addresses.ts';
+import { payeesOf } from '../payees/names.ts';
 import { withCreatedAddress } from '../payments/call-response.ts';
 import { callSummary, reviewCall } from '../payments/call-view.ts';
-import { changedPayees } from '../payments/changed-payees.ts';
 import { countOf, rowView, totalViews } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
-import { payeesOf } from '../payments/payees.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
 import { review, reviewFields, unitView } from '../payments/readable.ts';
 import {

@@ -1,7 +1,7 @@
 import { AbiCoder, id, MaxUint256, ZeroHash } from 'ethers';
 import { expect, test } from 'vitest';
 import type { RpcError } from '../../base/errors.ts';
-import { recipientOf } from '../payments/payees.ts';
+import { recipientOf } from '../payees/names.ts';
 import { encodeArguments, parseSignature } from './encode.ts';
 
 const ADDRESS = '0x70997970C51812dc3A010C7d01b50e0d17dc79C8';

@@ -7,9 +7,9 @@ import { accountNotConfirmed, databaseNotAccepted } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { type AcceptedIssuers, acceptedIssuersAt } from '../configuration/accepted-issuers.ts';
 import { type Configuration, compiledPolicies, hasAccount, isSame } from '../configuration/configuration.ts';
+import { snapshotWith } from '../payees/merge.ts';
+import { readOwnPayees, readPayeesVersion } from '../payees/rows.ts';
 import type { LoadedPolicies } from '../policies/engine.ts';
-import { snapshotWith } from '../policies/own-payees.ts';
-import { readOwnPayees, readPayeesVersion } from './payee-rows.ts';
 import { readConfirmed } from './rows.ts';
 import { type QuorumSource, type QuorumState, readState } from './state.ts';
 

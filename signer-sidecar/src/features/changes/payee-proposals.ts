@@ -4,32 +4,23 @@ import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { PayeeEdit } from '@quorum-operator/common/contracts/payees.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Description, Line } from '../../base/change-lines.ts';
-import {
-  changeClosed,
-  changeRefused,
-  databaseNotAccepted,
-  selfServiceOff,
-  tooManyProposals,
-} from '../../base/errors.ts';
+import { changeClosed, changeRefused, databaseNotAccepted, selfServiceOff } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 import { type Configuration, policiesIn, withOwnPayees } from '../configuration/configuration.ts';
-import { addedBy, obstacleTo, type PayeeLists, payeeText, planEdits, withEdits } from '../configuration/payee-edits.ts';
 import { readDeclared } from '../configuration/rows.ts';
+import { addedBy, obstacleTo, type PayeeLists, planEdits, withEdits } from '../payees/edits.ts';
+import { isSameAddress } from '../payees/merge.ts';
+import { assertAsReviewed, assertFewEdits, assertFewWaiting, rivalWarnings, summaryOf } from '../payees/proposals.ts';
+import { countRecentEdits, editsOf, putEdits, putOwnPayees, readOwnPayees } from '../payees/rows.ts';
 import { storeVersion } from '../policies/history.ts';
-import { isSameAddress, rivalsIn } from '../policies/own-payees.ts';
 import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { isFor, openChange, type Proposal, vote, withdrawChanges } from './changes.ts';
 import { applyIfDecided } from './guard.ts';
 import { readMembers } from './member-rows.ts';
-import { countRecentEdits, editsOf, putEdits, putOwnPayees, readOwnPayees } from './payee-rows.ts';
 import { announceConfiguration, describeEdit } from './records.ts';
 import { type Change, readConfirmed, waitingChanges } from './rows.ts';
 import { type ChangeContext, type QuorumState, type QuorumTransaction, storeQuorum } from './state.ts';
-
-const MAX_WAITING_PER_USER = 20;
-/** A decided proposal stays in the database, so withdrawing must not let one user fill it. */
-const MAX_EDITS_PER_USER_AND_DAY = 10_000;
 
 type Reader = ChangeContext & QuorumState & { readonly queries: Queries };
 
@@ -58,13 +49,6 @@ export async function editableLists(reader: Reader): Promise<ListsInForce> {
   return lists;
 }
 
-/** @throws RpcError if edits that were planned for earlier lists would now fail, or would do something else */
-export function assertAsReviewed(lists: PayeeLists, edits: readonly PayeeEdit[]): void {
-  const problem = obstacleTo(lists, edits);
-  if (problem !== undefined)
-    throw changeRefused(`the payees have changed since the review: ${problem}`, 'Review the proposal again.');
-}
-
 const requiredOf = ({ status }: QuorumState): number => status.record.required || 1;
 
 /** Returns the waiting proposal with these edits, or opens one. Proposing is no confirmation, even by an administrator. */
@@ -81,16 +65,8 @@ export async function openProposal(transaction: QuorumTransaction, edits: readon
   };
   const known = waiting.find((change) => isFor(change, proposal));
   if (known !== undefined) return known;
-  if (waiting.filter(({ requester }) => isSameUser(requester, origin.who)).length >= MAX_WAITING_PER_USER)
-    throw tooManyProposals(
-      `${MAX_WAITING_PER_USER} of your proposals are waiting`,
-      'Have them confirmed, or withdraw some. One proposal from a spreadsheet can have many payees.',
-    );
-  if ((await countRecentEdits(queries, organization, origin.who)) + edits.length > MAX_EDITS_PER_USER_AND_DAY)
-    throw tooManyProposals(
-      `a user can propose ${MAX_EDITS_PER_USER_AND_DAY.toLocaleString('en')} edits in 24 hours`,
-      'Try again tomorrow.',
-    );
+  assertFewWaiting(waiting.filter(({ requester }) => isSameUser(requester, origin.who)).length);
+  assertFewEdits((await countRecentEdits(queries, organization, origin.who)) + edits.length);
   const change = await openChange(transaction, proposal);
   await putEdits(queries, change.id, edits);
   return change;
@@ -128,26 +104,7 @@ async function rivalLines(
   const sources = new Map(payees.map((payee) => [payee, 'A waiting edit of spec.payees']));
   for (const { id } of waiting)
     for (const payee of addedBy(await editsOf(queries, id))) sources.set(payee, `The waiting change ${id}`);
-  const rivalsOf = rivalsIn([...sources.keys()]);
-  return added.flatMap((payee): Line[] => {
-    const [rival] = rivalsOf(payee);
-    if (rival === undefined) return [];
-    const text = `Payee ${payeeText(payee)}: ${sources.get(rival)} has ${payeeText(rival)} instead. Only one of them can be right.`;
-    return [{ group: 'payee_changed', text }];
-  });
-}
-
-/** Returns text such as "Adds 2 payees, removes the payee "Acme GmbH"." */
-function summaryOf(edits: readonly PayeeEdit[]): string {
-  const byVerb = Map.groupBy(edits, ({ address, formerAddress }) =>
-    address === undefined ? 'removes' : formerAddress === undefined ? 'adds' : 'changes the address of',
-  );
-  const parts = (['changes the address of', 'adds', 'removes'] as const).flatMap((verb) => {
-    const same = byVerb.get(verb);
-    if (same === undefined) return [];
-    return `${verb} ${same.length === 1 ? `the payee ${JSON.stringify(same[0]!.name)}` : `${same.length} payees`}`;
-  });
-  return `${parts.join(', ').replace(/^./, (first) => first.toUpperCase())}.`;
+  return rivalWarnings(added, sources);
 }
 
 /** Returns the edits of a proposal that are still to be made, or the reason why it cannot be applied as it was shown. */

@@ -6,7 +6,7 @@ import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { type Configuration, isSame, versionOf, withOwnPayees } from '../configuration/configuration.ts';
 import { describeDifference, type OwnPayeeVersions } from '../configuration/describe.ts';
 import { insertEvents } from '../events/rows.ts';
-import { readOwnPayees } from './payee-rows.ts';
+import { readOwnPayees } from '../payees/rows.ts';
 import { type Change, descriptionOf, insertChange, markClosed } from './rows.ts';
 import type { QuorumTransaction } from './state.ts';
 import { findChange, hashOf } from './views.ts';

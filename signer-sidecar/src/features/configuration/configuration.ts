@@ -13,7 +13,7 @@ import {
   parsePolicies,
 } from '@quorum-operator/common/policies/document.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { type MergedPayees, mergePayees } from '../policies/own-payees.ts';
+import { type MergedPayees, mergePayees } from '../payees/merge.ts';
 
 export type DeclaredAccount = Pick<Account, 'name' | 'address' | 'succeeds' | 'retired'>;
 

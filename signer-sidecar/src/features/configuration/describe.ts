@@ -1,6 +1,8 @@
 /** Describes an edit of the configuration: its effects, its warnings and each changed field. */
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import { contentKey, type Description, type Group, isWarning, type Line } from '../../base/change-lines.ts';
+import { payeeKeyOf, payeeWarnings } from '../payees/edit-warnings.ts';
+import { overlapLines } from '../payees/overlaps.ts';
 import {
   type Configuration,
   hasSameSource,
@@ -10,10 +12,8 @@ import {
   policiesIn,
   withOwnPayees,
 } from './configuration.ts';
-import { type Difference, findDifferences, payeeKeyOf, sentence } from './differences.ts';
+import { type Difference, findDifferences, sentence } from './differences.ts';
 import { describeEffects, type Units } from './effects.ts';
-import { overlapLines } from './payee-overlaps.ts';
-import { payeeWarnings } from './payee-warnings.ts';
 
 export interface DescriptionSources {
   readonly units: Units;

@@ -6,6 +6,7 @@ import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-fil
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import { recipientsOf } from '@quorum-operator/common/policies/payees.ts';
 import { quoted } from '../../base/quoted.ts';
+import { payeeKeyOf } from '../payees/edit-warnings.ts';
 import { type Configuration, isSame, issuerName, policiesIn } from './configuration.ts';
 import type { Units } from './effects.ts';
 
@@ -24,8 +25,6 @@ const ALLOW_LIST = /^(recipients|receivers|selectors|verifyingContracts|primaryT
 
 /** Writes a field's name as words. Other keys contain a space, and stay as they are. */
 const inWords = (key: string): string => (key.includes(' ') ? key : key.replace(/[A-Z]/g, ' $&').toLowerCase());
-
-export const payeeKeyOf = (name: string): string => `Payee ${JSON.stringify(name)}`;
 
 export function findDifferences(before: Configuration, after: Configuration): Difference[] {
   return [...differences([], treeOf(before), treeOf(after)), ...orderDifference(before, after)];

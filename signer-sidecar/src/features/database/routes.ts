@@ -7,7 +7,7 @@ import { type RestRoute, route } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import { type Accounts, namedAccount } from '../accounts/accounts.ts';
 import { accountParams } from '../accounts/routes.ts';
-import { type PayeeContext, withPayeeNames } from '../payments/payees.ts';
+import { type PayeeContext, withPayeeNames } from '../payees/names.ts';
 import { listMissing, missingPage } from './missing.ts';
 
 const missingQuery = z.strictObject({

@@ -7,10 +7,10 @@ import type { Queries } from '../../adapters/store/store.ts';
 import { cursorExpired, cursorLost } from '../../base/errors.ts';
 import { type FileOutcomeContext, fileOutcomeOf } from '../approvals/file-outcome.ts';
 import { approvalById } from '../approvals/rows.ts';
+import { withPayeeNames } from '../payees/names.ts';
 import { callSummary } from '../payments/call-view.ts';
 import type { ViewContext } from '../payments/context.ts';
 import { totalViews } from '../payments/file.ts';
-import { withPayeeNames } from '../payments/payees.ts';
 import {
   eventsFrom,
   type FeedHead,

@@ -5,7 +5,7 @@ import { payeesRefused, RpcError } from '../../base/errors.ts';
 import { quoted } from '../../base/file-problems.ts';
 import { FORMULA_ERROR } from '../../base/reference.ts';
 import { MISREAD_UTF8, plainName, readTable, type Table, type TableRecord } from '../../base/table.ts';
-import type { RequestedPayee } from '../configuration/payee-edits.ts';
+import type { RequestedPayee } from './edits.ts';
 
 /** Leaves room to replace every payee. */
 export const MAX_ROWS: number = 2 * MAX_PAYEES;

@@ -9,9 +9,9 @@ import { quoted, unreadable } from '../../base/file-problems.ts';
 import { newReference } from '../../base/reference.ts';
 import { address, requiredReason } from '../../base/rest-shared.ts';
 import type { Account } from '../accounts/accounts.ts';
+import { checked, recipientOf } from '../payees/names.ts';
 import { parseAmount } from '../payments/amount.ts';
 import { type FileRow, sumOf } from '../payments/file.ts';
-import { checked, recipientOf } from '../payments/payees.ts';
 import { chainOf, type Transfer } from '../payments/transfer.ts';
 import {
   accountOf,

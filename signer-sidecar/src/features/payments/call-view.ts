@@ -14,9 +14,9 @@ import {
   ROLE_NAMES,
 } from '../../adapters/geth/decode-call.ts';
 import { allowanceCall, tokenCall } from '../../adapters/geth/erc20.ts';
-import { changedPayees } from './changed-payees.ts';
+import { changedPayees } from '../payees/changed-addresses.ts';
+import { payeeName } from '../payees/names.ts';
 import type { ViewContext } from './context.ts';
-import { payeeName } from './payees.ts';
 import type { CallRequest } from './transfer.ts';
 import type { Warning } from './warnings.ts';
 

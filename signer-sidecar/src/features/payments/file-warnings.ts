@@ -2,8 +2,8 @@
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { inLineage } from '../accounts/lineages.ts';
-import type { Reviewer } from '../policies/payee-history.ts';
-import { changedPayees } from './changed-payees.ts';
+import { changedPayees } from '../payees/changed-addresses.ts';
+import type { Reviewer } from '../payees/history.ts';
 import type { OutcomeContext, ViewContext } from './context.ts';
 import type { FileRow } from './file.ts';
 import { termsText } from './holder.ts';

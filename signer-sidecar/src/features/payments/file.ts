@@ -4,8 +4,8 @@ import type { FileTotal, RowResult } from '@quorum-operator/common/contracts/pay
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
 import { mistakenRecipient } from '@quorum-operator/common/policies/recipients.ts';
+import { payeeName } from '../payees/names.ts';
 import type { ViewContext } from './context.ts';
-import { payeeName } from './payees.ts';
 import type { Transfer } from './transfer.ts';
 
 export interface FileRow extends Transfer {

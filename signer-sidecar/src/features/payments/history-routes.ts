@@ -10,6 +10,7 @@ import { type RestRequest, type RestResponse, type RestRoute, route } from '../.
 import { address, isAdministrator, nextPage, pageQuery, unknownCursor, userSchema } from '../../base/rest-shared.ts';
 import { ADMIN_SCOPE, PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { namedAccount } from '../accounts/accounts.ts';
+import { recipientOf, recipientText, withPayeeNames } from '../payees/names.ts';
 import { checkNow } from '../transactions/private-outcomes.ts';
 import {
   mayNotListAll,
@@ -25,7 +26,6 @@ import { feeFields, feesOf } from './fees.ts';
 import { listTransactions, type TransactionView, transactionById } from './history-rows.ts';
 import { strandedStep } from './next-step.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from './outcomes.ts';
-import { recipientOf, recipientText, withPayeeNames } from './payees.ts';
 import { paymentFields } from './payment-fields.ts';
 import { amountFields, movedFields, withAmountText } from './readable.ts';
 import { settlementSchema } from './settlement-routes.ts';

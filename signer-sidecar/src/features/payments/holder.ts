@@ -3,10 +3,10 @@ import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Caller } from '../../base/caller.ts';
 import { RpcError } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
+import { payeeName } from '../payees/names.ts';
 import { restrictedTransaction, transactionAccess } from './access.ts';
 import type { OutcomeContext, ViewContext } from './context.ts';
 import { type TransactionView, transactionById } from './history-rows.ts';
-import { payeeName } from './payees.ts';
 
 type Terms = Pick<TransactionView, 'token' | 'recipient' | 'amount' | 'unit'>;
 

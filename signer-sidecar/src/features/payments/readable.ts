@@ -3,8 +3,8 @@ import { payeeNameField } from '@quorum-operator/common/contracts/payees.ts';
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { z } from 'zod';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
+import { knownPayees, payeeName } from '../payees/names.ts';
 import type { ViewContext } from './context.ts';
-import { knownPayees, payeeName } from './payees.ts';
 import { type ReviewedTransfer, type Warning, warningsField, warningsOf } from './warnings.ts';
 
 export const textOf = (field: string): z.ZodString =>

@@ -3,10 +3,10 @@ import type { DeclaredAccounts } from '@quorum-operator/common/policies/document
 import { localTime } from '@quorum-operator/common/policies/local-time.ts';
 import { invalidParams, policiesNotLoaded } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
+import type { OwnPayees } from '../payees/merge.ts';
 import { checkPolicies, type PolicyCaller, type PolicyVerdict, policiesOf } from './check.ts';
 import { type Disclosure, disclosureBy, FULL_DISCLOSURE, NO_DISCLOSURE } from './disclosure.ts';
 import { type Limit, limitsOf } from './limits.ts';
-import type { OwnPayees } from './own-payees.ts';
 
 /** Policies, and the accounts that they were written for. An older operator does not list the accounts. */
 export type LoadedPolicies = PolicySnapshot & {

@@ -2,7 +2,7 @@ import { hash as digest } from 'node:crypto';
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
-import { PayeeHistory } from './payee-history.ts';
+import { PayeeHistory } from '../payees/history.ts';
 
 const POLL_MS = 5_000;
 

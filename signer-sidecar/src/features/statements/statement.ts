@@ -13,7 +13,7 @@ import type { Store } from '../../adapters/store/store.ts';
 import { tokenNotFollowed } from '../../base/errors.ts';
 import { ReaderGoneError } from '../../base/streamed-response.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { withPayeeNames } from '../payments/payees.ts';
+import { withPayeeNames } from '../payees/names.ts';
 import { unitView } from '../payments/readable.ts';
 import { entryOf, isDecoy } from './entries.ts';
 import { addRecords, differencesIn, kindsAcross, lastPosting, postingsAfter } from './entry-rows.ts';

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { throwDatabaseError } from '../../base/errors.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { transferResponses, transferResult } from '../approvals/views.ts';
-import { changedPayees } from '../payments/changed-payees.ts';
+import { changedPayees } from '../payees/changed-addresses.ts';
 import { rethrowWithHolder } from '../payments/holder.ts';
 import { transferResponse } from '../payments/response.ts';
 import { similarPaymentWarnings } from '../payments/similar-payments.ts';

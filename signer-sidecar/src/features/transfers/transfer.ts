@@ -8,11 +8,11 @@ import { invalidRequest, throwDatabaseError } from '../../base/errors.ts';
 import { requestApproval, sameTransfer } from '../approvals/request.ts';
 import { approvalOfKey } from '../approvals/rows.ts';
 import { type ApprovalResponse, approvalResponse } from '../approvals/views.ts';
+import { repeatedReceiver } from '../payees/repeated-request.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import { typingWarnings } from '../payments/warnings.ts';
 import { accountOfKey, mayRepeat } from '../transactions/idempotency.ts';
 import { type DryRun, dryRun } from './dry-run.ts';
-import { repeatedReceiver } from './repeated-payee.ts';
 import { type TransferBody, type TransferContext, transferOf } from './request.ts';
 
 /** @throws RpcError with nothing signed, or `reverted` or `not_moved` for a mined transaction that moved nothing */

@@ -8,16 +8,17 @@ import { assetRoute } from '../../features/balances/asset-route.ts';
 import { balanceRoutes } from '../../features/balances/routes.ts';
 import { callRoutes } from '../../features/calls/routes.ts';
 import { withoutQuorum } from '../../features/changes/guard.ts';
+import { proposalVotes } from '../../features/changes/proposal-votes.ts';
 import { Quorum } from '../../features/changes/quorum.ts';
 import { type ChangeServices, changeRoutes } from '../../features/changes/routes.ts';
 import { databaseRoutes } from '../../features/database/routes.ts';
 import { eventRoutes } from '../../features/events/routes.ts';
 import { freezeRoutes } from '../../features/freezes/routes.ts';
 import { ledgerRoutes } from '../../features/ledger/routes.ts';
-import { proposalRoutes } from '../../features/payees/routes.ts';
+import { payeeRoutes } from '../../features/payees/list-route.ts';
+import { proposalRoutes } from '../../features/payees/proposal-routes.ts';
 import { fileApprover, paymentFileRoutes } from '../../features/payment-files/routes.ts';
 import { transactionRoutes } from '../../features/payments/history-routes.ts';
-import { payeeRoutes } from '../../features/payments/payee-routes.ts';
 import { settlementRoutes } from '../../features/payments/settlement-routes.ts';
 import { policyRoutes } from '../../features/policies/routes.ts';
 import { replacementRoutes } from '../../features/replacements/routes.ts';
@@ -67,7 +68,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     ledgerRoutes(store, organization, hasLedger),
     paymentFileRoutes(context),
     payeeRoutes(context),
-    quorum ? named(proposalRoutes({ ...changes, policies: context.policies, authenticate })) : [],
+    quorum ? named(proposalRoutes(proposalVotes({ ...changes, policies: context.policies, authenticate }))) : [],
     policyRoutes(store, organization),
     named(replacementRoutes(context)),
     reportKey ? reportRoutes(context, organization, reportKey) : [],

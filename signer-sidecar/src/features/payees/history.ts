@@ -5,7 +5,7 @@ import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts'
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import { appearancesOf } from '@quorum-operator/common/policies/payees.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { type FormerPayment, isPaidSince, lastPayment, type NamedAddress, unreadVersions } from './payee-rows.ts';
+import { type FormerPayment, isPaidSince, lastPayment, type NamedAddress, unreadVersions } from './history-rows.ts';
 
 /** A gateway that loads an edit later can still pay the former address, or store a version that this gateway skipped. */
 const REFRESH_MS = 60_000;

@@ -5,7 +5,7 @@ import type { PayeeEdit } from '@quorum-operator/common/contracts/payees.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { payeeAddress, payeeBook, payeeKey, payeesProblem } from '@quorum-operator/common/policies/payees.ts';
 import { getAddress, isAddress } from 'ethers';
-import { isSameAddress, mergePayees, rivalsIn } from '../policies/own-payees.ts';
+import { isSameAddress, mergePayees, rivalsIn } from './merge.ts';
 
 export interface PayeeLists {
   readonly spec: readonly Payee[];

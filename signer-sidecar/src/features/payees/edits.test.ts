@@ -1,7 +1,7 @@
 import { getAddress } from 'ethers';
 import { expect, test } from 'vitest';
-import { mergePayees } from '../policies/own-payees.ts';
-import { obstacleTo, planEdits, type RequestedPayee, withEdits } from './payee-edits.ts';
+import { obstacleTo, planEdits, type RequestedPayee, withEdits } from './edits.ts';
+import { mergePayees } from './merge.ts';
 
 const at = (number: number) => getAddress(`0x${'ab'.repeat(16)}${number.toString(16).padStart(8, '0')}`);
 const [ACME, BOLT] = [

@@ -3,6 +3,9 @@ import { appearancesOf } from '@quorum-operator/common/policies/payees.ts';
 
 const CHECK = 'Check the address with the payee, through a contact that you already have.';
 
+/** Names a payee in the lines and warnings of a change. */
+export const payeeKeyOf = (name: string): string => `Payee ${JSON.stringify(name)}`;
+
 /**
  * Returns, by name, a warning for each payee that users could take for an earlier one with another address.
  * @param history the payees of all earlier versions, so that a removal in one change hides no new address in the next

@@ -7,13 +7,16 @@ import { ADDRESS_LIKE, type Payee } from '@quorum-operator/common/api/payees.ts'
 import { payeeAddress, payeeBook } from '@quorum-operator/common/policies/payees.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
-import type { Approval } from '../approvals/rows.ts';
-import { payeesOf } from '../payments/payees.ts';
-import { payeesOfVersion } from '../policies/payee-rows.ts';
-import type { TransferContext } from './request.ts';
+import { payeesOfVersion } from './history-rows.ts';
+import { type PayeeContext, payeesOf } from './names.ts';
 
 /** Bounds the work of one request. A version has up to 2,000 payees. */
 const SEARCHED_VERSIONS = 100;
+
+interface RepetitionContext extends PayeeContext {
+  readonly store: Queries;
+  readonly organization: string;
+}
 
 interface FirstRequest {
   /** Null for a private payment whose recipient is not recorded. */
@@ -27,10 +30,10 @@ interface FirstRequest {
  * @param approval the approval request that has the key
  */
 export async function repeatedReceiver(
-  context: TransferContext,
+  context: RepetitionContext,
   receiver: string,
   caller: Caller,
-  approval: Approval | undefined,
+  approval: FirstRequest | undefined,
 ): Promise<string> {
   if (ADDRESS_LIKE.test(receiver)) return receiver;
   const first = approval ?? (await transactionOfKey(context.store, caller));
@@ -62,7 +65,7 @@ async function transactionOfKey(
 
 /** Yields the payees of the version that allowed the request, and then of those stored before the request, newest first. */
 async function* payeesAtTheTime(
-  { store, organization }: TransferContext,
+  { store, organization }: RepetitionContext,
   { policyVersion: allowing = null, requestedAt }: FirstRequest,
 ): AsyncGenerator<Payee[]> {
   // The request's time is that of its database transaction, which can begin just before the version is stored.

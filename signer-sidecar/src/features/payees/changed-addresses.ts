@@ -1,14 +1,18 @@
-import type { Reviewer } from '../policies/payee-history.ts';
-import type { PayeeContext } from './payees.ts';
-import type { Warning } from './warnings.ts';
+import type { Reviewer } from './history.ts';
+import type { PayeeContext } from './names.ts';
+
+interface ChangedAddress {
+  readonly reason: 'payee_changed';
+  readonly message: string;
+}
 
 /** Returns a warning for each recipient whose payee was last paid at another address. */
 export async function changedPayees(
   { policies }: PayeeContext,
   payments: readonly { readonly recipient: string }[],
   reviewer: Reviewer = {},
-): Promise<Map<string, Warning>> {
-  const warnings = new Map<string, Warning>();
+): Promise<Map<string, ChangedAddress>> {
+  const warnings = new Map<string, ChangedAddress>();
   const snapshot = policies?.engine.snapshot();
   if (snapshot === undefined) return warnings;
   for (const recipient of new Set(payments.map((payment) => payment.recipient))) {

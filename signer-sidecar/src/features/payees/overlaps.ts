@@ -2,8 +2,8 @@
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { contentKey, type Line } from '../../base/change-lines.ts';
-import { type MergedPayees, payeeIdentity } from '../policies/own-payees.ts';
-import { payeeText } from './payee-edits.ts';
+import { payeeText } from './edits.ts';
+import { type MergedPayees, payeeIdentity } from './merge.ts';
 
 function onlyIn<Item>(some: readonly Item[], others: readonly Item[], keyOf: (item: Item) => string): Item[] {
   const known = new Set(others.map(keyOf));

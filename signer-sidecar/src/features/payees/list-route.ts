@@ -1,7 +1,7 @@
 import { type PayeeList, payeeList } from '@quorum-operator/common/contracts/payees.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
-import { loadedPayees, type PayeeContext } from './payees.ts';
+import { loadedPayees, type PayeeContext } from './names.ts';
 
 function listOf(context: PayeeContext): PayeeList {
   const payees = Array.from(loadedPayees(context).names, ([address, name]) => ({ name, address }));

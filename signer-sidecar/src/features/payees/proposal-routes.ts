@@ -1,46 +1,36 @@
-import type { PayeeReview } from '@quorum-operator/common/contracts/payees.ts';
+import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import {
-  MAX_LISTED_EDITS,
+  type PayeeEdit,
   type PayeeProposal,
+  type PayeeReview,
   payeeProposal,
   payeeProposalList,
   payeeReview,
 } from '@quorum-operator/common/contracts/payees.ts';
 import { z } from 'zod';
-import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
-import {
-  changeClosed,
-  changeRefused,
-  mayNotPropose,
-  noSuchRecord,
-  payeesRefused,
-  policiesNotLoaded,
-  throwDatabaseError,
-} from '../../base/errors.ts';
+import { payeesRefused, throwDatabaseError } from '../../base/errors.ts';
 import { inOrder } from '../../base/file-problems.ts';
-import { isSameUser } from '../../base/identity.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
-import type { Origin } from '../audit/entry.ts';
-import { closeChange } from '../changes/changes.ts';
-import { assertAsReviewed, editableLists, openProposal } from '../changes/payee-proposals.ts';
-import { editsOf } from '../changes/payee-rows.ts';
-import type { ChangeServices } from '../changes/routes.ts';
-import { type Change, changeById, payeeProposals } from '../changes/rows.ts';
-import { inQuorumTransaction, readState } from '../changes/state.ts';
-import { briefView } from '../changes/views.ts';
-import { payeeKeyOf } from '../configuration/differences.ts';
-import { planEdits, type RequestedPayee, withEdits } from '../configuration/payee-edits.ts';
-import { payeeWarnings } from '../configuration/payee-warnings.ts';
-import type { ViewContext } from '../payments/context.ts';
-import { mayUseAccount } from '../policies/check.ts';
-import { mergePayees } from '../policies/own-payees.ts';
+import { payeeKeyOf, payeeWarnings } from './edit-warnings.ts';
+import { type PayeeLists, planEdits, type RequestedPayee, withEdits } from './edits.ts';
+import { mergePayees } from './merge.ts';
+import { assertAsReviewed } from './proposals.ts';
 import { MAX_ROWS, readPayeeSheet } from './sheet.ts';
 
-export interface ProposalContext extends ChangeServices, Pick<ViewContext, 'policies'> {
+/** The administrators' vote on proposals. Each method throws RpcError. */
+export interface ProposalVotes {
+  assertMayPropose(caller: Caller): void;
   /** Verifies the caller's session or password, and returns the rules that have allowed the call. */
   authenticate(caller: Caller, method: string): Promise<string[]>;
+  /** Reads the lists without a lock, and throws unless the organization can edit its payees now. */
+  editableLists(): Promise<PayeeLists>;
+  /** Returns the payees of all versions that gateways have enforced. */
+  formerPayees(): Promise<readonly Payee[]>;
+  open(caller: Caller, method: string, rules: readonly string[], edits: readonly PayeeEdit[]): Promise<PayeeProposal>;
+  withdraw(caller: Caller, method: string, id: string): Promise<PayeeProposal>;
+  list(caller: Caller): Promise<PayeeProposal[]>;
 }
 
 const PATH = '/v1/payee-proposals';
@@ -69,12 +59,6 @@ const proposalBody = z
   );
 type ProposalBody = z.output<typeof proposalBody>;
 
-async function proposalView(queries: Queries, change: Change): Promise<PayeeProposal> {
-  const edits = await editsOf(queries, change.id);
-  const { summary } = change.outline!;
-  return { ...briefView(change), summary, edits: edits.slice(0, MAX_LISTED_EDITS), count: edits.length };
-}
-
 function requestedIn({ payees = [], remove = [], edits = [], file }: ProposalBody): ReturnType<typeof readPayeeSheet> {
   if (file !== undefined) return readPayeeSheet(Buffer.from(file, 'base64'));
   const entries: RequestedPayee[] = [...edits, ...payees, ...remove.map((name) => ({ name }))];
@@ -86,29 +70,20 @@ function requestedIn({ payees = [], remove = [], edits = [], file }: ProposalBod
   return { requested, errors: [] };
 }
 
-const originOf = ({ identity }: Caller, method: string, rules: readonly string[]): Origin => ({
-  who: identity,
-  method,
-  verdict: { result: 'allowed', rules: [...rules] },
-});
-
-async function propose(context: ProposalContext, { body, caller }: RestRequest<ProposalBody>): Promise<RestResponse> {
-  const { store, accounts, policies } = context;
+async function propose(votes: ProposalVotes, { body, caller }: RestRequest<ProposalBody>): Promise<RestResponse> {
   const method = `POST ${PATH}`;
   // 1. The caller may pay, and proves it with more than a JWT.
-  const snapshot = policies?.engine.snapshot();
-  if (policies !== undefined && snapshot === undefined) throw policiesNotLoaded();
-  if (snapshot && !accounts.list().some((account) => mayUseAccount(snapshot, caller, account))) throw mayNotPropose();
-  const rules = body.dryRun ? [] : await context.authenticate(caller, method);
+  votes.assertMayPropose(caller);
+  const rules = body.dryRun ? [] : await votes.authenticate(caller, method);
 
   // 2. The review takes no lock, so that it delays no vote.
-  const lists = await editableLists({ ...context, ...(await readState(store, context)), queries: store });
+  const lists = await votes.editableLists();
   if (body.edits !== undefined) assertAsReviewed(lists, body.edits);
   const sheet = requestedIn(body);
   const { edits, unchanged, errors } = planEdits(lists, sheet.requested);
   if (errors.length + sheet.errors.length > 0) throw payeesRefused(inOrder([...errors, ...sheet.errors]));
   const [before, after] = [lists.own, withEdits(lists.own, edits)].map((own) => mergePayees(lists.spec, own).payees);
-  const warnings = [...payeeWarnings(before!, after!, await context.formerPayees(store))].map(([name, advice]) => ({
+  const warnings = [...payeeWarnings(before!, after!, await votes.formerPayees())].map(([name, advice]) => ({
     reason: 'payee_changed',
     message: `${payeeKeyOf(name)}: ${advice}`,
   }));
@@ -116,35 +91,14 @@ async function propose(context: ProposalContext, { body, caller }: RestRequest<P
   if (body.dryRun || edits.length === 0) return { status: 200, body: review };
 
   // 3. The proposal is checked again under the quorum's lock.
-  const change = await inQuorumTransaction(context, originOf(caller, method, rules), (transaction) =>
-    openProposal(transaction, edits),
-  );
-  await context.refresh();
-  return { status: 202, body: { ...review, proposal: await proposalView(store, change) } };
+  return { status: 202, body: { ...review, proposal: await votes.open(caller, method, rules, edits) } };
 }
 
-function withdraw(context: ProposalContext, { params: { id }, caller }: RestRequest): Promise<Change> {
-  const origin = originOf(caller, `POST ${PATH}/{id}/withdraw`, caller.rules);
-  return inQuorumTransaction(context, origin, async (transaction) => {
-    const isId = z.uuid().safeParse(id).success;
-    const change = isId ? await changeById(transaction.queries, context.organization, id!) : undefined;
-    if (change?.kind !== 'payees') throw noSuchRecord('this proposal', `Use an id from GET ${PATH}.`);
-    if (!isSameUser(change.requester, caller.identity))
-      throw changeRefused('only its proposer can withdraw a proposal', 'Ask an administrator to reject it.');
-    if (change.state === 'withdrawn') return change;
-    if (change.state !== 'pending') throw changeClosed(change.state);
-    return closeChange(transaction, change, 'withdrawn');
+export function proposalRoutes(votes: ProposalVotes): RestRoute[] {
+  const list = async (caller: Caller): Promise<RestResponse> => ({
+    status: 200,
+    body: { proposals: await votes.list(caller) },
   });
-}
-
-export function proposalRoutes(context: ProposalContext): RestRoute[] {
-  const { store, organization } = context;
-  const list = async ({ identity }: Caller): Promise<RestResponse> => {
-    const proposals: PayeeProposal[] = [];
-    for (const each of await payeeProposals(store, organization, identity))
-      proposals.push(await proposalView(store, each));
-    return { status: 200, body: { proposals } };
-  };
   return [
     route({
       ...ACCESS,
@@ -166,7 +120,7 @@ export function proposalRoutes(context: ProposalContext): RestRoute[] {
         200: { description: 'The result of a dry run, or nothing would change.', body: payeeReview },
         202: { description: 'The proposal waits for administrators.', body: payeeReview },
       },
-      handle: (request) => propose(context, request).catch(throwDatabaseError),
+      handle: (request) => propose(votes, request).catch(throwDatabaseError),
     }),
     route({
       ...ACCESS,
@@ -185,9 +139,10 @@ export function proposalRoutes(context: ProposalContext): RestRoute[] {
       summary: "Withdraws the caller's waiting proposal.",
       params: z.object({ id: z.uuid().meta({ description: `An id from GET ${PATH}.` }) }),
       responses: { 200: { description: 'The withdrawn proposal.', body: payeeProposal } },
-      handle: (request) =>
-        withdraw(context, request)
-          .then(async (change) => ({ status: 200, body: await proposalView(store, change) }))
+      handle: ({ caller, params }) =>
+        votes
+          .withdraw(caller, `POST ${PATH}/{id}/withdraw`, params.id!)
+          .then((body) => ({ status: 200, body }))
           .catch(throwDatabaseError),
     }),
   ];

@@ -1,14 +1,24 @@
 /** Translates between payees' names and addresses. Only addresses are signed and stored. */
 import { ADDRESS_LIKE } from '@quorum-operator/common/api/payees.ts';
+import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import { type PayeeBook, payeeAddress, payeeBook, payeeKey } from '@quorum-operator/common/policies/payees.ts';
 import { getAddress } from 'ethers';
 import { distance } from 'fastest-levenshtein';
 import { z } from 'zod';
 import { invalidParams, payeeConflict, policiesNotLoaded } from '../../base/errors.ts';
 import { address } from '../../base/rest-shared.ts';
-import type { ViewContext } from './context.ts';
+import type { PayeeHistory } from './history.ts';
+import type { OwnPayees } from './merge.ts';
 
-export type PayeeContext = Partial<Pick<ViewContext, 'policies'>>;
+/** The part of the signer's policies that holds the payees. */
+interface PayeeSource {
+  readonly engine: { snapshot(): (PolicySnapshot & { readonly ownPayees?: OwnPayees }) | undefined };
+  readonly history: { readonly payees: PayeeHistory };
+}
+
+export interface PayeeContext {
+  readonly policies?: PayeeSource | undefined;
+}
 
 /** An address or a payee's name, for `recipientOf`. */
 export const recipientText = z.string().min(1).max(256);
