@@ -33,6 +33,11 @@ const device = (spec: object = {}, status?: HsmSignerStatus) =>
     status,
   );
 
+it.each(['database', 'pods'] as const)('blocks only the %s when the CA cannot issue its certificate', (scope) => {
+  const found = decide(observation({ missingCas: [{ scope, message: 'The CA is missing' }] }));
+  expect(found).toMatchObject([{ kind: 'waiting', blocks: scope, reason: 'CertificateNotReady' }]);
+});
+
 it('explains how to retry a correct PIN that the token had locked', () => {
   const refused = { signer: device(), pin: pins, job: job('Failed', '2026-01-01T00:00:00Z', 'PodFailurePolicy') };
   expect(headline(decide(observation(refused)))?.message).toMatch(/unlock.*delete.*Job/);

@@ -321,8 +321,16 @@ const policies: readonly Policy[] = [
   apiServerKnown,
 ];
 
-export function decide(observation: SignerObservation): Finding[] {
-  return [...policies.flatMap((policy) => policy(observation) ?? []), ...podFindings(observation)];
+function certificateFindings({ missingCas = [] }: SignerObservation): Finding[] {
+  return missingCas.map(({ scope, message }) => waiting(scope, reasons.CertificateNotReady, `${message}.`));
+}
+
+export function decide(observation: SignerObservation): readonly Finding[] {
+  return [...policies, podFindings, certificateFindings].flatMap((check) => check(observation) ?? []);
+}
+
+export function isBlocked(findings: readonly Finding[], scope: Finding['blocks']): boolean {
+  return findings.some(({ blocks }) => blocks === scope || blocks === 'children');
 }
 
 /** Seconds to keep a failed Job before retrying, so that its logs can be read. */
@@ -340,9 +348,8 @@ export type TokenStep =
 export function tokenStep(observation: SignerObservation, findings: readonly Finding[], now: Date): TokenStep {
   const { job } = observation;
   if (!jobNeeded(observation)) return job && !running(job) ? { kind: 'cleanUp' } : { kind: 'none' };
-  const blocksJob = (finding: Finding) =>
-    finding.blocks === 'children' || finding.blocks === 'token' || jobBlockingReasons.has(finding.reason);
-  if (findings.some(blocksJob)) return { kind: 'none' };
+  if (isBlocked(findings, 'token') || findings.some(({ reason }) => jobBlockingReasons.has(reason)))
+    return { kind: 'none' };
   if (observation.jobOutdated)
     return { kind: 'retry', afterSeconds: 0, message: 'it could not start with the previous pod settings' };
   // A completed Job also needs a retry: keys were added after it started, or the Secret was emptied.

@@ -395,6 +395,23 @@ it('keeps updating the certificates of a database that is no longer in the spec'
   }
 });
 
+it('creates the token Job but no database while the CA is missing, and reports the certificate', async () => {
+  const namespace = await prepare(`no-ca-${unique}`);
+  await client.delete(SECRETS, { namespace, name: 'organization-ca' });
+  await startOperator();
+  await createSigner(`no-ca-${unique}`);
+  await appears(JOBS, namespace, 'alpha-signer-token');
+  await expect
+    .poll(async () => (await signer(namespace)).status?.conditions)
+    .toEqual(
+      expect.arrayContaining([
+        expect.objectContaining({ type: 'Ready', status: 'False', reason: 'CertificateNotReady' }),
+        expect.objectContaining({ type: 'CertificatesValid', status: 'False', reason: 'CertificateNotReady' }),
+      ]),
+    );
+  expect(await get(STATEFULSETS, namespace, 'alpha-signer-postgres')).toBeUndefined();
+});
+
 it("gives the Job a vendor module's files and HSM egress, and does not retry a rejected PIN", async () => {
   const namespace = await prepare(`device-${unique}`);
   await startOperator();

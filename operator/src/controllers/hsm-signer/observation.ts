@@ -44,6 +44,7 @@ export interface SignerObservation {
   /** Certificates that this reconcile issued or checked. */
   readonly certificates?: readonly EnsuredCertificate[] | undefined;
   readonly certificateProblem?: string | undefined;
+  readonly missingCas?: readonly MissingCa[] | undefined;
   /** Result of applying `spec.rpc.exposure`. */
   readonly exposure?: ExposureReport | undefined;
   /** User-supplied client certificate for the database. */
@@ -79,6 +80,12 @@ export interface SignerObservation {
   readonly gatewayPods?: { readonly pods: readonly Pod[]; readonly now: Date } | undefined;
   /** The signing gateways' reports on their policies and their database. */
   readonly gateways?: readonly GatewayPolicies[] | undefined;
+}
+
+/** A CA that could not issue the certificate of the database or of the gateway pods in this reconcile. */
+export interface MissingCa {
+  readonly scope: 'database' | 'pods';
+  readonly message: string;
 }
 
 export function desiredKeys(signer: HsmSigner, retained?: Retained): RequestedKey[] {

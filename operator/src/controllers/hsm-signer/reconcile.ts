@@ -2,32 +2,22 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { applyExposure } from '../../domain/gateway-exposure/apply.ts';
-import { exposureEvents, withExposure, withExposurePoll } from '../../domain/gateway-exposure/status.ts';
-import { CaMissingError, type EnsuredCertificate } from '../../domain/pki/certificate.ts';
+import { exposureEvents, withExposurePoll } from '../../domain/gateway-exposure/status.ts';
 import { secondsUntil } from '../../domain/pki/inspect.ts';
 import { readyEvents } from '../../domain/ready-event.ts';
 import { type Finding, reasons } from '../../domain/reasons/hsm-signer.ts';
-import { requireRestoredNode, requireRestoredVolumes } from '../../domain/retention/restored-volumes.ts';
 import { riskEvents } from '../../domain/retention/risks.ts';
 import { followNamespace } from '../../domain/workload/children/follow.ts';
-import { requireName } from '../../domain/workload/children/require-name.ts';
-import { deleteJob } from '../../domain/workload/jobs/job.ts';
 import { settingEvents } from '../../domain/workload/sizing/setting-warnings.ts';
 import type { Outcome } from '../../runtime/controller.ts';
-import { waiting } from '../../runtime/finding.ts';
 import { Rejections } from '../../runtime/rejections.ts';
-import { applyBaseObjects, applyDatabase, createTokenJob, recordDatabase, removeTokenJob } from './children.ts';
+import { applyChildren, applyOwnership, type SignerDeps } from './apply.ts';
 import { custodyEvents, tokenEvents } from './custody-events.ts';
-import { decide, type TokenStep, tokenStep } from './decide.ts';
-import { applyAccess, applyDeployment } from './deployment/children.ts';
-import { canCreatePods } from './deployment/decide.ts';
+import { decide, isBlocked, type TokenStep, tokenStep } from './decide.ts';
 import { type GatewayPolicyWatch, isSettled } from './gateway-policies.ts';
 import { gather } from './gather.ts';
-import type { DeploymentObservation, SignerObservation } from './observation.ts';
-import { parentOf, signerLabels } from './parent.ts';
-import { applyDeletionPolicy, embeddedDatabaseNodes, recordKeys, volumesOf } from './retention.ts';
-import { status, tokenStatus, verdict } from './status.ts';
+import type { SignerObservation } from './observation.ts';
+import { status, verdict } from './status.ts';
 
 /** Requeue delay while waiting for an unwatched object, such as a user's Secret or an EndpointSlice. */
 const UNWATCHED_REQUEUE_SECONDS = 5;
@@ -45,54 +35,27 @@ export async function reconcileSigner(deps: ControllerDeps, key: Key, gateways: 
   return rejections.during(() => reconcile({ ...deps, rejections }, signer, gateways));
 }
 
-type SignerDeps = ControllerDeps & { readonly rejections: Rejections };
-
 async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayPolicyWatch): Promise<Outcome> {
-  const { rejections } = deps;
-  const { namespace } = signer.metadata;
-  // Wait for the caches. After a restart they are empty, which would look like an unprepared organization.
-  await followNamespace(deps, namespace);
+  // 1. Gather. Wait for the caches: after a restart they are empty, which would look like an unprepared organization.
+  await followNamespace(deps, signer.metadata.namespace);
+  const gathered = await gather(deps, signer);
 
-  const observation = await gather(deps, signer);
-  await rejections.attempt(() => applyDeletionPolicy(deps, observation));
-  await requireName(deps, signer);
-  await requireRestoredVolumes(deps, signer, volumesOf(observation));
-  requireRestoredNode(embeddedDatabaseNodes(deps, signer));
-  const findings = decide(observation);
-  const step = tokenStep(observation, findings, deps.now());
-  const isBlocked = blocked(findings, 'children');
-  const polled = isBlocked ? observation : { ...observation, gateways: await gateways.read(signer) };
-  const applied = isBlocked ? observation : await apply(deps, polled, findings, step);
-  await writeStatus(deps, applied, findings, step);
-  const renewSeconds = isBlocked ? Number.POSITIVE_INFINITY : secondsUntilDue(applied, deps.now());
+  // 2. Decide.
+  const found = decide(gathered);
+  const step = tokenStep(gathered, found, deps.now());
+  const appliesChildren = !isBlocked(found, 'children');
+
+  // 3. Apply. The checks do not need the gateways' reports, but the record of the database and the status do.
+  await applyOwnership(deps, gathered);
+  const applied = appliesChildren
+    ? await applyChildren(deps, { ...gathered, gateways: await gateways.read(signer) }, found, step)
+    : gathered;
+
+  // 4. Report. The checks run again, because only issuing a certificate shows that its CA is missing.
+  const findings = decide(applied);
+  await report(deps, applied, findings, step);
+  const renewSeconds = appliesChildren ? secondsUntilDue(applied, deps.now()) : Number.POSITIVE_INFINITY;
   return withExposurePoll(next(findings, applied, step, renewSeconds), applied.exposure);
-}
-
-async function apply(
-  deps: SignerDeps,
-  observation: SignerObservation,
-  findings: Finding[],
-  step: TokenStep,
-): Promise<SignerObservation> {
-  const { rejections } = deps;
-  const { signer } = observation;
-  // Before the status shows the token, which changes what a missing record means.
-  if (!blocked(findings, 'token')) await rejections.attempt(() => recordDatabase(deps, observation));
-  // First, so that a new pod finds its certificate.
-  const exposure = await applyExposure(deps, signer, signerLabels(parentOf(signer), 'signer'));
-  const [, database, pods] = await Promise.all([
-    rejections.attempt(() => takeTokenStep(deps, observation, step)),
-    rejections.attempt(() => withCertificates(findings, 'database', () => applyDatabase(deps, observation))),
-    rejections.attempt(() => reconcilePods(deps, observation, findings)),
-  ]);
-  // Report certificates only if both steps ran, or the status would drop the other step's certificates.
-  const certificateResult = database && pods ? mergeCertificateResults(database, pods) : {};
-  const applied = withExposure(
-    { ...observation, ...certificateResult, pods: pods?.pods ?? observation.pods },
-    exposure,
-  );
-  await rejections.attempt(() => recordKeys(deps, applied, findings));
-  return applied;
 }
 
 function secondsUntilDue(
@@ -110,71 +73,7 @@ function secondsUntilDue(
   );
 }
 
-function blocked(findings: readonly Finding[], scope: Finding['blocks']): boolean {
-  return findings.some((finding) => finding.blocks === scope || finding.blocks === 'children');
-}
-
-async function takeTokenStep(deps: ControllerDeps, observation: SignerObservation, step: TokenStep): Promise<void> {
-  await applyBaseObjects(deps, observation);
-  const { job } = observation;
-  if (step.kind === 'make') await createTokenJob(deps, observation);
-  if (step.kind === 'retry' && step.afterSeconds === 0 && job) await deleteJob(deps.client, job);
-  if (step.kind === 'cleanUp' && job) await removeTokenJob(deps, observation, job);
-}
-
-type CertificateResult = Pick<SignerObservation, 'certificates' | 'certificateProblem'>;
-
-/** Adds a missing CA to `findings` instead of throwing. */
-async function withCertificates(
-  findings: Finding[],
-  scope: 'database' | 'pods',
-  apply: () => Promise<EnsuredCertificate[]>,
-): Promise<CertificateResult> {
-  if (blocked(findings, scope)) return {};
-  try {
-    return { certificates: await apply() };
-  } catch (error) {
-    if (!(error instanceof CaMissingError)) throw error;
-    findings.push(waiting(scope, reasons.CertificateNotReady, `${error.message}.`));
-    return { certificateProblem: error.message };
-  }
-}
-
-/**
- * Applies the signer's Deployment once the token is known, or removes it with placement Sidecar. It uses the accounts
- * that this reconcile will write to the status, so that the signer is not Ready while its pods have the old ones.
- */
-async function reconcilePods(
-  deps: ControllerDeps,
-  observation: SignerObservation,
-  findings: Finding[],
-): Promise<CertificateResult & Pick<SignerObservation, 'pods'>> {
-  const { pods } = observation;
-  const status = { ...observation.signer.status, ...tokenStatus(observation, findings) } as HsmSigner['status'];
-  const signer = { ...observation.signer, status };
-  if (signer.spec.placement === 'Deployment' && !canCreatePods(signer)) return {};
-  // Access is withdrawn even while the pods cannot be updated.
-  if (pods?.deployment || (pods && !blocked(findings, 'pods'))) await applyAccess(deps, observation);
-  let deployment: Partial<DeploymentObservation> = {};
-  const certificateResult = await withCertificates(findings, 'pods', async () => {
-    const applied = await applyDeployment(deps, { ...observation, signer });
-    deployment = applied.reading;
-    return applied.certificates;
-  });
-  return { ...certificateResult, ...(pods && { pods: { ...pods, ...deployment } }) };
-}
-
-function mergeCertificateResults(one: CertificateResult, other: CertificateResult): CertificateResult {
-  const problem = one.certificateProblem ?? other.certificateProblem;
-  const certificates = [...(one.certificates ?? []), ...(other.certificates ?? [])];
-  const known = one.certificates !== undefined || other.certificates !== undefined;
-  return {
-    ...(known ? { certificates } : {}),
-    ...(problem === undefined ? {} : { certificateProblem: problem }),
-  };
-}
-
-async function writeStatus(
+async function report(
   deps: SignerDeps,
   observation: SignerObservation,
   findings: readonly Finding[],
