@@ -4,13 +4,13 @@ import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { DECIMAL_MARKS, MAX_AMOUNT_LENGTH } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { MaxUint256 } from 'ethers';
 import { z } from 'zod';
+import { parseAmount } from '../../base/amount.ts';
 import { invalidParams, RpcError } from '../../base/errors.ts';
 import { quoted, unreadable } from '../../base/file-problems.ts';
 import { newReference } from '../../base/reference.ts';
 import { address, requiredReason } from '../../base/rest-shared.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { checked, recipientOf } from '../payees/names.ts';
-import { parseAmount } from '../payments/amount.ts';
 import { type FileRow, sumOf } from '../payments/file.ts';
 import { chainOf, type Transfer } from '../payments/transfer.ts';
 import {

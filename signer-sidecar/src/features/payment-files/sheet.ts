@@ -1,11 +1,11 @@
 /** Reads the payments of a spreadsheet as text. No row that may be a payment is skipped. */
 import { type FileProblem, MAX_FILE_ROWS } from '@quorum-operator/common/contracts/payment-file.ts';
 import { type DecimalMark, MAX_AMOUNT_LENGTH, readingsOf } from '@quorum-operator/common/formats/decimal-mark.ts';
+import { parseQuantity } from '../../base/amount.ts';
 import { fileRefused } from '../../base/errors.ts';
 import { quoted, unreadable } from '../../base/file-problems.ts';
 import { FORMULA_ERROR } from '../../base/reference.ts';
 import { MISREAD_UTF8, plainName, readTable, type Table, type TableRecord, tooManyRows } from '../../base/table.ts';
-import { parseQuantity } from '../payments/amount.ts';
 import { type AssetCell, assetColumnsOf } from './assets.ts';
 import { type Column, columnOf, PAYMENT_HEADER } from './columns.ts';
 import { type NumberFormat, numberFormat } from './number-format.ts';

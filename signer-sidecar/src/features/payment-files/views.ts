@@ -5,7 +5,7 @@ import type { Approval, Requirement } from '../approvals/rows.ts';
 import { countedVotes } from '../approvals/state.ts';
 import { countOf, type FileRow, rowView, type Totals, totalsOf, totalViews } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
-import { strandedStep } from '../payments/next-step.ts';
+import { strandedStep } from '../transactions/next-step.ts';
 import type { TransferContext } from '../transfers/request.ts';
 import type { ParsedFile } from './request.ts';
 import { type Result, resultsOf } from './results.ts';

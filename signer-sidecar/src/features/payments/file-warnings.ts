@@ -1,6 +1,7 @@
 /** The warnings of a payment file, for its payer and its approvers. */
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { SimilarReferences } from '../../base/similar-references.ts';
 import { inLineage } from '../accounts/lineages.ts';
 import { changedPayees } from '../payees/changed-addresses.ts';
 import type { Reviewer } from '../payees/history.ts';
@@ -9,7 +10,6 @@ import type { FileRow } from './file.ts';
 import { termsText } from './holder.ts';
 import { review } from './readable.ts';
 import { similarPayments } from './similar-payments.ts';
-import { SimilarReferences } from './similar-references.ts';
 
 const termsKey = ({ token = '', recipient, amount }: FileRow): string => `${token} ${recipient} ${amount}`;
 

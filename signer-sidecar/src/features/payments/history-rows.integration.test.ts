@@ -5,8 +5,8 @@ import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { markSent } from '../repair/rows.ts';
 import { endTransaction, insertTransactions, markMined } from '../transactions/rows.ts';
+import { insertSignedTransfer } from '../transactions/signed-transfer-rows.ts';
 import { listTransactions, transactionById } from './history-rows.ts';
-import { insertSignedTransfer } from './signed-transfer-rows.ts';
 
 const store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
 const address = `0x${'ab'.repeat(20)}`;

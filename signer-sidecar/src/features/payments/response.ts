@@ -12,11 +12,11 @@ import {
   transactionRejected,
   unconfirmed,
 } from '../../base/errors.ts';
+import { strandedStep } from '../transactions/next-step.ts';
 import { markMined, type StoredTransaction } from '../transactions/rows.ts';
 import type { PaymentContext } from './context.ts';
 import { feeFields, feesOf } from './fees.ts';
 import { type TransactionView, transactionById } from './history-rows.ts';
-import { strandedStep } from './next-step.ts';
 import { storedOutcomes } from './outcome-rows.ts';
 import { currentOutcome, outcomeOfReceipt, partyOf, type SentPayment, type TransferOutcome } from './outcomes.ts';
 import { paymentFields } from './payment-fields.ts';

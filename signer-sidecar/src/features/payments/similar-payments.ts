@@ -2,12 +2,12 @@
 import { digitsOf } from '../../adapters/store/migrations/0035-approval-warnings.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { batched } from '../../base/batched.ts';
+import { SimilarReferences } from '../../base/similar-references.ts';
 import type { OutcomeContext, ViewContext } from './context.ts';
 import { type TransactionView, transactionsByIds } from './history-rows.ts';
 import { signedOn, termsText } from './holder.ts';
 import { outcomesOf } from './outcomes.ts';
 import { holdsReference } from './references.ts';
-import { SimilarReferences } from './similar-references.ts';
 import type { Warning } from './warnings.ts';
 
 type Context = OutcomeContext & ViewContext;

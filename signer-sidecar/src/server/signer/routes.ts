@@ -14,12 +14,12 @@ import { type ChangeServices, changeRoutes } from '../../features/changes/routes
 import { databaseRoutes } from '../../features/database/routes.ts';
 import { eventRoutes } from '../../features/events/routes.ts';
 import { freezeRoutes } from '../../features/freezes/routes.ts';
+import { transactionRoutes } from '../../features/history/routes.ts';
+import { settlementRoutes } from '../../features/history/settlement-routes.ts';
 import { ledgerRoutes } from '../../features/ledger/routes.ts';
 import { payeeRoutes } from '../../features/payees/list-route.ts';
 import { proposalRoutes } from '../../features/payees/proposal-routes.ts';
 import { fileApprover, paymentFileRoutes } from '../../features/payment-files/routes.ts';
-import { transactionRoutes } from '../../features/payments/history-routes.ts';
-import { settlementRoutes } from '../../features/payments/settlement-routes.ts';
 import { policyRoutes } from '../../features/policies/routes.ts';
 import { replacementRoutes } from '../../features/replacements/routes.ts';
 import { reportRoutes } from '../../features/reports/routes.ts';

@@ -1,6 +1,6 @@
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { normalized, unambiguous } from '@quorum-operator/common/formats/decimal-mark.ts';
-import { invalidParams, notAToken, type RpcError } from '../../base/errors.ts';
+import { invalidParams, notAToken, type RpcError } from './errors.ts';
 
 const LIMIT = 1n << 256n;
 

@@ -3,12 +3,12 @@ import { noSuchTransaction, notUnconfirmed } from '../../base/errors.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import { type AuditedStore, checkedChange } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
+import type { OutcomeContext } from '../payments/context.ts';
+import { transactionById } from '../payments/history-rows.ts';
+import { type FinalOutcome, storedOutcomes, storeSettlement } from '../payments/outcome-rows.ts';
+import { currentOutcome } from '../payments/outcomes.ts';
+import { paymentWithReference } from '../payments/references.ts';
 import type { Authorization } from '../signing/authorization.ts';
-import type { OutcomeContext } from './context.ts';
-import { transactionById } from './history-rows.ts';
-import { type FinalOutcome, storedOutcomes, storeSettlement } from './outcome-rows.ts';
-import { currentOutcome } from './outcomes.ts';
-import { paymentWithReference } from './references.ts';
 
 export interface SettlementContext extends OutcomeContext, AuditedStore {
   readonly accounts: Accounts;

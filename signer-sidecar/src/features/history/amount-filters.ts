@@ -1,8 +1,8 @@
 import { COIN, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { readUnit } from '../../adapters/geth/token-units.ts';
+import { noDecimals, parseQuantity } from '../../base/amount.ts';
 import { invalidParams } from '../../base/errors.ts';
-import { noDecimals, parseQuantity } from './amount.ts';
-import type { OutcomeContext } from './context.ts';
+import type { OutcomeContext } from '../payments/context.ts';
 
 type AmountFilters = Partial<Record<'amount' | 'minAmount' | 'maxAmount', string | undefined>>;
 

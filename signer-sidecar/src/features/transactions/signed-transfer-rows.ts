@@ -2,7 +2,7 @@
 import type { MinedTransaction } from '../../adapters/geth/receipts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
-import { insertPayments, type NewTransaction } from '../transactions/rows.ts';
+import { insertPayments, type NewTransaction } from './rows.ts';
 
 export type SignedTransfer = Omit<NewTransaction, 'purpose' | 'requestHash' | 'raw'>;
 export type OpenTransfer = Pick<SignedTransfer, 'id' | 'hash' | 'privateSend'>;

@@ -1,4 +1,4 @@
-import type { Sender } from '../transactions/sender.ts';
+import type { Sender } from './sender.ts';
 
 /** Explains why the account's unmined transactions wait, if validators leave its next one out. */
 export function strandedStep({ sender }: { readonly sender: Sender }, address: string): { nextStep?: string } {

@@ -1,8 +1,13 @@
 /** Follows the transfers of eth_signTransaction on the chain. The gateway never sends them. */
 import { getNonce, oneNode } from '../../adapters/geth/chain.ts';
 import { type MinedTransaction, receiptsOf } from '../../adapters/geth/receipts.ts';
-import type { OutcomeContext } from './context.ts';
-import { hasOpenTransfers, markTransfersMined, markTransfersReplaced, openTransfers } from './signed-transfer-rows.ts';
+import type { OutcomeContext } from '../payments/context.ts';
+import {
+  hasOpenTransfers,
+  markTransfersMined,
+  markTransfersReplaced,
+  openTransfers,
+} from '../transactions/signed-transfer-rows.ts';
 
 const AT_ONCE = 1_000;
 

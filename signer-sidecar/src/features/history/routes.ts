@@ -11,7 +11,6 @@ import { address, isAdministrator, nextPage, pageQuery, unknownCursor, userSchem
 import { ADMIN_SCOPE, PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { namedAccount } from '../accounts/accounts.ts';
 import { recipientOf, recipientText, withPayeeNames } from '../payees/names.ts';
-import { checkNow } from '../transactions/private-outcomes.ts';
 import {
   mayNotListAll,
   readsAllPayments,
@@ -19,15 +18,16 @@ import {
   restrictedTransaction,
   transactionAccess,
   wantsAll,
-} from './access.ts';
+} from '../payments/access.ts';
+import type { OutcomeContext, PaymentContext, ViewContext } from '../payments/context.ts';
+import { feeFields, feesOf } from '../payments/fees.ts';
+import { listTransactions, type TransactionView, transactionById } from '../payments/history-rows.ts';
+import { TRANSFER_OUTCOMES, transferOutcomes } from '../payments/outcomes.ts';
+import { paymentFields } from '../payments/payment-fields.ts';
+import { amountFields, movedFields, withAmountText } from '../payments/readable.ts';
+import { strandedStep } from '../transactions/next-step.ts';
+import { checkNow } from '../transactions/private-outcomes.ts';
 import { amountFilters } from './amount-filters.ts';
-import type { OutcomeContext, PaymentContext, ViewContext } from './context.ts';
-import { feeFields, feesOf } from './fees.ts';
-import { listTransactions, type TransactionView, transactionById } from './history-rows.ts';
-import { strandedStep } from './next-step.ts';
-import { TRANSFER_OUTCOMES, transferOutcomes } from './outcomes.ts';
-import { paymentFields } from './payment-fields.ts';
-import { amountFields, movedFields, withAmountText } from './readable.ts';
 import { settlementSchema } from './settlement-routes.ts';
 
 type HistoryContext = OutcomeContext & ViewContext & Pick<PaymentContext, 'sender'>;
