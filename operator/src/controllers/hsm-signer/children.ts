@@ -32,7 +32,7 @@ import { serviceNames } from '../../domain/workload/networking/service-names.ts'
 import { refreshConfigMap } from '../../domain/workload/pod-status/annotate-pod.ts';
 import { podName, podRevision } from '../../domain/workload/pod-status/pod.ts';
 import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
-import { withPodSettings, withRunningOptOuts } from '../../domain/workload/pod-template/pod-settings.ts';
+import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import { growVolume } from '../../domain/workload/sizing/grow-volume.ts';
 import { nameConflict } from '../../runtime/ownership.ts';
 import { policiesConfigMap } from './build/policies.ts';
@@ -225,7 +225,7 @@ async function applyPostgres(deps: ChildDeps, observation: SignerObservation, pa
     deps.config.podDefaults,
     observation.signer.spec.pod,
   );
-  await applyChild(deps, STATEFULSETS, withRunningOptOuts(server, live, observation.postgres?.pod));
+  await applyChild(deps, STATEFULSETS, server);
   const { size } = observation.signer.spec.database.provision!.storage;
   const claim = `data-${podName(objectNames.postgres(parent.name))}`;
   if (size !== plan.storage.size) await growVolume(deps, observation.signer, claim, size);

@@ -31,7 +31,7 @@ import { applyChild } from '../../domain/workload/children/apply.ts';
 import { shortHash, stableJson } from '../../domain/workload/children/hash.ts';
 import { gatewayNames, type NodeParent, nodeLabels } from '../../domain/workload/children/node-parent.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
-import { withAgentOptOuts, withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
+import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import { withRequestedImages } from '../../domain/workload/pod-template/requested-images.ts';
 import { growVolume } from '../../domain/workload/sizing/grow-volume.ts';
 import { withRunningResources } from '../../domain/workload/sizing/running-resources.ts';
@@ -227,10 +227,7 @@ export async function applyWorkload(deps: ChildDeps, observation: NodeObservatio
     geth: observation.node.spec.resources,
     [HSM_DAEMON]: observation.signer?.spec.module.daemon?.resources,
   });
-  const kept = observation.kept && {
-    ...observation.kept,
-    template: withAgentOptOuts(observation.kept.template, observation.pod),
-  };
+  const { kept } = observation;
   const { object } = await applyChild(deps, STATEFULSETS, kept ? withKept(newest, kept) : newest);
   const { adopt, storage } = observation.node.spec;
   if (template && template.size !== storage.size && adopt?.mode !== 'InPlace')

@@ -7,7 +7,7 @@ import { demoConsortium, observe, observeServing, pod, quorumNode } from '../../
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { OtherNode } from '../../../domain/rollout/rules.ts';
 import { applyWorkload } from '../children.ts';
-import type { KeptTemplate, NodeObservation } from '../observation.ts';
+import type { KeptTemplate } from '../observation.ts';
 import { otherNodes } from './other-nodes.ts';
 import { imagesOf } from './roll-back.ts';
 import { Templates } from './templates.ts';
@@ -15,10 +15,10 @@ import { Templates } from './templates.ts';
 const requesting = (image: string) => observe({ node: quorumNode({ image }) });
 const images = imagesOf(requesting('quorum:2'));
 
-async function admitted(image: string, change: Partial<NodeObservation> = {}): Promise<StatefulSet> {
+async function admitted(image: string): Promise<StatefulSet> {
   const echo = async (_: ResourceType, object: KubeObject) => ({ object });
   const deps = { applier: { apply: echo, createOnly: echo }, informers: { of: () => new Map() } };
-  const built = await applyWorkload(deps as unknown as ControllerDeps, { ...requesting(image), ...change });
+  const built = await applyWorkload(deps as unknown as ControllerDeps, requesting(image));
   const { metadata, spec } = built.spec.template;
   const status = { replicas: 1, updateRevision: 'good' };
   return { ...built, spec: { ...built.spec, template: { metadata, spec: mirrored(spec) } }, status };
@@ -62,16 +62,4 @@ describe('with a registry rewrite', () => {
     const deps = { informers: { of } } as unknown as ControllerDeps;
     expect(otherNodes(deps, quorumNode(), observe().operator)[0]!.failedImages).toBe(avoided);
   });
-});
-
-it('adds the opt-outs from agents to the kept template of an earlier release once its pod is missing', async () => {
-  const kept = { images, template: { metadata: {}, spec: { containers: [] } } };
-  const metadataWith = async (running: NodeObservation['pod']) =>
-    (await admitted('quorum:3', { kept, pod: running })).spec.template.metadata;
-  expect(await metadataWith(pod())).toEqual({});
-  const metadata = await metadataWith(undefined);
-  expect(metadata?.annotations?.['dynatrace.com/inject']).toBe('false');
-  expect(await metadataWith({ ...pod(), metadata: { ...pod().metadata, annotations: metadata?.annotations } })).toEqual(
-    metadata,
-  );
 });

@@ -6,14 +6,14 @@ import type { Job, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, test } from 'vitest';
 import { consortium } from '../../../../test/consortium/testing.ts';
-import { pod as nodePod, observe, quorumNode } from '../../../../test/quorum-node/testing.ts';
+import { observe, quorumNode } from '../../../../test/quorum-node/testing.ts';
 import { nodeStatefulSet } from '../../../controllers/quorum-node/build/stateful-set.ts';
 import { parentOf, podPlanOf } from '../../../controllers/quorum-node/plan.ts';
 import { templateKey } from '../../../controllers/quorum-node/rollout/roll-back.ts';
 import { backupPodSettings } from '../../backup/pod-settings.ts';
 import type { ControllerDeps } from '../../deps.ts';
 import { isStuckWithOldSettings, jobProblem } from '../jobs/stuck-job.ts';
-import { mergePodSettings, withPodSettings, withRunningOptOuts } from './pod-settings.ts';
+import { mergePodSettings, withPodSettings } from './pod-settings.ts';
 
 const spread = (topologyKey: string, maxSkew = 1) => ({
   topologyKey,
@@ -106,23 +106,6 @@ describe('a pod template', () => {
     });
     expect(template().metadata).toMatchObject(injection('false'));
     expect(template(injection('true')).metadata).toMatchObject(injection('true'));
-  });
-
-  const running = (pod: Pod): Pod => ({ ...pod, status: { phase: 'Running' } });
-
-  test.each<[string, boolean, Pod | undefined]>([
-    ['runs', false, running(nodePod())],
-    ['is outdated', true, running(nodePod({ revision: 'older' }))],
-    ['is stopping', true, running(nodePod({ deleting: true }))],
-    ['has not started', true, nodePod()],
-    ['was refused', true, undefined],
-  ])('of an earlier release whose pod %s gets the opt-outs from agents: %s', (_, added, pod) => {
-    const desired = { ...withPodSettings(built), status: { replicas: 1, updateRevision: 'one' } };
-    const released = JSON.parse(JSON.stringify(desired), (key, value) =>
-      /datadog|dynatrace|opentelemetry/.test(key) ? undefined : value,
-    );
-    expect(withRunningOptOuts(desired, released, pod)).toEqual(added ? desired : released);
-    expect(withRunningOptOuts(desired, desired, pod)).toEqual(desired);
   });
 
   test('spreads over pods of the same component and role unless a selector is given', () => {

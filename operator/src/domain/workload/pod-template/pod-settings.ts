@@ -2,10 +2,9 @@
 
 import type { PodSettings } from '@quorum-operator/common/api/pod.ts';
 import { GROUP, labels } from '@quorum-operator/common/base/names.ts';
-import type { Deployment, Job, Pod, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import type { Deployment, Job, PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import { shortHash, stableJson } from '../children/hash.ts';
-import { podRevision } from '../pod-status/pod.ts';
 
 /** A proxy in the pod could reach geth on loopback, and would hide the addresses that NetworkPolicies match. */
 const NO_SERVICE_MESH = {
@@ -91,43 +90,6 @@ export function withPodSettings<T extends StatefulSet | Deployment | Job>(
     annotations: { ...workload.metadata.annotations, [SETTINGS_ANNOTATION]: settingsHash(layers) },
   };
   return { ...workload, metadata: { ...workload.metadata, ...recorded }, spec: { ...workload.spec, template } };
-}
-
-/**
- * Leaves out the opt-outs from monitoring agents that a running pod of an earlier release lacks, so that they alone do
- * not restart it. They are added once the pod is outdated or missing, as it is when an injection gets it refused.
- */
-export function withRunningOptOuts(
-  desired: StatefulSet,
-  live: StatefulSet | undefined,
-  pod: Pod | undefined,
-): StatefulSet {
-  const isRunning = pod?.status?.phase === 'Running' && !pod.metadata.deletionTimestamp;
-  if (!live || !isRunning || podRevision(live, pod) === 'outdated') return desired;
-  const { metadata, spec } = desired.spec.template;
-  const kept = (field: 'labels' | 'annotations'): Record<string, string> => {
-    const optOuts: Readonly<Record<string, string>> = NO_MONITORING_AGENT[field];
-    const running = live.spec.template.metadata?.[field] ?? {};
-    const entries = Object.entries(metadata?.[field] ?? {});
-    return Object.fromEntries(entries.filter(([key, value]) => key in running || optOuts[key] !== value));
-  };
-  const template = { metadata: { ...metadata, labels: kept('labels'), annotations: kept('annotations') }, spec };
-  return { ...desired, spec: { ...desired.spec, template } };
-}
-
-/**
- * Adds the opt-outs from monitoring agents to the kept template of an earlier release, unless its pod exists without
- * them. A node whose pod is refused for an injection would otherwise never get its turn for the new template.
- */
-export function withAgentOptOuts(template: PodTemplateSpec, pod: Pod | undefined): PodTemplateSpec {
-  const running = pod?.metadata.annotations ?? {};
-  if (pod && !Object.keys(NO_MONITORING_AGENT.annotations).every((key) => key in running)) return template;
-  const { metadata } = template;
-  const annotations = { ...NO_MONITORING_AGENT.annotations, ...metadata?.annotations };
-  return {
-    ...template,
-    metadata: { ...metadata, labels: { ...NO_MONITORING_AGENT.labels, ...metadata?.labels }, annotations },
-  };
 }
 
 /** Same component and role. The workload's own selector would spread nothing, because a QuorumNode has one pod. */
