@@ -24,6 +24,9 @@ import { pino } from 'pino';
 import { describe, expect, test } from 'vitest';
 import { cli, metricsOf, missing, RELEASES, released, sidecar } from './release-fixture.ts';
 
+/** Reasons whose cause can no longer occur. The changelog names each. */
+const RETIRED_REASONS = ['CpuDefaultsMissing'];
+
 /** Cached across releases because each help text spawns a process. */
 const helpTexts = new Map<string, string>();
 
@@ -70,7 +73,8 @@ describe.each(RELEASES)('release $name', (release) => {
   }
 
   test('each kind has its released reasons', () => {
-    expect(missing(release, 'reasons', reasonsByKind)).toEqual([]);
+    const known = Object.entries(reasonsByKind).map(([kind, reasons]) => [kind, [...reasons, ...RETIRED_REASONS]]);
+    expect(missing(release, 'reasons', Object.fromEntries(known))).toEqual([]);
   });
 
   test("the operator's released metrics have their types and labels", () => {

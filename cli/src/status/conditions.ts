@@ -13,7 +13,6 @@ const WARNINGS: ReadonlySet<string> = new Set([
   'BreakGlassOpened',
   'CertificateExpiring',
   'ChangesPending',
-  'CpuDefaultsMissing',
   'GethFlagUnknown',
   'TenantDegraded',
   'TenantNotServed',

@@ -42,13 +42,17 @@ export function withOwned(latest: Status, next: Status, owns: Ownership): Status
   return { ...Object.fromEntries(fields), ...(conditions.length > 0 && { conditions }) };
 }
 
+/** Condition types that a stored status can have, but that no controller sets or clears. */
+const RETIRED_CONDITIONS: ReadonlySet<string> = new Set(['ResourceDefaultsApplied']);
+
 /**
- * Removes the conditions of other generations that `next` lacks, whoever wrote them. Flux expects all conditions of a
- * ready resource to be current.
+ * Removes retired conditions, and the conditions of other generations that `next` lacks, whoever wrote them. Flux
+ * expects all conditions of a ready resource to be current.
  */
 export function withoutOutdated(status: Status, next: Status, generation: number | undefined): Status {
   const stays = ({ type, observedGeneration }: Condition): boolean =>
-    observedGeneration === generation || (next.conditions ?? []).some((one) => one.type === type);
+    !RETIRED_CONDITIONS.has(type) &&
+    (observedGeneration === generation || (next.conditions ?? []).some((one) => one.type === type));
   return status.conditions ? { ...status, conditions: status.conditions.filter(stays) } : status;
 }
 

@@ -32,6 +32,7 @@ export interface Runbook {
   readonly text: string;
 }
 
+/** Skips the redirects that keep the links of retired reasons working. */
 export function readRunbooks(folder: string): Runbook[] {
   return readdirSync(folder)
     .filter((file) => file.endsWith('.md') && file !== 'README.md')
@@ -43,7 +44,8 @@ export function readRunbooks(folder: string): Runbook[] {
         seenOn: /^Seen on: (.+)$/m.exec(text)?.[1] ?? '',
         text,
       };
-    });
+    })
+    .filter(({ text }) => !text.startsWith('Moved to '));
 }
 
 export function runbookIndex(runbooks: readonly Runbook[]): string {

@@ -8,7 +8,6 @@ import { reasons } from '../../domain/reasons/backup.ts';
 import { haltReasons, PROGRESS_CONDITION } from '../../domain/reasons/consortium.ts';
 import { chainDataClaim } from '../../domain/retention/objects.ts';
 import { podName } from '../../domain/workload/pod-status/pod.ts';
-import { resourcesInUse } from '../../domain/workload/sizing/setting-warnings.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { stalled, waiting } from '../../runtime/finding.ts';
 import { type Finding, nextBackupName } from './decide.ts';
@@ -125,7 +124,7 @@ export function chainCopySource(observation: BackupObservation, node: QuorumNode
     ...(adopt?.mode === 'InPlace' && adopt.path ? { folder: adopt.path } : {}),
     block,
     image: imageOf(observation, node)!,
-    resources: resourcesInUse(node) as ChainCopy['resources'],
+    resources: node.spec.resources as ChainCopy['resources'],
   };
 }
 

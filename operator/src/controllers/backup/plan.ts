@@ -10,7 +10,6 @@ import { keyOpeningUrl } from '../../domain/gateway/signer.ts';
 import { withoutRestoreLabel } from '../../domain/retention/restored-volumes.ts';
 import { databasePeers } from '../../domain/workload/networking/database-pods.ts';
 import { type PolicyRule, podsInOwnNamespace } from '../../domain/workload/networking/network-policy.ts';
-import { resourcesInUse } from '../../domain/workload/sizing/setting-warnings.ts';
 import { expectedOf } from './expected.ts';
 import type { BackupObservation, ChainCopy } from './observation.ts';
 import { hasGateway, includesContent } from './sources.ts';
@@ -169,7 +168,7 @@ export function planOf(observation: BackupObservation, name: string, time: strin
     chain: observation.copy,
     embedded: embedded.flatMap((tessera) => {
       const { image = operator.defaultTesseraImage } = tessera.spec;
-      const resources = resourcesInUse(tessera) as EmbeddedDatabase['resources'];
+      const resources = tessera.spec.resources as EmbeddedDatabase['resources'];
       // Without an image Tessera is not running, which the container that fetches its database reports.
       return image === undefined ? [] : [{ tessera: tessera.metadata.name, image, resources }];
     }),

@@ -1,5 +1,5 @@
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
-import { HSM_DAEMON, objectNames } from '@quorum-operator/common/base/names.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { TokenFile, TokenKey } from '@quorum-operator/common/contracts/token-file.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { withIssuerKeysCondition } from '../../domain/gateway/issuer-status.ts';
@@ -16,7 +16,6 @@ import {
   implausibleGateway,
   implausibleResources,
   implausibleSize,
-  missingCpuDefaults,
   type SettingWarnings,
   withSettingWarnings,
 } from '../../domain/workload/sizing/setting-warnings.ts';
@@ -155,20 +154,18 @@ export function status(
   };
 }
 
-function settingWarnings({ signer, consortium, pods }: SignerObservation): SettingWarnings {
+function settingWarnings({ signer, consortium }: SignerObservation): SettingWarnings {
   const { module, database } = signer.spec;
   // By namespace, so that a signer that names another organization learns nothing about it.
   const problem = consortium?.status?.organizations?.find(
     (one) => one.namespace === signer.metadata.namespace,
   )?.problem;
-  const [field, resources] = ['spec.module.daemon.resources', module.daemon?.resources];
   return {
     QuantityImplausible: [
-      ...implausibleResources(field, resources, '16Mi'),
+      ...implausibleResources('spec.module.daemon.resources', module.daemon?.resources, '16Mi'),
       ...implausibleGateway(signer.spec),
       ...implausibleSize('spec.database.provision.storage.size', database.provision?.storage.size),
     ],
-    CpuDefaultsMissing: missingCpuDefaults(field, resources, pods?.deployment, HSM_DAEMON),
     TenantDegraded: problem ? [`${problem.reason}: ${problem.message}`] : [],
   };
 }

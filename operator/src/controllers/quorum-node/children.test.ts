@@ -5,7 +5,6 @@ import type { ControllerDeps } from '../../domain/deps.ts';
 import { GENERATION_ANNOTATION, IMAGES_ANNOTATION } from './build/stateful-set.ts';
 import { applyWorkload } from './children.ts';
 import type { NodeObservation } from './observation.ts';
-import { settingWarnings } from './setting-warnings.ts';
 
 /**
  * Returns the manifests written for a cached node of generation 1. `builtFrom` is the generation that its StatefulSet
@@ -52,32 +51,5 @@ describe('a StatefulSet', () => {
     expect(statefulSets).toMatchObject([{ spec: { replicas: 0, template } }]);
     expect(statefulSets[0]!.spec.template.spec).toBe(template.spec);
     expect(statefulSets[0]!.metadata.annotations).toMatchObject({ [IMAGES_ANNOTATION]: images });
-  });
-});
-
-describe("the resources of a Production node's geth", () => {
-  const MEMORY = { limits: { memory: '8Gi' } };
-  const GUARANTEED = { requests: { cpu: '2', memory: '4Gi' }, limits: { cpu: '2', memory: '4Gi' } };
-  const MERGED = { requests: { cpu: '2' }, limits: { cpu: '2', memory: '8Gi' } };
-  const CPU = { requests: { cpu: '1' }, limits: { memory: '4Gi' } };
-
-  it.each([
-    ['get the CPU defaults in a new pod', MEMORY, undefined, MERGED, false],
-    ['keep the CPU defaults when a memory limit is added', MEMORY, GUARANTEED, MERGED, false],
-    ['stay as an earlier release set them for a memory limit', MEMORY, MEMORY, MEMORY, true],
-    ['stay as an earlier release set them for a CPU request', { requests: { cpu: 1 } }, CPU, CPU, false],
-    ['gain no CPU when the memory limit changes', MEMORY, { limits: { memory: '6Gi' } }, MEMORY, true],
-    ['get the CPU that the spec adds', CPU, MEMORY, CPU, false],
-    ['get all defaults when the spec drops its resources', undefined, MEMORY, GUARANTEED, false],
-  ])('%s', async (_, resources, running, expected, warns) => {
-    const { node, ...rest } = observe();
-    const template = { spec: { containers: running ? [{ name: 'geth', resources: running }] : [] } };
-    const live = statefulSet('one');
-    live.spec = { ...live.spec, template };
-    const spec = { ...node.spec, environment: 'Production' as const, image: 'quorum:1', resources };
-    const observation = { ...rest, node: { ...node, spec }, statefulSet: live };
-    const [applied] = (await written(1, { generation: 1 }, observation)).filter((one) => one.kind === 'StatefulSet');
-    expect(applied!.spec.template.spec.containers[0]!.resources).toEqual(expected);
-    expect(settingWarnings({ ...observation, statefulSet: applied }).CpuDefaultsMissing).toHaveLength(warns ? 1 : 0);
   });
 });

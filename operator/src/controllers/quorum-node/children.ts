@@ -1,5 +1,5 @@
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
-import { certificateUri, HSM_DAEMON, objectNames } from '@quorum-operator/common/base/names.ts';
+import { certificateUri, objectNames } from '@quorum-operator/common/base/names.ts';
 import { TENANTS_FILE } from '@quorum-operator/common/contracts/tenants.ts';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import { generateNodeKey, type NodeIdentity } from '@quorum-operator/common/ethereum/node-key.ts';
@@ -34,7 +34,6 @@ import { podName } from '../../domain/workload/pod-status/pod.ts';
 import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import { withRequestedImages } from '../../domain/workload/pod-template/requested-images.ts';
 import { growVolume } from '../../domain/workload/sizing/grow-volume.ts';
-import { withRunningResources } from '../../domain/workload/sizing/running-resources.ts';
 import { bansFile } from './bans.ts';
 import { databaseClaim } from './build/database-claim.ts';
 import { disruptionBudget } from './build/disruption-budget.ts';
@@ -223,10 +222,7 @@ export async function applyWorkload(deps: ChildDeps, observation: NodeObservatio
     nodeStatefulSet(parent, { ...plan, storage: template ?? plan.storage }),
     podSettingsOf(observation),
   );
-  const newest = withRunningResources(withRequestedImages(built), statefulSet, {
-    geth: observation.node.spec.resources,
-    [HSM_DAEMON]: observation.signer?.spec.module.daemon?.resources,
-  });
+  const newest = withRequestedImages(built);
   const { kept } = observation;
   const { object } = await applyChild(deps, STATEFULSETS, kept ? withKept(newest, kept) : newest);
   const { adopt, storage } = observation.node.spec;

@@ -29,7 +29,6 @@ import { requireName } from '../../domain/workload/children/require-name.ts';
 import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
 import { withRequestedImages } from '../../domain/workload/pod-template/requested-images.ts';
 import { growVolume } from '../../domain/workload/sizing/grow-volume.ts';
-import { withRunningResources } from '../../domain/workload/sizing/running-resources.ts';
 import { settingEvents } from '../../domain/workload/sizing/setting-warnings.ts';
 import type { Verdict } from '../../runtime/conditions.ts';
 import type { Outcome } from '../../runtime/controller.ts';
@@ -297,9 +296,9 @@ export class TesseraNodeReconciler {
     const size = claim?.resources?.requests?.storage;
     const storage = typeof size === 'string' ? { size, storageClassName: claim?.storageClassName } : plan.storage;
     const { podDefaults } = this.#deps.config;
-    const { pod, resources } = observation.tessera.spec;
+    const { pod } = observation.tessera.spec;
     const built = withPodSettings(tesseraStatefulSet(parent, { ...plan, storage, password }), podDefaults, pod);
-    return withRunningResources(withRequestedImages(built), observation.statefulSet, { tessera: resources });
+    return withRequestedImages(built);
   }
 
   async #applyStatefulSet(declared: StatefulSet, live: StatefulSet | undefined): Promise<StatefulSet> {

@@ -18,7 +18,6 @@ import { type PodProblem, podIsReady, podProblem, runningImage } from '../../dom
 import {
   implausibleResources,
   implausibleSize,
-  missingCpuDefaults,
   type SettingWarnings,
   withSettingWarnings,
 } from '../../domain/workload/sizing/setting-warnings.ts';
@@ -208,7 +207,7 @@ export function status(observation: TesseraObservation, result: Verdict, now: Da
   } as TesseraNodeStatus;
 }
 
-function settingWarnings({ tessera, statefulSet }: TesseraObservation): SettingWarnings {
+function settingWarnings({ tessera }: TesseraObservation): SettingWarnings {
   const { resources, storage, database } = tessera.spec;
   return {
     QuantityImplausible: [
@@ -216,7 +215,6 @@ function settingWarnings({ tessera, statefulSet }: TesseraObservation): SettingW
       ...implausibleResources('spec.sidecar.resources', tessera.spec.sidecar?.resources),
       ...implausibleSize('spec.storage.size', database.embedded && storage.size),
     ],
-    CpuDefaultsMissing: missingCpuDefaults('spec.resources', resources, statefulSet, 'tessera'),
   };
 }
 

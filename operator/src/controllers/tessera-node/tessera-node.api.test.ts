@@ -1,4 +1,5 @@
 import { CONSORTIUMS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { STATUS_FIELD_MANAGER } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import {
   CONFIGMAPS,
@@ -173,23 +174,25 @@ describe('a TesseraNode', () => {
     }, 'the status no longer reports the claim');
   });
 
-  it('keeps the resources that an earlier release gave it, and warns until the spec sets CPU', async () => {
+  it('adds the default CPU to a stored StatefulSet that lacks it, and drops a retired condition', async () => {
     const key = { namespace, name: 'box' };
     const resources = { limits: { memory: '1Gi' } };
-    const running = async () => (await get(STATEFULSETS, 'box'))!.spec.template.spec.containers[0]!.resources;
-    const warning = async () =>
-      getCondition((await get(TESSERANODES, 'box'))!.status!.conditions, 'ResourceDefaultsApplied')?.reason;
+    const containersOf = async () => (await get(STATEFULSETS, 'box'))!.spec.template.spec.containers;
+    const conditionsOf = async () => (await get(TESSERANODES, 'box'))!.status!.conditions!;
     await operator.stop();
-    await client.patch(TESSERANODES, key, { spec: { resources } });
-    const { containers } = (await get(STATEFULSETS, 'box'))!.spec.template.spec;
+    const { metadata } = await client.patch(TESSERANODES, key, { spec: { resources } });
+    const containers = await containersOf();
     const spec = { containers: containers.with(0, { ...containers[0]!, resources }) };
-    const released = await client.patch(STATEFULSETS, key, { spec: { template: { spec } } });
+    await client.patch(STATEFULSETS, key, { spec: { template: { spec } } });
+    const stored = await conditionsOf();
+    const retired = { ...stored[0]!, type: 'ResourceDefaultsApplied', observedGeneration: metadata.generation };
+    const status = { ...(await get(TESSERANODES, 'box'))!.status, conditions: [...stored, retired] };
+    const manifest = { apiVersion: 'quorum-operator.io/v1alpha1', kind: 'TesseraNode', metadata: key, status };
+    await client.applyStatus(TESSERANODES, manifest, { fieldManager: STATUS_FIELD_MANAGER });
+    expect(getCondition(await conditionsOf(), retired.type)).toBeDefined();
     operator = await startController();
-    await until(async () => (await warning()) === 'CpuDefaultsMissing', 'the status warns');
-    expect((await get(STATEFULSETS, 'box'))!.spec.template).toEqual(released.spec.template);
-    await client.patch(TESSERANODES, key, { spec: { resources: { requests: { cpu: '100m' } } } });
-    await until(async () => (await warning()) === undefined, 'the warning is gone');
-    expect(await running()).toEqual({ ...resources, requests: { cpu: '100m' } });
+    await expect.poll(async () => (await containersOf())[0]!.resources?.requests?.cpu).toBe('50m');
+    await expect.poll(async () => getCondition(await conditionsOf(), retired.type)).toBeUndefined();
   });
 
   it('causes no writes after an operator restart', async () => {

@@ -3,7 +3,7 @@ import { certificateReasons } from '../pki/condition.ts';
 import { remnantReasons } from '../retention/remnants.ts';
 import { ownerReasons, volumeReasons } from '../retention/risks.ts';
 import { dnsReasons } from '../workload/networking/dns.ts';
-import { defaultsReasons, quantityReasons } from '../workload/sizing/setting-warnings.ts';
+import { quantityReasons } from '../workload/sizing/setting-warnings.ts';
 import { exposureReasons } from './exposure.ts';
 import { issuerReasons } from './issuers.ts';
 
@@ -106,7 +106,6 @@ export const reasons = {
   ...ownerReasons,
   ...remnantReasons,
   ...quantityReasons,
-  ...defaultsReasons,
 } as const;
 
 export type Reason = (typeof reasons)[keyof typeof reasons];

@@ -2,7 +2,7 @@ import { certificateReasons } from '../pki/condition.ts';
 import { remnantReasons } from '../retention/remnants.ts';
 import { ownerReasons, volumeReasons } from '../retention/risks.ts';
 import { dnsReasons } from '../workload/networking/dns.ts';
-import { defaultsReasons, quantityReasons } from '../workload/sizing/setting-warnings.ts';
+import { quantityReasons } from '../workload/sizing/setting-warnings.ts';
 import { exposureReasons } from './exposure.ts';
 import { issuerReasons } from './issuers.ts';
 import { sealingHoldReasons } from './sealing-hold.ts';
@@ -95,7 +95,6 @@ export const reasons = {
   /** The cluster refused to expand the volume. */
   VolumeNotGrown: 'VolumeNotGrown',
   ...quantityReasons,
-  ...defaultsReasons,
   GethFlagUnknown: 'GethFlagUnknown',
   TenantNotServed: 'TenantNotServed',
   Suspended: 'Suspended',

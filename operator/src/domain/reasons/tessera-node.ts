@@ -3,7 +3,7 @@ import { remnantReasons } from '../retention/remnants.ts';
 import { ownerReasons, volumeReasons } from '../retention/risks.ts';
 import { dnsReasons } from '../workload/networking/dns.ts';
 import { serviceReasons } from '../workload/networking/external-service.ts';
-import { defaultsReasons, quantityReasons } from '../workload/sizing/setting-warnings.ts';
+import { quantityReasons } from '../workload/sizing/setting-warnings.ts';
 
 /** Reasons of a TesseraNode's conditions and events. Each reason needs a runbook. */
 export const reasons = {
@@ -81,7 +81,6 @@ export const reasons = {
   ...ownerReasons,
   ...remnantReasons,
   ...quantityReasons,
-  ...defaultsReasons,
 } as const;
 
 export type Reason = (typeof reasons)[keyof typeof reasons];

@@ -1,4 +1,4 @@
-import { certificateUri, HSM_DAEMON, labels, objectNames } from '@quorum-operator/common/base/names.ts';
+import { certificateUri, labels, objectNames } from '@quorum-operator/common/base/names.ts';
 import {
   CONFIGMAPS,
   DEPLOYMENTS,
@@ -17,7 +17,6 @@ import { serviceNames } from '../../../domain/workload/networking/service-names.
 import { refreshConfigMap } from '../../../domain/workload/pod-status/annotate-pod.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import { SIGNER_SCRAPE_NAME } from '../../../domain/workload/pod-template/scrape.ts';
-import { withRunningResources } from '../../../domain/workload/sizing/running-resources.ts';
 import type { DeploymentObservation, SignerObservation } from '../observation.ts';
 import { parentOf, type SignerParent, signerLabels } from '../parent.ts';
 import {
@@ -69,14 +68,11 @@ export async function applyDeployment(
       deps.informers.of(SECRETS).get({ namespace, name: secret.metadata.name }) ?? null,
     ),
   ]);
-  const built = withPodSettings(
+  const desired = withPodSettings(
     signerDeployment(parent, plan, secret.metadata.name),
     deps.config.podDefaults,
     observation.signer.spec.pod,
   );
-  const desired = withRunningResources(built, observation.pods?.deployment, {
-    [HSM_DAEMON]: observation.signer.spec.module.daemon?.resources,
-  });
   const { object, changed } = await applyChild(deps, DEPLOYMENTS, desired);
   await removeOldConfigurations(deps, parent, observation);
   // The cached Deployment may predate a change that this process has already applied.

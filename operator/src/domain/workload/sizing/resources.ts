@@ -69,12 +69,12 @@ export function containerResources(
 }
 
 /** Whether a resource has a request or a limit. */
-export function sets(resources: Requirements | undefined, name: keyof Amounts): boolean {
+function sets(resources: Requirements | undefined, name: keyof Amounts): boolean {
   return (resources?.requests?.[name] ?? resources?.limits?.[name]) !== undefined;
 }
 
 /** Normalizes amounts, so that `cpu: 2` and `cpu: "2"` give the same manifest. */
-export function asStrings(amounts: Amounts): Record<string, string> | undefined {
+function asStrings(amounts: Amounts): Record<string, string> | undefined {
   const set = Object.entries(amounts).filter(([, amount]) => amount !== undefined);
   return set.length > 0 ? Object.fromEntries(set.map(([name, amount]) => [name, String(amount)])) : undefined;
 }

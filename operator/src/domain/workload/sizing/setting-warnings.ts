@@ -4,19 +4,14 @@
  */
 
 import { MAX_BODY_COST } from '@quorum-operator/common/contracts/gateway-config.ts';
-import type { Deployment, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
-import { getCondition } from '../../../runtime/conditions.ts';
-import { type Status, warningConditions } from '../../../runtime/warnings.ts';
+import { warningConditions } from '../../../runtime/warnings.ts';
 import type { Requirements } from './resources.ts';
-import { missingDefaults } from './running-resources.ts';
 
 export const quantityReasons = { QuantityImplausible: 'QuantityImplausible' } as const;
-export const defaultsReasons = { CpuDefaultsMissing: 'CpuDefaultsMissing' } as const;
 
 const CONDITIONS = {
   QuantityImplausible: 'QuantitiesPlausible',
-  CpuDefaultsMissing: 'ResourceDefaultsApplied',
   TenantNotServed: 'TenantsServed',
   TenantDegraded: 'NamespaceHealthy',
   GethFlagUnknown: 'GethFlagsKnown',
@@ -81,28 +76,4 @@ export function implausibleGateway({
 export function implausibleSize(field: string, size: Amount): string[] {
   if (!isOutside(size, '128Mi', '100Ti')) return [];
   return [`${field} is ${size}, which works only if the storage class ignores the size. ${BYTES}`];
-}
-
-export function missingCpuDefaults(
-  field: string,
-  resources: Requirements | undefined,
-  live: StatefulSet | Deployment | undefined,
-  container: string,
-): string[] {
-  if (!missingDefaults(live, container, resources).cpu) return [];
-  return [
-    `Container ${container} runs without the default CPU, because an earlier release created it and ${field} sets no CPU. Only the namespace's default of 20m is reserved. Set ${field}.requests.cpu, which restarts the pod.`,
-  ];
-}
-
-/** Returns the resources for a Job that runs a node's or Tessera's image, so that it needs no more CPU than that pod. */
-export function resourcesInUse({
-  spec,
-  status,
-}: {
-  readonly spec: { readonly resources?: Requirements | undefined };
-  readonly status?: Status;
-}): Requirements | undefined {
-  if (!getCondition(status?.conditions, CONDITIONS.CpuDefaultsMissing)) return spec.resources;
-  return { ...spec.resources, requests: { cpu: '20m', ...spec.resources?.requests } };
 }
