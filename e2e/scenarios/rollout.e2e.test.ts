@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { getJson, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { applyManifests, type Images, installChart } from '@quorum-operator/tools/demo/install.ts';
@@ -25,6 +24,7 @@ import {
   evict,
   fillBlocks,
   head,
+  LONGEST_GAP,
   longestGapBetween,
   quorumNodes,
   sendWhile,
@@ -33,12 +33,6 @@ import {
   watchReplacement,
 } from '../src/scenario/roll-out.ts';
 import { hasGoQuorum, isLocal, openSharedCluster, runsSlowScenarios } from '../src/scenario/shared-cluster.ts';
-
-/**
- * Limit in seconds: three block periods plus one request timeout, which equals two consecutive timeouts (3 s and 6 s).
- * One second is added because block timestamps are whole seconds.
- */
-const LONGEST_GAP = 3 * consensusDefaults.blockPeriodSeconds + consensusDefaults.requestTimeoutSeconds + 1;
 
 describe.skipIf(!runsSlowScenarios())(
   'rollouts, evictions and restarts (QUORUM_NIGHTLY=1, or its file is named)',

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
@@ -159,6 +160,12 @@ export async function fillBlocks(cluster: Cluster, organization: string, blocks:
   await callGethBatch(...node, await Promise.all(Array.from({ length: blocks }, send)));
 }
 
+/**
+ * The longest time between blocks that a rollout may cause, in seconds: three block periods plus one request timeout,
+ * which equals two consecutive timeouts (3 s and 6 s). One second is added because block timestamps are whole seconds.
+ */
+export const LONGEST_GAP = 3 * consensusDefaults.blockPeriodSeconds + consensusDefaults.requestTimeoutSeconds + 1;
+
 /** In seconds. */
 export async function longestGapBetween(
   cluster: Cluster,
@@ -166,16 +173,15 @@ export async function longestGapBetween(
   from: number,
   to: number,
 ): Promise<number> {
+  const node = [cluster, organizationNamespace(organization), `${organization}-member-0`] as const;
   const times: number[] = [];
-  for (let number = from; number <= to; number++) {
-    const block = await callGeth<{ timestamp: string }>(
-      cluster,
-      organizationNamespace(organization),
-      `${organization}-member-0`,
-      'eth_getBlockByNumber',
-      [hex(number), false],
-    );
-    times.push(Number(block.timestamp));
+  for (let first = from; first <= to; first += 100) {
+    const calls = Array.from({ length: Math.min(100, to - first + 1) }, (_, offset) => ({
+      method: 'eth_getBlockByNumber',
+      params: [hex(first + offset), false],
+    }));
+    const blocks = await callGethBatch<{ timestamp: string }>(...node, calls);
+    times.push(...blocks.map(({ timestamp }) => Number(timestamp)));
   }
   return Math.max(...times.slice(1).map((time, index) => time - times[index]!));
 }
