@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os';
 
 const PACKAGES = '{common,page,operator,signer-sidecar,cli,tools,e2e}';
 /** These scenarios each need their own cluster, and the cores that the shared cluster would take. */
-const OWN_CLUSTER = 'e2e/scenarios/{production,restrictive-cluster,quick-start}.e2e.test.ts';
+const OWN_CLUSTER = 'e2e/scenarios/{production,restrictive-cluster,quick-start,upgrade}.e2e.test.ts';
 
 const files = (include: string, ...exclude: string[]): { include: string[]; exclude: string[] } => ({
   include: [include],
