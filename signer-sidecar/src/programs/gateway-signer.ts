@@ -22,7 +22,7 @@ import { ReplicationWatch } from '../features/database/replication.ts';
 import { SignerDatabase } from '../features/database/signer-database.ts';
 import { insertUserEvent } from '../features/events/users.ts';
 import { ControlsWatch } from '../features/freezes/controls.ts';
-import type { RepairOptions } from '../features/repair/repair.ts';
+import type { RepairOptions } from '../features/repair/context.ts';
 import { Tickets } from '../features/tickets/tickets.ts';
 import { KeyOpening } from '../features/unsealing/opening.ts';
 import type { DisabledUsers } from '../features/users/disabled-users.ts';

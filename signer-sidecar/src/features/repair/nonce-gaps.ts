@@ -1,23 +1,37 @@
 import { randomUUID } from 'node:crypto';
-import type { HsmClient } from '../../adapters/hsm/types.ts';
-import type { Store, Transaction } from '../../adapters/store/store.ts';
+import { chainNonce } from '../../adapters/geth/chain.ts';
+import type { Transaction } from '../../adapters/store/store.ts';
 import type { TransactionBody } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
 import { auditEntry, ownOrigin, transactionPurpose } from '../audit/entry.ts';
-import type { AuditLog } from '../audit/log.ts';
-import type { ChainFacts, ChainFactsCache } from '../gas/chain-facts.ts';
+import type { ChainFacts } from '../gas/chain-facts.ts';
 import { suggestedTip } from '../gas/prepare.ts';
 import { lockNonce, missingNonces } from '../nonces/rows.ts';
 import { insertTransactions } from '../transactions/rows.ts';
+import { reopenLost } from './chain-rollback.ts';
+import { type FillerTools, PASS_SIZE, type Pass } from './context.ts';
 
-export interface FillerTools {
-  store: Store;
-  hsm: HsmClient;
-  chainConfig: { chainId: number };
-  audit: AuditLog;
-  facts: ChainFactsCache;
-  assertMaySign?: (() => void) | undefined;
+/**
+ * Closes the gaps between the chain's nonce and the next one to allocate. Transactions from blocks that the chain has
+ * lost are reopened, and any other gap gets a filler.
+ * @param waiting the number of open transactions whose nonce is unused
+ * @returns the number of fillers
+ */
+export async function closeGaps(pass: Pass, waiting: number, next: number): Promise<number> {
+  const { store, node, account, latest, options, log } = pass;
+  if (waiting >= Math.min(next - latest, PASS_SIZE)) return 0;
+  const lost = await reopenLost(store, node, account.address, latest, options.giveUpSeconds);
+  if (lost > 0) {
+    const text = 'the chain was rolled back; resending transactions from the removed blocks';
+    log.warn({ account: account.address, count: lost }, text);
+    return 0;
+  }
+  // The pool may hold another sender's transactions, which the database lacks.
+  const free = await chainNonce(node, account.address);
+  const filled = await fillGaps(pass, account, Math.max(free, latest));
+  if (filled.length > 0) log.warn({ account: account.address, nonces: filled }, 'nonce gaps filled');
+  return filled.length;
 }
 
 /**

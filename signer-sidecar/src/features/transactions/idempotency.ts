@@ -201,3 +201,7 @@ export async function repeated(
   if (!same) throw idempotencyConflict();
   return stored;
 }
+
+export async function deleteExpiredKeys(queries: Queries): Promise<void> {
+  await queries.query("DELETE FROM idempotency_keys WHERE created_at < now() - interval '7 days'");
+}

@@ -1,0 +1,72 @@
+/** Records what became of stored transactions whose nonce the chain has used. */
+import { receiptsOf } from '../../adapters/geth/receipts.ts';
+import { settleLostNonce } from '../replacements/lost-nonce.ts';
+import { rowById, uncomparedBelow } from '../replacements/rows.ts';
+import { markMined, type OpenTransaction } from '../transactions/rows.ts';
+import type { Pass } from './context.ts';
+import { failedBelow } from './rows.ts';
+
+/** Finding the transaction that took a nonce can need 30 calls. */
+const SEARCHES_AT_ONCE = 32;
+
+export class UsedNonces {
+  /**
+   * By account, the transactions that lacked a receipt although their nonce is used. A second pass confirms them as
+   * replaced.
+   */
+  readonly #suspects = new Map<string, ReadonlySet<string>>();
+
+  /**
+   * Marks open transactions as mined or replaced.
+   * @param onForeign called for each nonce that another sender has used
+   * @returns the number of mined transactions
+   */
+  async settle(pass: Pass, used: OpenTransaction[], onForeign: () => void): Promise<number> {
+    const { address } = pass.account;
+    const receipts = await recordReceipts(pass, used);
+    const missing = used.filter((_, index) => receipts[index] === undefined);
+    const suspects = this.#suspects.get(address);
+    for (const transaction of missing.filter(({ id }) => suspects?.has(id)).slice(0, SEARCHES_AT_ONCE)) {
+      if (await settleWithoutReceipt(pass, transaction)) onForeign();
+    }
+    this.#suspects.set(address, new Set(missing.map(({ id }) => id)));
+    return used.length - missing.length;
+  }
+}
+
+/** A stalled or restarted node, or another sender, may have got an abandoned transaction's call mined anyway. */
+export async function recheckAbandoned(pass: Pass): Promise<void> {
+  const { store, node, latest, log } = pass;
+  const { address } = pass.account;
+  const failed = await failedBelow(store, address, latest);
+  const receipts = await recordReceipts(pass, failed);
+  for (const { nonce, hash } of failed.filter((_, index) => receipts[index] !== undefined))
+    log.warn({ account: address, nonce: Number(nonce), hash }, 'an abandoned transaction was mined');
+  for (const row of await uncomparedBelow(store, address, latest, SEARCHES_AT_ONCE))
+    await settleLostNonce(store, node, row);
+}
+
+async function recordReceipts(
+  { store, node }: Pass,
+  rows: { id: string; hash: string }[],
+): ReturnType<typeof receiptsOf> {
+  const receipts = await receiptsOf(node, rows);
+  const mined = receipts.filter((receipt) => receipt !== undefined);
+  await markMined(store, mined);
+  return receipts;
+}
+
+/** Returns whether another sender has used the nonce. */
+async function settleWithoutReceipt(
+  { store, node, account, options, log }: Pass,
+  { id, nonce, hash, purpose, status, ageSeconds }: OpenTransaction,
+): Promise<boolean> {
+  const row = await rowById(store, id);
+  // Until a request returns, no other transaction can be meant as its replacement, and the request takes a new nonce.
+  const isInRequest = row?.status === 'signed' && status === 'signed' && ageSeconds < options.giveUpSeconds;
+  if (row?.status !== 'signed' && row?.status !== 'sent') return false;
+  if (!(await settleLostNonce(store, node, row, isInRequest))) return false;
+  const fields = { account: account.address, nonce, hash, purpose };
+  log.error(fields, 'another sender is using this account: a different transaction has this nonce');
+  return true;
+}
