@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { tokenRuleFields } from '../api/token-rules.ts';
 
-/** Environment variable with the file's path. Not in `door.json`, because release 0.1.0 refuses unknown fields. */
+/** Environment variable with the file's path. */
 export const ISSUERS_FILE_VARIABLE = 'ISSUERS_FILE';
 
 /** One public key of an issuer (RFC 7517). Other members are passed through unchecked. */
@@ -32,7 +32,7 @@ export const issuersFileSchema = z.strictObject({
 
 export type IssuersFileEntry = z.output<typeof issuersFileSchema>['issuers'][number];
 
-/** Lies beside the issuers file, in which older gateways refuse new fields. */
+/** File beside the issuers file, which says where each issuer and its keys come from. */
 export const ISSUER_ORIGINS_FILE = 'origins.json';
 
 export const issuerOriginsSchema = z.array(

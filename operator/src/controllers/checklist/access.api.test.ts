@@ -250,26 +250,6 @@ it('does not pass a gateway that has not loaded the current issuers', async () =
   loadedVersion = undefined;
 });
 
-it('fails while a pod of release 0.1.0 keeps a removed issuer', async () => {
-  const { metadata, spec, ...pod } = await child(PODS, 'signer-a');
-  const volumes = spec.volumes!.map((one) =>
-    one.secret?.secretName === 'signer-issuers' ? { name: one.name, emptyDir: {} } : one,
-  );
-  const key = { namespace, name: 'signer-old' };
-  await startPod({ ...pod, metadata: { ...key, labels: metadata.labels! }, spec: { ...spec, volumes } });
-  await edit(HSMSIGNERS, 'signer', { issuers: [] });
-  await until(
-    async () =>
-      !secretText(operator.deps.informers.secrets.get({ namespace, name: 'signer-issuers' }), ISSUERS_KEY)!.includes(
-        'login',
-      ) || undefined,
-    'the issuer is removed',
-  );
-  await expectFailures({ 'client.authorization signer': 'https://login.example' });
-  await client.delete(PODS, key);
-  await expectFailures({});
-});
-
 it("fails when the policy of a user's database admits another organization", async () => {
   const matchLabels = { 'cnpg.io/cluster': 'payloads' };
   const driver = { image: 'test.local/jdbc:1', path: '/postgresql.jar' };

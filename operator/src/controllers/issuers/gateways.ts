@@ -5,7 +5,6 @@ import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
 import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../domain/deps.ts';
-import { issuersMount } from '../../domain/gateway/volumes.ts';
 import { GatewayError } from '../../domain/gateway-client/errors.ts';
 import { annotatePod } from '../../domain/workload/pod-status/annotate-pod.ts';
 
@@ -19,7 +18,7 @@ export interface Gateway {
   readonly status: IssuersStatus | undefined;
 }
 
-/** Skips pods without an IP address, and pods of release 0.1.0, which do not mount the issuers Secret. */
+/** Skips pods without an IP address. */
 export function queryGateways(
   { informers, gateways }: Pick<ControllerDeps, 'informers' | 'gateways'>,
   { metadata: { name, namespace } }: KubeObject,
@@ -31,8 +30,7 @@ export function queryGateways(
     .list(namespace)
     .filter(({ metadata }) => metadata.labels?.[labels.instance] === name)
     .filter(({ metadata }) => metadata.labels?.[labels.component] === component && !metadata.deletionTimestamp)
-    .filter(({ status }) => status?.podIP && status.phase !== 'Failed')
-    .filter(({ spec }) => spec.volumes?.some((volume) => volume.name === issuersMount.name));
+    .filter(({ status }) => status?.podIP && status.phase !== 'Failed');
   return Promise.all(
     pods.map(async (pod) => {
       try {

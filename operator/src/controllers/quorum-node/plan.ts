@@ -1,7 +1,6 @@
 import { isIP } from 'node:net';
 import type { GatewayPlan } from '../../domain/gateway/config.ts';
 import { externalListeners } from '../../domain/gateway/external-listener.ts';
-import { configuredIssuers } from '../../domain/gateway/issuers.ts';
 import { gatewaySigner, inPodSigner, signerVolumesFor } from '../../domain/gateway/signer.ts';
 import type { SignerVolumes } from '../../domain/gateway/volumes.ts';
 import { type NodeAccess, nodeAccess } from '../../domain/network/node-policy.ts';
@@ -47,7 +46,6 @@ export function gatewayPlanOf(observation: NodeObservation): GatewayPlan {
       configHash: genesis.configHash,
       ...(signs && earlier.length > 0 ? { earlier } : {}),
     },
-    issuers: configuredIssuers(observation.issuers),
     cors: node.spec.rpc.cors,
     limits: node.spec.rpc.limits,
     external: externalListeners(node, signer),

@@ -78,8 +78,6 @@ export interface GatewayPlan {
     readonly configHash: string;
     readonly earlier?: readonly string[];
   };
-  /** For a gateway of release 0.1.0, which reads no issuers file. */
-  readonly issuers: GatewayConfig['issuers'];
   readonly cors: readonly string[];
   readonly limits: {
     readonly requestsPerSecond: number;
@@ -124,7 +122,6 @@ export function gatewayConfig(parent: NodeParent, plan: GatewayPlan): GatewayCon
     },
     doorsFile: `${gatewayPaths.gateways}/${GATEWAYS_KEY}`,
     ...(plan.transactionManager ? { tessera: tesseraConfig(plan.transactionManager) } : {}),
-    issuers: plan.issuers,
     cors: { origins: [...plan.cors] },
     page: plan.signer?.page,
     limits: plan.limits,
@@ -235,9 +232,8 @@ function databaseConfig(database: SignerDatabase): NonNullable<GatewayConfigInpu
 /** Selects a node's gateway configuration Secrets, including old ones. */
 export const GATEWAY_CONFIG_LABEL = 'quorum-operator.io/config';
 
-/** The hash leaves out the issuers: gateways reload them from another Secret, so a change must not restart a pod. */
 export function gatewayConfigName(gateway: string, config: GatewayConfigInput): string {
-  return `${gateway}-door-${shortHash(stableJson({ ...config, issuers: [] }))}`;
+  return `${gateway}-door-${shortHash(stableJson(config))}`;
 }
 
 /**

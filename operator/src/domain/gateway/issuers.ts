@@ -2,7 +2,6 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { type TokenRules, tokenRulesOf } from '@quorum-operator/common/api/token-rules.ts';
 import { audience, objectNames } from '@quorum-operator/common/base/names.ts';
-import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ReadClient, ReadDeps } from '../deps.ts';
@@ -94,10 +93,4 @@ export async function readConfigMapText(
   const configMap = await client.get(CONFIGMAPS, { namespace, name });
   const binary = configMap?.binaryData?.[key];
   return configMap?.data?.[key] ?? (binary && asciiText(Buffer.from(binary, 'base64')));
-}
-
-export function configuredIssuers(readings: readonly IssuerReading[]): GatewayConfig['issuers'] {
-  return readings.flatMap(({ issuer, audience, rules, keys }) =>
-    keys.kind === 'ok' ? [{ issuer, audience, ...rules, jwks: keys.jwks }] : [],
-  );
 }

@@ -105,7 +105,7 @@ export function configMap(name: string, configMapName: string): Volume {
   return { name, configMap: { name: configMapName, defaultMode: 0o444 } };
 }
 
-export const issuersMount: VolumeMount = { name: 'issuers', mountPath: gatewayPaths.issuers, readOnly: true };
+const issuersMount: VolumeMount = { name: 'issuers', mountPath: gatewayPaths.issuers, readOnly: true };
 export const issuersVariable: EnvVar = { name: ISSUERS_FILE_VARIABLE, value: `${gatewayPaths.issuers}/${ISSUERS_KEY}` };
 
 /** The Secret is optional, so that a validator never waits for it. Until it exists, the gateway accepts no token. */

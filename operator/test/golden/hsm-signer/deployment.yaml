@@ -184,7 +184,7 @@ data:
 apiVersion: v1
 kind: Secret
 metadata:
-  name: alpha-signer-door-ed722a4b
+  name: alpha-signer-door-3d42709d
   namespace: demo-alpha
   labels:
     app.kubernetes.io/managed-by: quorum-operator
@@ -217,16 +217,6 @@ decoded:
         - command: main.mjs
           container: door
           uid: 10003
-    issuers:
-      - audience: quorum-operator:demo:alpha
-        issuer: https://login.alpha.example
-        jwks:
-          keys:
-            - crv: P-256
-              kid: one
-              kty: EC
-              x: AA
-              y: AA
     ledger:
       maxBytes: 536870912
       membersFile: /etc/quorum/doors/members.json
@@ -480,7 +470,7 @@ spec:
       volumes:
         - name: door-config
           secret:
-            secretName: alpha-signer-door-ed722a4b
+            secretName: alpha-signer-door-3d42709d
             defaultMode: 288
         - name: issuers
           secret:

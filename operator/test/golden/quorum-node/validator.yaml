@@ -241,7 +241,7 @@ data:
 apiVersion: v1
 kind: Secret
 metadata:
-  name: alpha-validator-door-2dd52edb
+  name: alpha-validator-door-e88f69b4
   namespace: demo-alpha
   labels:
     app.kubernetes.io/managed-by: quorum-operator
@@ -278,7 +278,6 @@ decoded:
         - command: main.mjs
           container: door
           uid: 10003
-    issuers: []
     ledger:
       membersFile: /etc/quorum/doors/members.json
       retentionDays: 400
@@ -687,7 +686,7 @@ spec:
             sizeLimit: 64Mi
         - name: door-config
           secret:
-            secretName: alpha-validator-door-2dd52edb
+            secretName: alpha-validator-door-e88f69b4
             defaultMode: 288
         - name: issuers
           secret:

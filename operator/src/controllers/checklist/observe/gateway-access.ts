@@ -23,7 +23,7 @@ import { queryGateway } from './gateways.ts';
 import type { Readings } from './readings.ts';
 
 type Deps = ReadDeps<'gateways'>;
-type RunningConfig = Pick<GatewayConfig, 'issuers' | 'tracing' | 'signer' | 'external'>;
+type RunningConfig = Pick<GatewayConfig, 'tracing' | 'signer' | 'external'>;
 
 interface RunningGateway {
   readonly owner: QuorumNode | HsmSigner;
@@ -49,9 +49,7 @@ export async function observeGateway(
 function observeUndeclaredAccess(deps: Deps, readings: Readings, gateway: RunningGateway): Promise<Reading<string[]>> {
   return readings.read(`undeclared access ${gateway.pod.uid}`, async () => {
     const config = mountedConfig(deps, gateway);
-    // A pod of release 0.1.0 keeps the issuers that it started with.
-    const reloads = gateway.pod.secrets.includes(objectNames.issuers(gateway.owner.metadata.name));
-    const running = reloads ? await loadedIssuers(deps, gateway) : config.issuers;
+    const running = await loadedIssuers(deps, gateway);
     const { resource, signer } = currentSpecs(deps.informers, gateway.owner);
     if (resource.kind === 'HsmSigner')
       return undeclaredTrust(running, await readIssuers(deps, resource, signerIssuers(resource)));

@@ -1,5 +1,4 @@
 import { externalListeners } from '../../../domain/gateway/external-listener.ts';
-import { configuredIssuers } from '../../../domain/gateway/issuers.ts';
 import { gatewaySigner, signerVolumesFor } from '../../../domain/gateway/signer.ts';
 import { regionsOf } from '../../../domain/workload/pod-template/affinity.ts';
 import type { SignerObservation } from '../observation.ts';
@@ -8,7 +7,7 @@ import type { DeploymentPlan } from './build.ts';
 /** The observation must have no finding that blocks the pods. */
 export function deploymentPlanOf({ signer, consortium, operator, pods }: SignerObservation): DeploymentPlan {
   if (!pods?.genesis) throw new Error(`the genesis for HsmSigner ${signer.metadata.name} is unknown`);
-  const { genesis, issuers } = pods;
+  const { genesis } = pods;
   const { cors, limits } = signer.spec.rpc;
   const external = externalListeners(signer);
   return {
@@ -17,7 +16,6 @@ export function deploymentPlanOf({ signer, consortium, operator, pods }: SignerO
     sidecarImage: operator.sidecarImage,
     gateway: {
       chain: { chainId: genesis.chainId, genesisSha256: genesis.sha256, configHash: genesis.configHash },
-      issuers: configuredIssuers(issuers),
       cors,
       limits,
       external,
