@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '@quorum-operator/common/test/until.ts';
-import { accessDenied, badToken, rateLimited } from '@quorum-operator/signer-sidecar/base/errors.ts';
+import { badToken, rateLimited, wrongHttp } from '@quorum-operator/signer-sidecar/base/errors.ts';
 import { rpc, TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { ProxyProcess, sendRequest, TestSocket, unsignedToken } from '../../test/proxy/clients.ts';
@@ -25,10 +25,9 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function started(options: Partial<ProxyOptions> = {}, hasGethPath = true) {
+async function started(options: Partial<ProxyOptions> = {}) {
   const gateway = await startStandInGateway(pki);
   onTestFinished(gateway.close);
-  gateway.hasGethPath = hasGethPath;
   const proxy = await startProxy({ gateway, token: async () => LASTING, password: 'words', ...options });
   onTestFinished(proxy.close);
   gateway.requests.length = 0;
@@ -166,17 +165,18 @@ test('--read-only forwards nothing that sends, signs or changes', async () => {
   expect((await sendRequest(url, rpc('eth_call'))).json.result).toBe('ok');
 });
 
-test('falls back to / on a gateway without the geth path, and moves its advice into the message', async () => {
-  const { gateway, url } = await started({}, false);
-  gateway.next.push(
-    (response) => refuse(response, accessDenied('eth_call', 'rpc://eth_call')),
-    (response) => refuse(response, rateLimited(3, 'subject')),
-  );
-  const denied = await sendRequest(url, rpc('eth_call', [], 5));
-  const error = { code: -32001, message: expect.stringContaining('from your token issuer') };
-  expect([denied.status, denied.json]).toEqual([200, { jsonrpc: '2.0', id: 5, error }]);
-  expect((await sendRequest(url, rpc('eth_call'))).status).toBe(429);
-  expect(gateway.requests.at(-1)!.target).toBe('POST /');
+test('does not start if the gateway lacks the JSON-RPC path', async () => {
+  const gateway = await startStandInGateway(pki);
+  onTestFinished(gateway.close);
+  gateway.next.push((response) => refuse(response, wrongHttp(404)));
+  await expect(startProxy({ gateway, token: async () => LASTING })).rejects.toMatchObject({ status: 404 });
+  expect(gateway.requests.map(({ target }) => target)).toEqual(['POST /geth']);
+});
+
+test("passes on the gateway's rate limit with the call's id", async () => {
+  const { gateway, url } = await started();
+  gateway.next.push((response) => refuse(response, rateLimited(3, 'subject')));
+  expect(await sendRequest(url, rpc('eth_call', [], 5))).toMatchObject({ status: 429, json: { id: 5 } });
 });
 
 test('a subscription moves before its token expires, keeps its id, and gets each event once', async () => {

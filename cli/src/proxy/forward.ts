@@ -3,17 +3,7 @@
  * executing it.
  */
 import { type Gateway, type Reply, refusalOf } from './gateway.ts';
-import {
-  type Call,
-  errorIn,
-  failure,
-  join,
-  type Message,
-  ProxyError,
-  responseTo,
-  splitJson,
-  withAdviceInMessage,
-} from './json-rpc.ts';
+import { type Call, errorIn, failure, join, type Message, ProxyError, responseTo, splitJson } from './json-rpc.ts';
 import { refusesSession, type Session } from './session.ts';
 
 export interface Upstream {
@@ -91,7 +81,7 @@ async function exchange(
     const error = whole ?? errorIn(parts[index]!);
     if (error === undefined) return parts[index]!;
     if (error instanceof Error) return failure(call, error);
-    return responseTo(call, { error: gateway.shapes === 'geth' ? withAdviceInMessage(error) : error });
+    return responseTo(call, { error });
   });
   return { texts, retryAfter };
 }

@@ -30,29 +30,20 @@ const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
 /** Response timeout. Exceeds the time that a REST request may wait for a receipt. */
 const RESPONSE_TIMEOUT_MS = 150_000;
 const CONNECT_MS = 30_000;
-/** Delay before the geth path is tried again on a gateway that lacked it, in case of an upgrade. */
-const RECHECK_MS = 60_000;
 
 const BEFORE_REPEATING = "Before you repeat a transaction, check the account's transactions or give its nonce.";
 
 export class Gateway {
-  readonly shapes: Shapes;
   readonly token: TokenSource;
   readonly #url: string;
   readonly #agent: Agent;
-  #lacksGethPathAt = Number.NEGATIVE_INFINITY;
-  #lacksGethPath = false;
+  readonly #rpcPath: string;
 
   constructor({ url, agent }: GatewayRoute, token: TokenSource, shapes: Shapes) {
-    this.shapes = shapes;
     this.token = token;
     this.#url = url;
     this.#agent = agent;
-  }
-
-  /** Whether the last response came from a version 0.1.0 gateway, which also has no filters over HTTP. */
-  get lacksGethPath(): boolean {
-    return this.#lacksGethPath;
+    this.#rpcPath = shapes === 'geth' ? GETH_PATH : '/';
   }
 
   /** @throws ProxyError if there is no token, or no response from the gateway itself */
@@ -63,12 +54,12 @@ export class Gateway {
   }
 
   sendRpc(body: string, headers: Headers = {}): Promise<Reply> {
-    return this.#atRpcPath((path) => this.send('POST', path, body, headers));
+    return this.send('POST', this.#rpcPath, body, headers);
   }
 
   /** @throws ProxyError if the gateway refuses or cannot be reached */
   async openWebSocket(): Promise<{ socket: WebSocket; token: string }> {
-    const reply = await this.#atRpcPath((path) => this.#withToken((token) => this.#upgrade(path, token)));
+    const reply = await this.#withToken((token) => this.#upgrade(token));
     if (reply.opened === undefined) throw refusalOf(refuseForeign(reply));
     return reply.opened;
   }
@@ -82,17 +73,6 @@ export class Gateway {
     return renewed === token ? reply : attempt(renewed);
   }
 
-  /** Falls back from the geth path to `/`. This is safe because a request that got a 404 was not executed. */
-  async #atRpcPath<R extends Reply>(attempt: (path: string) => Promise<R>): Promise<R> {
-    if (this.shapes === 'geth' && Date.now() - this.#lacksGethPathAt > RECHECK_MS) {
-      const reply = await attempt(GETH_PATH);
-      this.#lacksGethPath = reply.status === 404 && refusalOf(reply).reason === 'http';
-      if (!this.#lacksGethPath) return reply;
-      this.#lacksGethPathAt = Date.now();
-    }
-    return attempt('/');
-  }
-
   #request(method: string, path: string, body: string | Buffer | undefined, all: Headers): Promise<Reply> {
     const headers = Object.fromEntries(Object.entries(all).filter((entry): entry is [string, string] => !!entry[1]));
     const request = { method, path, headers, body, agent: this.#agent, idleTimeoutMs: RESPONSE_TIMEOUT_MS };
@@ -103,14 +83,14 @@ export class Gateway {
       });
   }
 
-  #upgrade(path: string, token: string): Promise<Reply & { opened?: { socket: WebSocket; token: string } }> {
+  #upgrade(token: string): Promise<Reply & { opened?: { socket: WebSocket; token: string } }> {
     const options = {
       agent: this.#agent,
       headers: bearer(token),
       handshakeTimeout: CONNECT_MS,
       perMessageDeflate: false,
     };
-    const socket = new WebSocket(new URL(path, this.#url.replace(/^https/, 'wss')), options);
+    const socket = new WebSocket(new URL(this.#rpcPath, this.#url.replace(/^https/, 'wss')), options);
     return new Promise((resolve, reject) => {
       socket.on('open', () => resolve({ status: 101, headers: {}, text: '', opened: { socket, token } }));
       socket.on('error', (error) => reject(unreachable(error)));

@@ -46,7 +46,7 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const route =
     'agent' in options.gateway ? options.gateway : { ...options.gateway, agent: directAgent(options.gateway) };
   const gateway = new Gateway(route, options.token, shapes);
-  await checkToken(gateway, log);
+  await checkToken(gateway);
   const credential = await credentialFor(gateway, options, log);
   const session = new Session(gateway, credential, log);
   const logOut = async (): Promise<void> => {
@@ -68,13 +68,10 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   }
 }
 
-/** Any JSON-RPC response except a 401, even a missing scope, proves that the token is valid. */
-async function checkToken(gateway: Gateway, log: Log): Promise<void> {
+/** Any JSON-RPC response except a 401 or a 404, even a missing scope, proves that the token is valid. */
+async function checkToken(gateway: Gateway): Promise<void> {
   const reply = await gateway.sendRpc('{"jsonrpc":"2.0","id":1,"method":"eth_chainId"}');
-  if (reply.status === 401 || !reply.text.includes('"jsonrpc"')) throw refusalOf(reply);
-  if (gateway.lacksGethPath) {
-    log('The gateway is older than this plugin: eth_signTransaction returns a string, and filters need a WebSocket.');
-  }
+  if ([401, 404].includes(reply.status) || !reply.text.includes('"jsonrpc"')) throw refusalOf(reply);
 }
 
 async function credentialFor(gateway: Gateway, options: ProxyOptions, log: Log): Promise<Credential> {

@@ -10,7 +10,7 @@ import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { expiryOf, type Log, RETRY_MS, renewalTime } from '../login/token.ts';
 import type { Gateway } from './gateway.ts';
-import { type Call, failure, responseTo, withAdviceInMessage } from './json-rpc.ts';
+import { type Call, failure, responseTo } from './json-rpc.ts';
 import { Link, type Outcome } from './link.ts';
 
 const OVERLAP_MS = 10_000;
@@ -54,9 +54,7 @@ export class Subscriptions {
   /** Handles a call that needs a WebSocket. Never rejects. */
   async handle(call: Call): Promise<string> {
     try {
-      const outcome = await this.#enqueue(() => this.#call(call));
-      const advised = 'error' in outcome && this.#gateway.shapes === 'geth';
-      return responseTo(call, advised ? { error: withAdviceInMessage(outcome.error) } : outcome);
+      return responseTo(call, await this.#enqueue(() => this.#call(call)));
     } catch (error) {
       return failure(call, error);
     }

@@ -12,6 +12,8 @@ const MAX_UNREAD_BYTES = 64 * 1024 * 1024;
 /** The proxy stops reading from a client that has this many pending messages. */
 const MAX_PENDING = 256;
 
+const needsLink = ({ method }: Call): boolean => /^eth_(un)?subscribe$/.test(method);
+
 export class ClientWebSocket {
   readonly #socket: WebSocket;
   readonly #upstream: Upstream;
@@ -67,9 +69,6 @@ export class ClientWebSocket {
     if (this.#closing !== undefined) {
       return calls.map((call) => failure(call, 'the connection is closing; the request was not sent. Connect again.'));
     }
-    const { lacksGethPath } = this.#upstream.gateway;
-    const needsLink = ({ method }: Call): boolean =>
-      /^eth_(un)?subscribe$/.test(method) || (lacksGethPath && /^eth_\w*Filter/.test(method));
     const plain = calls.filter((call) => !needsLink(call));
     const [linked, forwarded] = await Promise.all([
       Promise.all(calls.filter(needsLink).map((call) => this.#subscriptions.handle(call))),

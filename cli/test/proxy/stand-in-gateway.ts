@@ -4,7 +4,7 @@ import type { ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { wrongHttp } from '@quorum-operator/signer-sidecar/base/errors.ts';
+import type { RpcError } from '@quorum-operator/signer-sidecar/base/errors.ts';
 import { nodeUri, type TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { type WebSocket, WebSocketServer } from 'ws';
 
@@ -19,10 +19,7 @@ export function reply(response: ServerResponse, status: number, body: unknown): 
   response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
 }
 
-export function refuse(
-  response: ServerResponse,
-  { httpStatus, code, message, data }: ReturnType<typeof wrongHttp>,
-): void {
+export function refuse(response: ServerResponse, { httpStatus, code, message, data }: RpcError): void {
   reply(response, httpStatus, { jsonrpc: '2.0', id: null, error: { code, message, data } });
 }
 
@@ -35,7 +32,6 @@ export async function startStandInGateway(pki: TestPki) {
     requests: [] as RecordedRequest[],
     /** Open WebSockets. Each responds to every call with `id-N`, where N is its index. */
     sockets: [] as WebSocket[],
-    hasGethPath: true,
     /** Handlers for the next requests, one per request. */
     next: [] as ((response: ServerResponse) => void)[],
     close(): void {
@@ -47,7 +43,6 @@ export async function startStandInGateway(pki: TestPki) {
   server.on('request', async (request, response) => {
     const target = `${request.method} ${request.url}`;
     standIn.requests.push({ target, session: request.headers['quorum-session'], body: await text(request) });
-    if (request.url === '/geth' && !standIn.hasGethPath) return refuse(response, wrongHttp(404));
     const special = standIn.next.shift();
     if (special !== undefined) return special(response);
     if (target !== 'POST /v1/sessions') return reply(response, 200, { jsonrpc: '2.0', id: 1, result: 'ok' });

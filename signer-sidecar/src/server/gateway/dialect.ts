@@ -29,9 +29,9 @@ function gethError({ code, message, data }: ErrorMember): ErrorMember {
   const { reason, action } = advice ?? {};
   if (typeof reason !== 'string' || typeof action !== 'string') return { code, message };
   if (WORDED_BY_NODE.has(reason) && advice?.essential !== true) return { code, message };
-  // ethers and others recognize a missing method by geth's wording. An upstream 0.1.0 gateway writes "door".
+  // ethers and others recognize a missing method by geth's wording.
   const text = message.replace(
-    /^(the method \S+) is not available at this (?:gateway|door)/,
+    /^(the method \S+) is not available at this gateway/,
     '$1 does not exist/is not available',
   );
   return { code, message: messageWithAdvice(text, { reason, action }) };
