@@ -118,13 +118,6 @@ function answerWith([status, type, body]: Page): void {
   gateway.next.push((response) => response.writeHead(status, { 'content-type': type }).end(body));
 }
 
-test('--fail-on-warning pays nothing if the gateway is too old to report warnings', async () => {
-  gateway.next.push((response) => reply(response, 200, { verdict: 'allowed' }));
-  const { code, stderr } = await quorum(...PAY, ...CA, '--fail-on-warning');
-  expect([code, stderr]).toEqual([1, expect.stringMatching(/^--fail-on-warning /)]);
-  expect(gateway.requests.map(({ body }) => JSON.parse(body).dryRun)).toEqual([true]);
-});
-
 describe("a response that is not the gateway's", () => {
   test.each<Page>([...REFUSALS, [200, 'application/json', '{}'], [204, 'text/plain', '']])(
     'pay reports %i %s as an unknown outcome, and sends the password once',

@@ -6,7 +6,7 @@ import { controlLink, escapeHtml, time } from './markup.ts';
 import type { ChecklistView } from './view.ts';
 
 const FRAMEWORK = 'docs.goquorum.consensys.io/concepts/security-framework';
-const NOT_RECORDED = 'Not recorded by this operator version';
+const NOT_RECORDED = 'Not recorded in this report';
 const PORTS = `Ports: ${ports.gateway} JSON-RPC and signing, 8444 to 8447 external clients, ${ports.ops} operations and metrics, ${ports.peer} consensus and blocks, ${ports.tesseraPeer} and ${ports.tesseraQ2T} private payloads, ${ports.postgres} Postgres.`;
 const MAX_FAILURES = 12;
 

@@ -72,7 +72,7 @@ test('a selection of passing controls does not hide that another control fails',
   expect(firstPage(renderHtml(buildView(report(), now, { controls: ['host'] })))).toContain('1 not listed');
 });
 
-test('the report of an earlier operator does not claim that no emergency is open', () => {
+test('a report without the network does not claim that no emergency is open', () => {
   const page = renderHtml(buildView(report(), now));
   expect(page).toContain('<dt>Emergencies</dt><dd>Not recorded');
   expect(page).not.toMatch(/undefined|<svg/);

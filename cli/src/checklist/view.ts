@@ -42,7 +42,7 @@ export interface ChecklistView {
   readonly consortium: string;
   /** Host of the API server that the report was read from. */
   readonly server?: string | undefined;
-  /** Absent in the report of an older operator. */
+  /** Absent if the report does not describe the network. */
   readonly network?: ChecklistReport['network'];
   readonly generatedAt: string;
   /** Creation time of this view, RFC 3339. */

@@ -39,7 +39,7 @@ export async function* readFeed(gateway: GatewayClient, options: FeedOptions): A
   }
 }
 
-/** Also retries a refused token, whose file may be renewed, and a 404 from an older gateway during a rollout. */
+/** Also retries a refused token, whose file may be renewed. */
 async function readWithRetries(gateway: GatewayClient, options: FeedOptions): Promise<EventPage> {
   const pause = retryPauses(options.follow, LONGEST_PAUSE_MS);
   for (;;) {

@@ -36,7 +36,7 @@ export class GatewayError extends Error {
   }
 }
 
-/** Returns an error handler for a route that older gateways, and those without a signer, do not have. */
+/** Returns an error handler for a route that the gateway lacks, for example because it has no signer. */
 export function explainMissingRoute(what: string): (cause: unknown) => never {
   return (cause) => {
     if (!(cause instanceof GatewayError) || cause.status !== 404 || !['', 'http'].includes(cause.reason)) throw cause;

@@ -8,7 +8,6 @@ export interface User {
   readonly name?: string;
 }
 
-/** Gateways of release 0.3.0 send only `token` and `amount`. */
 export interface Amount {
   readonly token?: string | undefined;
   readonly amount?: string | undefined;
@@ -131,6 +130,7 @@ export interface DryRun extends Terms {
   readonly rule?: string;
   readonly message: string;
   readonly limits: readonly Limit[];
+  readonly warnings: readonly Warning[];
 }
 
 export interface Payment extends Terms, Costs {

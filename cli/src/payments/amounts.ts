@@ -3,7 +3,7 @@ import { printable } from '../base/printable.ts';
 import type { Amount, Costs, Warning } from '../gateway/responses.ts';
 import type { Columns } from './rows.ts';
 
-/** Returns the gateway's text, or base units if an older gateway sends none. */
+/** Returns the gateway's text, or else formats the amount: the coin in its own unit, a token in base units. */
 export function amountOf({ amount, token, amountText }: Amount): string | undefined {
   return amountText ?? (amount && formatAmount(BigInt(amount), token === undefined ? COIN : undefined));
 }

@@ -85,15 +85,14 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
 
 async function list(values: Values): Promise<number> {
   const filters = { state: values.state === 'any' ? undefined : values.state, all: String(values.all) };
-  // Older gateways refuse the parameter.
-  const kind = values.kind === 'payment' ? undefined : values.kind;
+  const { kind } = values;
   const limit = limitOf(values.limit);
   const [found, calls] = await withGateway(
     values,
     async (gateway) =>
       [
         await readPages<Approval>(gateway, 'approvals', { ...filters, kind }, limit),
-        kind === undefined && values.output === 'text' && (await hasPendingCall(gateway, filters.all)),
+        kind === 'payment' && values.output === 'text' && (await hasPendingCall(gateway, filters.all)),
       ] as const,
   );
   process.stdout.write(renderList(approvalListing, found, values.output));

@@ -5,7 +5,7 @@ import { MAX_FILE_BYTES, type PaymentFile } from '@quorum-operator/common/contra
 import type { ValuesOf } from '../base/command-line.ts';
 import { printableJson } from '../base/printable.ts';
 import { fileError } from '../base/secrets.ts';
-import { explainMissingRoute, type GatewayClient, GatewayError } from '../gateway/client.ts';
+import { explainMissingRoute, type GatewayClient } from '../gateway/client.ts';
 import { type proofOptions, withProof } from '../gateway/proof.ts';
 import { confirm } from './confirm.ts';
 import { followFile, postFile, reportFile, reportRefusal } from './file-run.ts';
@@ -46,7 +46,7 @@ async function checkFile(gateway: GatewayClient, body: object, values: Values): 
 /** Checks the file, asks, and pays. Returns the exit code. */
 export async function payFile(
   gateway: GatewayClient,
-  { fileName, ...body }: { file: string; fileName: string | undefined; wait: number },
+  body: { file: string; fileName: string | undefined; wait: number },
   values: Values,
 ): Promise<number> {
   const { output } = values;
@@ -62,18 +62,9 @@ export async function payFile(
   }
   process.stderr.write(renderSummary(checked));
   if (checked.unpaid.length > 0 && !values.yes) await confirm('pay this file', 'this run paid nothing');
-  const send = (fields: object, proof: Parameters<typeof postFile>[3]): Promise<PaymentFile> =>
-    postFile(gateway, PATH, { ...fields, ...(checked.state === 'needs_approval' && { fileName }) }, proof).catch(
-      (error: unknown) => {
-        // An older gateway refuses the field before it does anything.
-        if (!(error instanceof GatewayError && error.reason === 'invalid_params' && error.message.includes('fileName')))
-          throw error;
-        return postFile(gateway, PATH, fields, proof);
-      },
-    );
   return reportFile(
     withProof(values, (proof) =>
-      followFile((wait, run = checked.run) => send({ ...body, run, wait }, proof), body.wait),
+      followFile((wait, run = checked.run) => postFile(gateway, PATH, { ...body, run, wait }, proof), body.wait),
     ),
     output,
   );

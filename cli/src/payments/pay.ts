@@ -1,10 +1,5 @@
 import { basename } from 'node:path';
-import {
-  DECIMAL_MARKS,
-  type DecimalMark,
-  readingsOf,
-  twoReadings,
-} from '@quorum-operator/common/formats/decimal-mark.ts';
+import { DECIMAL_MARKS, type DecimalMark, readingsOf } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { command, INCOMPLETE, oneOf, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
@@ -133,8 +128,6 @@ async function reviewBeforePaying(
 }
 
 function refuseWarnings({ warnings }: DryRun): void {
-  if (warnings === undefined)
-    throw new Error('--fail-on-warning needs a gateway that reports warnings. Finish the upgrade');
   if (warnings.length > 0) throw new WarningError(warnings);
 }
 
@@ -151,9 +144,8 @@ function refuseBesideFile(values: ValuesOf<typeof options>, amount: string | und
 const decimalMarkOf = ({ 'decimal-mark': mark }: ValuesOf<typeof options>): DecimalMark | undefined =>
   mark === undefined ? undefined : oneOf('decimal-mark', mark, DECIMAL_MARKS);
 
-function amountFields(text: string, mark: DecimalMark | undefined): { amount: string; amountTyped?: true | undefined } {
-  // Older gateways refuse the field, so it is sent only where it matters.
-  if (mark === undefined) return { amount: text, amountTyped: twoReadings(text) && true };
+function amountFields(text: string, mark: DecimalMark | undefined): { amount: string; amountTyped?: true } {
+  if (mark === undefined) return { amount: text, amountTyped: true };
   const amount = readingsOf(text)[mark];
   if (amount === undefined)
     throw new Error(`AMOUNT is not a number with a decimal ${mark}. Correct it, or --decimal-mark`);
@@ -176,8 +168,6 @@ function transferBody(values: ValuesOf<typeof options>, amount: string, receiver
 
 /** The fields that a transfer and a payment file have in common. */
 function sharedFields(values: ValuesOf<typeof options>) {
-  const { token, account } = values;
-  // Older gateways refuse sendReference, even if it is false.
-  const sendReference = values['send-reference'] || undefined;
+  const { token, account, 'send-reference': sendReference } = values;
   return { token, account, sendReference, wait: waitOf(values.wait), ...partyFields(values) };
 }

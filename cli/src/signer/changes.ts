@@ -33,7 +33,7 @@ const requesterText = ({ user }: ChangeView): string => (user ? personText(user)
 
 /** Cuts long groups unless `--all` is set, so that they push no warning off the screen. */
 function linesOf({ values }: Run, change: ChangeView): string[] {
-  const { id, state, summary, warnings = [], requestedAt, confirmations, closedBy, reason } = change;
+  const { id, state, summary, warnings, requestedAt, confirmations, closedBy, reason } = change;
   const groups = groupsOf(change).flatMap(({ title, isWarning, lines, firstLines }) => {
     const shown = values.all ? lines : firstLines;
     const more = `    ${lines.length - shown.length} more lines. To see them, run kubectl quorum signer changes ${id} --all`;
@@ -46,7 +46,7 @@ function linesOf({ values }: Run, change: ChangeView): string[] {
   const closing = state === 'rejected' ? 'Rejected' : state === 'withdrawn' && 'Withdrawn';
   return [
     stateLine(change),
-    ...(summary ? [summary] : []),
+    summary,
     ...groups,
     ...(warnings.length > 0 ? [`Warnings above: ${warnings.length}. The worst is: ${change.groups[0]!.title}.`] : []),
     `Requested at ${requestedAt} by ${requesterText(change)}.`,
@@ -82,9 +82,6 @@ async function changes(run: Run): Promise<void> {
 
 async function decided({ gateway, values, print }: Run): Promise<void> {
   const found = await readPages<ChangeView>(gateway, 'changes', { state: 'decided' }, limitOf(values.limit));
-  // An older gateway ignores the query, and returns the waiting changes.
-  if (found.some(({ nextStep }) => nextStep !== undefined))
-    throw new Error('this gateway cannot list decided changes. Upgrade it');
   const rows = found.map(
     (change) =>
       `${change.id}  ${change.requestedAt}  ${change.state.padEnd(9)}  ${change.summary} Requested by ${requesterText(change)}.`,
@@ -98,8 +95,7 @@ async function confirm(run: Run): Promise<void> {
   process.stderr.write(`${linesOf(run, shown).map(printable).join('\n')}\n`);
   await refuseOwnProposal(run, shown);
   if (!run.values.yes && shown.nextStep) await ask('confirm this change', 'the change was not confirmed');
-  // An older gateway, whose changes have no groups, refuses a body.
-  const body = shown.groups && { state: shown.state };
+  const body = { state: shown.state };
   const change = await withProof(run.values, (proof) => call(run, 'POST', `${path}/confirm`, body, proof));
   run.print(change, stateLine(change));
 }

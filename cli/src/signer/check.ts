@@ -67,7 +67,7 @@ async function waitForReport(
     await sleep(POLL_MS);
   }
   throw new Error(
-    `no report after ${seconds} s. Check that the operator is running and is not older than this plugin. See kubectl describe job ${checkNames.job(signer)} -n ${namespace}`,
+    `no report after ${seconds} s. Check that the operator is running. See kubectl describe job ${checkNames.job(signer)} -n ${namespace}`,
   );
 }
 

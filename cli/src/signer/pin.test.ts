@@ -9,11 +9,12 @@ import { currentPin } from './pin.ts';
 test.each([
   ['an empty PIN', '\n', undefined, /is empty/],
   ['a misspelt encoding', '\uFEFF1234', 'rwa', /^--pin-encoding must/],
-  ['an ambiguous PIN, if the gateway reports no credential version', '\uFEFF1234', undefined, /No PIN was tried$/],
+  ['an ambiguous PIN, after a PIN change', '\uFEFF1234', undefined, /No PIN was tried$/],
 ])('spends no login attempt of the HSM token on %s', async (_, content, encoding, message) => {
   const folder = mkdtempSync(join(tmpdir(), 'pin-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, 'pin'), content);
   const values = { 'pin-file': join(folder, 'pin'), 'pin-encoding': encoding } as Values;
-  await expect(currentPin(values, { call: async () => ({}) } as unknown as GatewayClient)).rejects.toThrow(message);
+  const gateway = { call: async () => ({ credentialVersion: 2 }) } as unknown as GatewayClient;
+  await expect(currentPin(values, gateway)).rejects.toThrow(message);
 });

@@ -31,7 +31,7 @@ export async function currentPin(values: Values, gateway: GatewayClient): Promis
   const { name, text, raw } = await (file === undefined ? fromSecret(values) : fromFile(file));
   if (text === '') throw new Error(`${name} is empty. Write the account token's PIN to it`);
   const problem = `${name} has a byte order mark, UTF-16 or extra white space, which earlier versions made part of the PIN`;
-  if (text !== raw && chosen === undefined && (await mayHaveChangedPin(gateway))) {
+  if (text !== raw && chosen === undefined && !(await hasInitialPin(gateway))) {
     throw new Error(
       `${problem}. If an earlier version of kubectl quorum set the PIN from this file, add --pin-encoding raw. Otherwise add --pin-encoding text. No PIN was tried`,
     );
@@ -46,14 +46,14 @@ export async function currentPin(values: Values, gateway: GatewayClient): Promis
   return { pin: chosen === 'raw' ? raw : text, rethrow };
 }
 
-/** The first `init` stores credential version 1. An older gateway does not report the version. */
-async function mayHaveChangedPin(gateway: GatewayClient): Promise<boolean> {
+/** The first `init` stores credential version 1. */
+async function hasInitialPin(gateway: GatewayClient): Promise<boolean> {
   try {
-    const { credentialVersion } = await gateway.call<{ credentialVersion?: number }>('GET', '/v1/users');
-    return credentialVersion === undefined || credentialVersion > 1;
+    const { credentialVersion } = await gateway.call<{ credentialVersion: number }>('GET', '/v1/users');
+    return credentialVersion <= 1;
   } catch (error) {
     // A disabled administrator may run init, but not list users.
-    if (error instanceof GatewayError && error.reason === 'user_disabled') return true;
+    if (error instanceof GatewayError && error.reason === 'user_disabled') return false;
     throw error;
   }
 }

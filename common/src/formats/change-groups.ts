@@ -10,14 +10,12 @@ export interface LineGroup {
 
 const SHORT_GROUP = 10;
 
-/** Divides a change's description as the page and the plugin show it. An older gateway sends no groups. */
+/** Divides a change's description as the page and the plugin show it. */
 export function groupsOf({
   description,
-  warnings = [],
+  warnings,
   groups,
-}: Pick<ChangeView, 'description'> & Partial<Pick<ChangeView, 'warnings' | 'groups'>>): LineGroup[] {
-  if (groups === undefined)
-    return [{ title: 'Details', isWarning: false, lines: description, firstLines: description }];
+}: Pick<ChangeView, 'description' | 'warnings' | 'groups'>): LineGroup[] {
   const lines = description.map((line, at) => warnings[at]?.message ?? line);
   let start = 0;
   return groups.map(({ title, count }) => {
