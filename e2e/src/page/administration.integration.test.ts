@@ -283,21 +283,6 @@ describe.skipIf(CHROMIUM === undefined)('an organization runs itself in Chromium
     }
   });
 
-  test('lists the users of an older gateway, and says what it lacks', async () => {
-    const tab = await Tab.open(browser, `${bank.url}#/users`);
-    await tab.page.route(/\/v1\/(me|users)$/, async (route) => {
-      const json = await (await route.fetch()).json();
-      for (const field of ['hasAdminScope', 'signerHasAdministrator', 'invitations', 'pin']) delete json[field];
-      await route.fulfill({ json });
-    });
-    const notFound = { type: 'urn:quorum-operator:problem:not_found', status: 404 };
-    await tab.page.route('**/v1/changes', (route) => route.fulfill({ status: 404, json: notFound }));
-    await tab.signIn('adele');
-    await tab.sees('clara Administrator Disabled', 'too old to list open invitations');
-    await open(tab, 'Setup');
-    await tab.sees('too old to show the steps');
-  });
-
   test('blocks a third wrong PIN, and accepts a PIN that the module cannot change only explicitly', async () => {
     const token = { label: 'partition 7', serial: '0042', pin: 'crypto-user:correct horse' };
     const device = await NetworkHsm.create([token], { fixed_pin: 1 });

@@ -11,7 +11,7 @@ import { NoSpare } from '../views/setup.tsx';
 
 export function SetupNotice(): VNode {
   const { me, can } = useApp();
-  if (me.signerHasAdministrator === false)
+  if (!me.signerHasAdministrator)
     return (
       <Notice tone="note" title="Your organization is not set up yet">
         It needs an administrator, who invites those who pay and approve.{' '}

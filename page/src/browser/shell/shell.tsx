@@ -57,7 +57,7 @@ async function loadApp({ api, readOnly }: Connection): Promise<App> {
   // If the gateway refuses a token that was just issued, signing in again would only hide why.
   const me = await api.call('get', '/v1/me', { once: true }).catch((error: unknown) => {
     if (problemOf(error)?.status !== 404) throw error;
-    throw new Error('This gateway does not sign, or is too old for this page. Use an upgraded gateway of a signer.');
+    throw new Error('This gateway does not sign. Use the gateway of a signer.');
   });
   const { accounts } = await api.call('get', me.scopes.includes('rpc://eth_accounts') ? '/v1/accounts' : '/v1/assets');
   return { api, me, accounts, can: permissionsOf(me, readOnly) };
@@ -81,13 +81,13 @@ export function Shell(connection: Connection): VNode {
     !section &&
     app?.can.enrol &&
     !app.me.enrolled &&
-    app.me.signerHasAdministrator !== false &&
+    app.me.signerHasAdministrator &&
     (path === 'approvals' || (path === 'changes' && app.can.setup));
   // A count in the background must neither renew the sign-in nor ask for one.
   const count = useLoad(
     async () => {
       if (!app?.can.pay || !app.can.approvals) return 0;
-      const { waiting, waitingCalls = 0 } = await api.call('get', '/v1/me/approvals', { once: true });
+      const { waiting, waitingCalls } = await api.call('get', '/v1/me/approvals', { once: true });
       return waiting + waitingCalls;
     },
     () => 30,

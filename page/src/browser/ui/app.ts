@@ -20,10 +20,7 @@ export type Permissions = Record<
   boolean
 >;
 
-export function permissionsOf(
-  { scopes, enrolled, hasAdminScope = false }: Schemas['Caller'],
-  readOnly = false,
-): Permissions {
+export function permissionsOf({ scopes, enrolled, hasAdminScope }: Schemas['Caller'], readOnly = false): Permissions {
   const has = (scope: string): boolean => scopes.includes(scope);
   const isReader = has('signer:payments:read');
   return {

@@ -1,7 +1,6 @@
 import { paidText } from '@quorum-operator/common/formats/file-outcome.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { problemOf } from '../api/errors.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Select } from '../ui/form.tsx';
@@ -90,13 +89,8 @@ export function Approvals(): VNode {
   const [shown, setShown] = useState('pending');
   const state = shown === 'pending' ? shown : undefined;
   const read = async (before: string | undefined) => {
-    const list = (kind?: 'any') =>
-      api.call('get', '/v1/approvals', { query: { state, kind, before, all: `${can.readAll}` } });
-    const { approvals, next } = await list('any').catch((error: unknown) => {
-      // An older gateway has no calls, and refuses the parameter.
-      if (problemOf(error)?.reason !== 'invalid_params') throw error;
-      return list();
-    });
+    const query = { state, kind: 'any', before, all: `${can.readAll}` } as const;
+    const { approvals, next } = await api.call('get', '/v1/approvals', { query });
     return { rows: approvals, next };
   };
   return (

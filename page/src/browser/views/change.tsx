@@ -80,7 +80,7 @@ function Details(change: ChangeView): VNode {
         ))}
       <section class="card stack">
         <h2>
-          <Text of={withPlainAmounts(summary ?? 'Request')} />
+          <Text of={withPlainAmounts(summary)} />
         </h2>
         <Facts
           of={{
@@ -117,9 +117,7 @@ function Decision({ change, reload }: { change: ChangeView; reload(): void }): V
   const [invited, setInvited] = useState<Invited>();
   const input = { params: { id }, signs: kind !== 'recovery' };
   const confirm = async (): Promise<void> => {
-    // An older gateway, whose changes have no groups, refuses a body.
-    const body = change.groups && { state };
-    const confirmed = await api.call('post', '/v1/changes/{id}/confirm', { ...input, body }).finally(reload);
+    const confirmed = await api.call('post', '/v1/changes/{id}/confirm', { ...input, body: { state } }).finally(reload);
     refresh?.();
     if (confirmed.id !== id) replaceView(`changes/${confirmed.id}`);
   };

@@ -51,9 +51,8 @@ function StateBadge({ kind, state, confirmations, required }: ChangeView): VNode
   );
 }
 
-/** An older gateway sends no summary and no warnings. */
 const COLUMNS: Columns<ChangeView> = {
-  Change: ({ id, kind, summary = '' }) => (
+  Change: ({ id, kind, summary }) => (
     <>
       <a href={`#/changes/${id}`}>{TITLES[kind]}</a>
       <small>
@@ -72,7 +71,7 @@ const COLUMNS: Columns<ChangeView> = {
   Status: (change) => (
     <>
       <StateBadge {...change} />
-      {change.warnings?.length > 0 && (
+      {change.warnings.length > 0 && (
         <small>
           {counted(change.warnings.length, 'warning')}. {change.groups[0]!.title}
         </small>

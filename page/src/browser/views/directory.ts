@@ -5,14 +5,8 @@ import { useApp } from '../ui/app.ts';
 import { type Loading, useLoad } from '../ui/hooks.ts';
 
 export type User = Schemas['User'];
-export type QuorumView = ResultOf<'get', '/v1/changes'>;
+type QuorumView = ResultOf<'get', '/v1/changes'>;
 export type Directory = ResultOf<'get', '/v1/users'> & QuorumView & { sessions: Schemas['Session'][] };
-
-/** Stands for the quorum of a gateway that is too old to have one. */
-function noQuorum(error: unknown): QuorumView {
-  if (problemOf(error)?.status !== 404) throw error;
-  return { required: 0, administrators: [], changes: [] };
-}
 
 /** `reload` also updates the notices above the view. */
 export function useDirectory(): Loading<Directory> {
@@ -21,7 +15,7 @@ export function useDirectory(): Loading<Directory> {
     async () => {
       const [users, quorum, sessions] = await Promise.all([
         api.call('get', '/v1/users'),
-        api.call('get', '/v1/changes').catch(noQuorum),
+        api.call('get', '/v1/changes'),
         api.call('get', '/v1/sessions', { query: { all: 'true' } }),
       ]);
       return { ...users, ...quorum, ...sessions };

@@ -36,7 +36,7 @@ interface InviteProps {
 
 export function InviteDialog({ directory, user, initialRole = 'user', reload, onClose }: InviteProps): VNode {
   const { api, me } = useApp();
-  const open = directory.invitations?.find(({ userId }) => userId === user?.id);
+  const open = directory.invitations.find(({ userId }) => userId === user?.id);
   const [role, setRole] = useState(open?.role ?? user?.role ?? initialRole);
   const [invited, setInvited] = useState<Invited>();
   const send = async ({ subject = '', name = '' }: Fields): Promise<void> => {

@@ -27,9 +27,7 @@ export function Setup(): VNode {
   return (
     <div class="stack narrow">
       <Heading key={can.users} title="Setup" />
-      {me.signerHasAdministrator === undefined ? (
-        <p>This gateway is too old to show the steps of the setup. Ask your provider to upgrade it.</p>
-      ) : can.users ? (
+      {can.users ? (
         <Steps />
       ) : me.signerHasAdministrator ? (
         <>
@@ -136,7 +134,7 @@ function PinStep({ directory: { pin }, reload }: StepProps): VNode {
 
 /** Returns the administrators, and the users who will be one when they redeem their code. */
 function candidatesOf({ users, invitations }: Directory): Directory['users'] {
-  const isInvited = (id: string) => invitations?.some(({ userId, role }) => userId === id && role === 'administrator');
+  const isInvited = (id: string) => invitations.some(({ userId, role }) => userId === id && role === 'administrator');
   return users.filter(({ id, role, state }) => state !== 'disabled' && (role === 'administrator' || isInvited(id)));
 }
 
@@ -206,7 +204,7 @@ function QuorumStep({ directory, reload }: StepProps): VNode {
   );
 }
 
-function QuorumRequest({ directory: { administrators, invitations = [], pin }, reload }: StepProps): VNode {
+function QuorumRequest({ directory: { administrators, invitations, pin }, reload }: StepProps): VNode {
   const { api } = useApp();
   const [size, setSize] = useState(SMALLEST_QUORUM);
   const sizes = administrators.map((_, at) => at + 1).slice(SMALLEST_QUORUM - 1, LARGEST_QUORUM);

@@ -36,7 +36,6 @@ export function Users(): VNode {
           <>
             <Requests directory={directory} onInvited={setInvited} reload={reload} />
             <UserTable directory={directory} onChoose={setChosen} />
-            {directory.invitations === undefined && <small>This gateway is too old to list open invitations.</small>}
             {chosen &&
               (chosen.action === 'Invite' || chosen.action === 'Invite again' ? (
                 <InviteDialog directory={directory} user={chosen.user} reload={reload} onClose={onClose} />
@@ -115,13 +114,13 @@ function UserTable({ directory, onChoose }: { directory: Directory; onChoose(cho
 }
 
 export function UserState({ user, invitations }: { user: User } & Pick<Directory, 'invitations'>): VNode {
-  const open = invitations?.find(({ userId }) => userId === user.id);
+  const open = invitations.find(({ userId }) => userId === user.id);
   return (
     <>
       {user.state === 'active' && <Badge tone="good">Active</Badge>}
       {user.state === 'disabled' && <Badge tone="plain">Disabled</Badge>}
       {user.state === 'invited' &&
-        (open || !invitations ? <Badge tone="note">Invited</Badge> : <Badge tone="warn">Needs a new invitation</Badge>)}
+        (open ? <Badge tone="note">Invited</Badge> : <Badge tone="warn">Needs a new invitation</Badge>)}
       {open && (
         <small>
           Open invitation as {open.role}

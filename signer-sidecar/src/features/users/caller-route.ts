@@ -16,10 +16,10 @@ const callerSchema = z
       description: "The caller's scopes that REST routes require. Has signer:admin only for an active administrator.",
     }),
     enrolled: z.boolean().meta({ description: 'Whether the caller has a password that can sign.' }),
-    hasAdminScope: z.boolean().optional().meta({
+    hasAdminScope: z.boolean().meta({
       description: 'Whether the token grants signer:admin, also if the caller is no administrator.',
     }),
-    signerHasAdministrator: z.boolean().optional().meta({ description: 'False until POST /v1/bootstrap.' }),
+    signerHasAdministrator: z.boolean().meta({ description: 'False until POST /v1/bootstrap.' }),
   })
   .meta({ id: 'Caller' });
 
@@ -50,7 +50,7 @@ export function callerRoute(store: Store, organization: string, routes: readonly
             ? identity.scopes.allows(scope.slice('rpc://'.length))
             : identity.scopes.has(scope),
         );
-      const setup = hasUsers && { hasAdminScope, signerHasAdministrator: administrators.length > 0 };
+      const setup = { hasAdminScope, signerHasAdministrator: administrators.length > 0 };
       return { status: 200, body: { issuer, subject, roles, scopes, enrolled: user?.state === 'active', ...setup } };
     },
   });

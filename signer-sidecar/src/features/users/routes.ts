@@ -83,7 +83,7 @@ const userListSchema = z.strictObject({
     .int()
     .meta({ description: '0 before the first bootstrap. Each bootstrap and PIN change raises it.' }),
   pin: pinStatusSchema.optional(),
-  invitations: z.array(openInvitationSchema).optional().meta({ description: 'The codes that can still be redeemed.' }),
+  invitations: z.array(openInvitationSchema).meta({ description: 'The codes that can still be redeemed.' }),
 });
 
 const invitationSchema = z
