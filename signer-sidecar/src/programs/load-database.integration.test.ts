@@ -7,6 +7,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postgresBinaries, TestPostgres } from '../../test/store/postgres-fixture.ts';
 import { openStore } from '../adapters/store/open.ts';
+import { NotEmptyError } from '../features/backup/load.ts';
 import { dumpStore } from '../features/backup/store-dump.ts';
 import { runLoadDatabase } from './load-database.ts';
 
@@ -57,7 +58,7 @@ describe('load-database', () => {
     const database = { kind: 'embedded', directory: join(folder, 'second') } as const;
     expect(await runLoadDatabase(config(database))).toMatchObject({ nonces: 1 });
     expect(await dumpOf(database)).toBe(original);
-    await expect(runLoadDatabase(config(database))).rejects.toThrow(/not empty: table \w+/);
+    await expect(runLoadDatabase(config(database))).rejects.toThrow(NotEmptyError);
     expect(await dumpOf(database)).toBe(original);
   });
 
@@ -84,7 +85,7 @@ describe('load-database', () => {
       closing.push(() => postgres.stop());
       expect(await runLoadDatabase(config(postgres.config))).toMatchObject({ nonces: 1 });
       expect(await dumpOf(postgres.config)).toBe(original);
-      await expect(runLoadDatabase(config(postgres.config))).rejects.toThrow(/not empty: table \w+/);
+      await expect(runLoadDatabase(config(postgres.config))).rejects.toThrow(NotEmptyError);
     },
     120_000,
   );

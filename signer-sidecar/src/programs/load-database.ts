@@ -2,7 +2,6 @@
 import { createReadStream, readFileSync } from 'node:fs';
 import { databaseSchema } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { z } from 'zod';
-import { migrate } from '../adapters/store/migrate.ts';
 import { openPglite } from '../adapters/store/pglite.ts';
 import type { Exec, Queries } from '../adapters/store/store.ts';
 import { createLogger } from '../base/log.ts';
@@ -38,7 +37,7 @@ async function embedded(directory: string, lines: AsyncIterable<string>): Promis
       const query: Queries['query'] = async <Row>(sql: string, values: unknown[] = []) =>
         (await tx.query<Row>(sql, values)).rows;
       const exec: Exec = (sql) => tx.exec(sql);
-      return (await loadDatabase({ query }, lines, { exec, migrate: () => migrate({ query }, exec) })).rows;
+      return (await loadDatabase({ query }, lines, { exec })).rows;
     });
   } finally {
     await database.close();

@@ -40,8 +40,20 @@ import { sql as approvedCalls } from './migrations/0041-approved-calls.ts';
 import { sql as ownPayees } from './migrations/0042-own-payees.ts';
 import type { Exec, Queries } from './store.ts';
 
+interface Migration {
+  readonly version: number;
+  readonly name: string;
+  readonly sql: string;
+  /** Runs after `sql`, for what SQL cannot compute. */
+  readonly step?: (queries: Queries) => Promise<unknown>;
+}
+
+/** Postgres 12 has no function for a random UUID. */
+const insertIdentity = (queries: Queries) =>
+  queries.query('INSERT INTO database_identity (id) VALUES ($1)', [randomUUID()]);
+
 /** In order. Never change a released migration: add a new one instead. */
-const migrations: { version: number; name: string; sql: string }[] = [
+const migrations: Migration[] = [
   { version: 1, name: 'signer', sql: signer },
   { version: 2, name: 'audit', sql: audit },
   { version: 3, name: 'users', sql: users },
@@ -67,7 +79,7 @@ const migrations: { version: number; name: string; sql: string }[] = [
   { version: 26, name: 'mints', sql: mints },
   { version: 27, name: 'removed-users', sql: removedUsers },
   { version: 28, name: 'sent-in-place', sql: sentInPlace },
-  { version: 29, name: 'identity', sql: identity },
+  { version: 29, name: 'identity', sql: identity, step: insertIdentity },
   { version: 30, name: 'replacements', sql: replacements },
   { version: 31, name: 'sent-references', sql: sentReferences },
   { version: 32, name: 'events', sql: events },
@@ -84,6 +96,9 @@ const migrations: { version: number; name: string; sql: string }[] = [
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;
+
+/** Whether `applied`, a result of `migrateTo`, began with an empty database. */
+export const createdSchema = (applied: readonly string[]): boolean => applied[0] === migrations[0]!.name;
 
 /**
  * Indexes of tables that grow without bound. They are separate from the migrations, because they take minutes on a
@@ -120,6 +135,14 @@ const INDEX_LOCK = 7_202_613; // 7_202_612 is used in audit/checkpoints.ts
  * @returns names of the applied migrations
  */
 export async function migrate(queries: Queries, exec: Exec, concurrently = false): Promise<string[]> {
+  const applied = await migrateTo(queries, exec, NEWEST_MIGRATION);
+  const [row] = await queries.query<{ some: boolean }>('SELECT EXISTS (SELECT 1 FROM transactions) AS some');
+  if (!concurrently || !row!.some) await buildIndexes(queries, exec);
+  return applied;
+}
+
+/** Applies the migrations up to and including `target`, and returns their names. Builds none of `indexes`. */
+export async function migrateTo(queries: Queries, exec: Exec, target: number): Promise<string[]> {
   await queries.query('SELECT pg_advisory_xact_lock($1)', [LOCK]);
   // A statement that waits for a table lock blocks all others, and a backup can hold the table for minutes. Fail and
   // retry instead.
@@ -128,20 +151,17 @@ export async function migrate(queries: Queries, exec: Exec, concurrently = false
     version integer PRIMARY KEY, name text NOT NULL, applied_at timestamptz NOT NULL DEFAULT now())`);
   const rows = await queries.query<{ version: number }>('SELECT version FROM schema_migrations');
   const done = new Set(rows.map((row) => row.version));
-  const pending = migrations.filter(({ version }) => !done.has(version));
+  const pending = migrations.filter(({ version }) => version <= target && !done.has(version));
   // A signature locks its nonce first. Locking another table before `nonces` would deadlock with an older gateway.
   if (done.size > 0 && pending.length > 0) await exec('LOCK TABLE nonces IN EXCLUSIVE MODE');
   for (const migration of pending) {
     await exec(migration.sql);
+    await migration.step?.(queries);
     await queries.query('INSERT INTO schema_migrations (version, name) VALUES ($1, $2)', [
       migration.version,
       migration.name,
     ]);
   }
-  // Postgres 12 has no function for a random UUID.
-  if (!done.has(29)) await queries.query('INSERT INTO database_identity (id) VALUES ($1)', [randomUUID()]);
-  const [row] = await queries.query<{ some: boolean }>('SELECT EXISTS (SELECT 1 FROM transactions) AS some');
-  if (!concurrently || !row!.some) await buildIndexes(queries, exec);
   return pending.map(({ name }) => name);
 }
 

@@ -3,10 +3,10 @@ import { PGlite } from '@electric-sql/pglite';
 import pg from 'pg';
 import { afterAll, describe, expect, it } from 'vitest';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
-import { migrate } from '../../adapters/store/migrate.ts';
+import { migrate, migrateTo } from '../../adapters/store/migrate.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
-import { loadDatabase } from './load.ts';
+import { loadDatabase, NotEmptyError } from './load.ts';
 
 const SIGNER_ROWS = `
   INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash)
@@ -53,7 +53,7 @@ async function inEmbedded<T>(
 
 const load = (lines: readonly string[]) =>
   inEmbedded(async (queries, exec) => {
-    const { rows } = await loadDatabase(queries, stream(lines), { exec, migrate: () => migrate(queries, exec) });
+    const { rows } = await loadDatabase(queries, stream(lines), { exec });
     const [first] = lines;
     return { rows, again: await text(queries, JSON.parse(first!).header.kind) };
   });
@@ -98,12 +98,10 @@ describe('a dump of the signer database', () => {
 
   it('loads a dump from an earlier version into the current schema', async () => {
     const former = await inEmbedded(async (queries, exec) => {
-      await migrate(queries, exec);
+      await migrateTo(queries, exec, 14);
       await exec(`${SIGNER_ROWS}
         INSERT INTO transactions (id, address, nonce, status, purpose, request_hash, raw, hash, issuer, subject, node)
-          VALUES ('00000000-0000-0000-0000-000000000001', '0x${'a'.repeat(40)}', 1, 'sent', 'request', '', '', '', '', '', 'n');
-        ALTER TABLE transactions DROP COLUMN followed, DROP COLUMN idempotency_key;
-        DELETE FROM schema_migrations WHERE version > 14;`);
+          VALUES ('00000000-0000-0000-0000-000000000001', '0x${'a'.repeat(40)}', 1, 'sent', 'request', '', '', '', '', '', 'n');`);
       return text(queries, 'signer');
     });
     const { rows, again } = await load(former);
@@ -121,14 +119,20 @@ describe('a dump of the signer database', () => {
     await expect(load([newer, ...lines.slice(1)])).rejects.toThrow('newer version');
   });
 
+  it('refuses a dump that names no migration, or a table that its migration lacks', async () => {
+    const [header, ...rest] = await signerLines();
+    await expect(load([header!.replace(/,"version":\d+/, ''), ...rest])).rejects.toThrow('names no migration');
+    await expect(load([header!.replace(/"version":\d+/, '"version":16'), ...rest])).rejects.toThrow('lists table');
+  });
+
   it('refuses to load into a database that is not empty', async () => {
     const lines = await signerLines();
     const over = inEmbedded(async (queries, exec) => {
       await migrate(queries, exec);
       await exec(SIGNER_ROWS);
-      await loadDatabase(queries, stream(lines), { exec, migrate: () => migrate(queries, exec) });
+      await loadDatabase(queries, stream(lines), { exec });
     });
-    await expect(over).rejects.toThrow(/not empty: table \w+/);
+    await expect(over).rejects.toThrow(NotEmptyError);
   });
 });
 

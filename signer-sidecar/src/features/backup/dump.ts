@@ -4,7 +4,7 @@
  */
 import type { Queries } from '../../adapters/store/store.ts';
 
-/** The schema of a `signer` dump comes from this program's migrations. A `tables` dump contains its own schema. */
+/** The schema of a `signer` dump comes from the migrations up to its `version`. A `tables` dump contains its own schema. */
 export type DumpKind = 'signer' | 'tables';
 
 export interface DumpHeader {
@@ -30,7 +30,7 @@ const REBUILT = /^ledger_|^(gateways|amount_totals)$/;
  * @param write receives lines, including newlines, and is awaited
  */
 export async function dumpDatabase(queries: Queries, kind: DumpKind, write: (lines: string) => unknown): Promise<void> {
-  const tables = await tablesInOrder(queries, kind);
+  const tables = await dumpedTables(queries, kind);
   const header: DumpHeader =
     kind === 'signer'
       ? { format: 1, kind, tables, version: await version(queries) }
@@ -65,8 +65,8 @@ function rowPrefix(table: string): string {
   return `{"t":${JSON.stringify(table)},"r":`;
 }
 
-/** Referenced tables come first. */
-async function tablesInOrder(queries: Queries, kind: DumpKind): Promise<string[]> {
+/** Lists the tables that a dump has. Referenced tables come first. */
+export async function dumpedTables(queries: Queries, kind: DumpKind): Promise<string[]> {
   const found = await queries.query<{ name: string }>(
     `SELECT c.relname AS name FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
      WHERE n.nspname = current_schema() AND c.relkind IN ('r', 'p') AND NOT c.relispartition ORDER BY 1`,

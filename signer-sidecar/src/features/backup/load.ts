@@ -1,16 +1,15 @@
+import { createdSchema, migrateTo, NEWEST_MIGRATION } from '../../adapters/store/migrate.ts';
 import type { Exec, Queries } from '../../adapters/store/store.ts';
 import { expireApprovals } from '../approvals/rows.ts';
-import { IDENTITY_TABLE, markLoaded, recordTables } from '../database/rows.ts';
-import { resumeEvents, suspendEvents } from '../events/rows.ts';
-import { type DumpHeader, quoted } from './dump.ts';
+import { IDENTITY_TABLE, markLoaded } from '../database/rows.ts';
+import { continueFeed, resumeEvents, suspendEvents } from '../events/rows.ts';
+import { type DumpHeader, dumpedTables, quoted } from './dump.ts';
 
 const ROWS_AT_ONCE = 100;
-/** Triggers fill this table, but an older gateway dumps it during an upgrade. */
+/** Triggers fill this table, so its rows in a stored dump would count twice. */
 const TOTALS_TABLE = 'amount_totals';
 
 interface LoadOptions {
-  /** Creates the signer's schema in an empty database, in the same transaction as `exec`. */
-  readonly migrate: () => Promise<unknown>;
   readonly exec: Exec;
   /** Refuses a `tables` dump, whose header contains SQL. */
   readonly signerOnly?: boolean;
@@ -18,7 +17,7 @@ interface LoadOptions {
 
 interface Loaded {
   readonly header: DumpHeader;
-  /** The row count per table after loading. */
+  /** The row count per table of the dump. */
   readonly rows: Record<string, number>;
   /** The database that a signer's dump was taken from. Absent if it had no identity. */
   readonly source?: { readonly id: string; readonly closed: boolean; readonly feed?: string | null } | undefined;
@@ -30,7 +29,7 @@ export class NotEmptyError extends Error {
 
 /**
  * Loads a dump into an empty database, in the caller's transaction.
- * A signer's database gets a new id, and is compared with the chain before it signs.
+ * A signer's database is then migrated, gets a new id, and is compared with the chain before it signs.
  * @throws Error if the dump is truncated or from a newer version, or the database is not empty
  */
 export async function loadDatabase(
@@ -71,12 +70,8 @@ export async function loadDatabase(
   if (header === undefined || expected === undefined)
     throw new Error('the dump is truncated: its last line is missing');
   const rows = await countRows(queries, header, expected);
-  if (header.kind === 'signer') {
-    await markLoaded(queries, source?.id);
-    await resumeEvents(queries, source?.closed ? (source.feed ?? source.id) : undefined);
-    // After the dump of an open database, a pending request may have been paid, rejected or withdrawn.
-    if (source?.closed !== true) await expireApprovals(queries);
-  } else for (const sql of header.after ?? []) await options.exec(sql);
+  if (header.kind === 'signer') await finishSigner(queries, options.exec, source);
+  else for (const sql of header.after ?? []) await options.exec(sql);
   return { header, rows, source };
 }
 
@@ -100,39 +95,44 @@ function parseLine<T>(text: string): T | null {
   }
 }
 
-async function prepare(
-  queries: Queries,
-  line: string,
-  { migrate, exec, signerOnly }: LoadOptions,
-): Promise<DumpHeader> {
+async function prepare(queries: Queries, line: string, { exec, signerOnly }: LoadOptions): Promise<DumpHeader> {
   const header = parseLine<{ header?: DumpHeader }>(line)?.header;
   if (header?.format !== 1) throw new Error('the input is not a database dump in a supported format');
-  if (header.kind === 'signer') {
-    await migrate();
-    const [row] = await queries.query<{ version: number }>('SELECT max(version) AS version FROM schema_migrations');
-    if (Number(row?.version) < (header.version ?? 0))
-      throw new Error(
-        `the dump was written by a newer version (migration ${header.version}). Load it with that version`,
-      );
-    const tables = await recordTables(queries);
-    const listed = header.tables.filter((name) => name !== TOTALS_TABLE);
-    for (const table of listed.filter((name) => name !== IDENTITY_TABLE)) {
-      if (!tables.includes(table)) throw new Error(`the dump lists table ${table}, which a signer does not have`);
-      const [found] = await queries.query<{ some: boolean }>(`SELECT EXISTS (SELECT 1 FROM ${quoted(table)}) AS some`);
-      if (found?.some)
-        throw new NotEmptyError(
-          `the database is not empty: table ${table} has rows. Load the dump into an empty database`,
-        );
-    }
-    await suspendEvents(queries);
-    return { ...header, tables: listed };
-  }
+  if (header.kind === 'signer') return prepareSigner(queries, exec, header);
   if (signerOnly) throw new Error("the input is not the dump of a signer's database");
   for (const sql of header.before ?? []) await exec(sql);
   return header;
 }
 
-/** Columns that are newer than the dump are not in its rows, and get their defaults. */
+/** Creates the schema that the dump was taken from, so that every later migration sees the dump's rows. */
+async function prepareSigner(queries: Queries, exec: Exec, header: DumpHeader): Promise<DumpHeader> {
+  const { version = 0 } = header;
+  if (!Number.isInteger(version) || version < 1)
+    throw new Error('the dump is damaged: its header names no migration. Extract it from the backup again');
+  if (version > NEWEST_MIGRATION)
+    throw new Error(`the dump was written by a newer version (migration ${version}). Load it with that version`);
+  if (!createdSchema(await migrateTo(queries, exec, version)))
+    throw new NotEmptyError(
+      "the database is not empty: it has a signer's tables. Load the dump into an empty database",
+    );
+  const known = await dumpedTables(queries, 'signer');
+  const tables = header.tables.filter((name) => name !== TOTALS_TABLE);
+  const unknown = tables.find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new Error(`the dump lists table ${unknown}, which a signer does not have`);
+  await suspendEvents(queries);
+  return { ...header, tables };
+}
+
+/** Migrates the loaded rows, and marks the database as a copy. The gateway that accepts it builds the large indexes. */
+async function finishSigner(queries: Queries, exec: Exec, source: Loaded['source']): Promise<void> {
+  await resumeEvents(queries);
+  await migrateTo(queries, exec, NEWEST_MIGRATION);
+  await markLoaded(queries, source?.id);
+  if (source?.closed) await continueFeed(queries, source.feed ?? source.id);
+  // After the dump of an open database, a pending request may have been paid, rejected or withdrawn.
+  else await expireApprovals(queries);
+}
+
 async function insert(queries: Queries, table: string, rows: readonly string[]): Promise<void> {
   const name = quoted(table);
   const columns = Object.keys(parseLine<object>(rows[0]!)!).map(quoted).join(', ');

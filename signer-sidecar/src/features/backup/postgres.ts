@@ -1,6 +1,5 @@
 import type { BackupConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import type pg from 'pg';
-import { migrate } from '../../adapters/store/migrate.ts';
 import { PostgresClient } from '../../adapters/store/postgres-client.ts';
 import { PostgresLogin } from '../../adapters/store/postgres-login.ts';
 import type { Exec, Queries } from '../../adapters/store/store.ts';
@@ -21,7 +20,7 @@ export async function loadPostgres(server: Server, lines: AsyncIterable<string>)
     const query: Queries['query'] = async (sql: string, values: unknown[] = []) =>
       (await client.query(sql, values)).rows;
     const exec: Exec = (sql) => client.query(sql);
-    const { rows } = await loadDatabase({ query }, lines, { exec, migrate: () => migrate({ query }, exec) });
+    const { rows } = await loadDatabase({ query }, lines, { exec });
     await client.query('COMMIT');
     return rows;
   } finally {

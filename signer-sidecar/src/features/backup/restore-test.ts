@@ -8,7 +8,6 @@ import { bytes, type IndexEntry, readArchive } from '@quorum-operator/common/for
 import { BackupError, outOfMemory } from '@quorum-operator/common/formats/backup/failure.ts';
 import type { Manifest } from '@quorum-operator/common/formats/backup/manifest.ts';
 import type { TarFile } from '@quorum-operator/common/formats/backup/tar.ts';
-import { migrate } from '../../adapters/store/migrate.ts';
 import { openPglite } from '../../adapters/store/pglite.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { exportAudit } from '../audit/export.ts';
@@ -141,7 +140,7 @@ async function verifyDump(
         query: async <Row>(sql: string, parameters: unknown[] = []) => (await tx.query<Row>(sql, parameters)).rows,
       };
       const exec = (sql: string) => tx.exec(sql);
-      const { header } = await loadDatabase(queries, lines, { exec, migrate: () => migrate(queries, exec) });
+      const { header } = await loadDatabase(queries, lines, { exec });
       if (header.kind !== 'signer') return;
       const verifier = new AuditVerifier({ publicKey: publicKeys });
       await exportAudit(queries, (line) => verifier.line(line.trimEnd()), { tail: true });

@@ -1,7 +1,6 @@
 import { promisify } from 'node:util';
 import { gunzipSync, gzip } from 'node:zlib';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
-import { migrate } from '../../adapters/store/migrate.ts';
 import { type Store, StoreUnavailableError } from '../../adapters/store/store.ts';
 import { STALL_MS } from '../../base/streamed-response.ts';
 import type { SignerDatabase } from '../database/signer-database.ts';
@@ -78,7 +77,7 @@ export async function loadStore(
     await exec(
       `SET LOCAL idle_in_transaction_session_timeout = ${database.store.kind === 'postgres' ? 2 * STALL_MS : 0}`,
     );
-    const options = { exec, migrate: () => migrate(queries, exec), signerOnly: true };
+    const options = { exec, signerOnly: true };
     const { rows, source } = await loadDatabase(queries, lines, options).catch(throwRefusal);
     if (!(await isOwn()))
       throw new LoadRefusal(

@@ -4,7 +4,6 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { TokenUnits } from '../../adapters/geth/token-units.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { migrate } from '../../adapters/store/migrate.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { loadDatabase } from '../backup/load.ts';
@@ -76,13 +75,11 @@ describe.skipIf(!postgresBinaries())('the event feed (Postgres)', { timeout: 120
   async function restore() {
     let text = '';
     await dumpStore(store, (lines) => (text += lines));
-    const target = new EmbeddedStore('memory://', log);
+    const target = new EmbeddedStore('memory://', log, { migrates: false });
     cleanUps.push(() => target.close());
     await target.whenReady();
     const lines = Readable.from(text.trim().split('\n'));
-    await target.unguarded((queries, exec) =>
-      loadDatabase(queries, lines, { exec, migrate: () => migrate(queries, exec) }),
-    );
+    await target.unguarded((queries, exec) => loadDatabase(queries, lines, { exec }));
     store = target;
   }
 

@@ -139,10 +139,15 @@ export async function renewFeed(queries: Queries): Promise<void> {
   await queries.query('UPDATE database_identity SET feed = $1', [randomUUID()]);
 }
 
-/** @param feed that of the dump's database, if no event can be missing from the dump */
-export async function resumeEvents(queries: Queries, feed: string | undefined): Promise<void> {
+/** Keeps the cursors of another database valid. Call it only if no event of that database can be missing. */
+export async function continueFeed(queries: Queries, feed: string): Promise<void> {
+  await queries.query('UPDATE database_identity SET feed = $1', [feed]);
+}
+
+/** Turns the triggers on again, and numbers new rows after the loaded ones. The schema may be from before the feed. */
+export async function resumeEvents(queries: Queries): Promise<void> {
   await queries.query("SET LOCAL quorum.loading = 'off'");
-  await queries.query('UPDATE database_identity SET feed = $1', [feed ?? null]);
+  if ((await queries.query("SELECT WHERE to_regclass('event_outbox') IS NULL")).length > 0) return;
   await queries.query(
     "SELECT setval('event_outbox_n_seq', greatest((SELECT max(n) FROM event_outbox), (SELECT max(n) FROM event_checks)))",
   );
