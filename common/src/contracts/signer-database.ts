@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { quorumRecord } from './changes.ts';
 
-/** File beside policies.json. Absent if an operator of an earlier release wrote the ConfigMap. */
+/** File beside policies.json. */
 export const DATABASE_FILE = 'database.json';
 
 export const expectedDatabaseSchema = z.object({
@@ -32,6 +32,13 @@ export type DatabaseIdentity =
       /** Set on a database that was loaded from a dump: the id that was expected when a gateway accepted it. */
       readonly replaces?: string;
     };
+
+/** The gateway may write to its database unless `version` is below `minWriter`. Both are numbers of migrations. */
+export interface Fence {
+  readonly version: number;
+  /** Absent until the gateway uses the signer's database. */
+  readonly minWriter?: number | undefined;
+}
 
 /** Ops port route. A PUT loads the dump in its body into an empty database. Only a backup certificate may call it. */
 export const LOAD_DATABASE_PATH = '/database';

@@ -4,7 +4,7 @@ import type { QuorumObservation } from './changes.ts';
 import type { DnsStatus } from './dns.ts';
 import type { HsmKeyAttributes } from './hsm-keys.ts';
 import type { PermissioningStatus } from './permissioning.ts';
-import type { DatabaseIdentity } from './signer-database.ts';
+import type { DatabaseIdentity, Fence } from './signer-database.ts';
 
 /** Replicas of the signer's Postgres. */
 export interface ReplicationObservation {
@@ -25,7 +25,7 @@ export interface SignerStatus {
   /** Whether a session is open at this gateway and the token is logged in. */
   loggedIn: boolean;
   databaseReady: boolean;
-  /** Null while the database is unavailable. Absent from older sidecars, which ignore the quorum. */
+  /** Null while the database is unavailable. */
   quorum?: QuorumObservation | null;
   accounts: {
     name: string;
@@ -33,30 +33,30 @@ export interface SignerStatus {
     keyId: string;
     succeeds?: string;
     ready: boolean;
-    /** Whether the key passed a test signature at the last login. Absent before a login, or from older sidecars. */
+    /** Whether the key passed a test signature at the last login. Absent before a login. */
     verified?: boolean;
     problem?: string;
   }[];
-  /** Retired accounts, whose keys are still in the token. Absent if there are none, and from an older sidecar. */
+  /** Retired accounts, whose keys are still in the token. Absent if there are none. */
   retired?: { name: string; address: string; keyId: string }[];
   /**
    * Keys of the account token, refreshed every 30 s while a user is logged in at this gateway. Empty before the first
-   * login, and absent from an older sidecar.
+   * login.
    */
   keys?: { id: string; address: string; attributes: HsmKeyAttributes }[];
-  /** The database that the running process uses. An older sidecar omits it, or its `port` and `name`. */
+  /** The database that the running process uses. */
   database?: { kind: 'embedded' } | { kind: 'postgres'; host: string; port?: number; name?: string };
-  /** Absent until the gateway has read the database, and from an older sidecar. */
+  /** Absent until the gateway has read the database. */
   identity?: DatabaseIdentity;
+  fence?: Fence | undefined;
   /** Set while a serving database signs nothing, because it has yet to be compared with the chain. */
   uncompared?: true;
   /** Absent for an embedded database, or if there is no recent observation. */
   replication?: ReplicationObservation;
-  /** Absent without a service token, and from an older sidecar. */
+  /** Absent without a service token. */
   separation?: SeparationObservation;
   /** Absent if no policy file is configured. */
   policies?: PolicyFileStatus;
-  /** Absent from an older sidecar, which enforces no freeze and no token rules. */
   controls?: ControlsObservation;
   /** Accounts with a transaction that has waited for three minutes, and their lowest unmined nonce. */
   stuck?: {
@@ -82,7 +82,7 @@ export interface NodeStatus {
   /** Time of the last block, in Unix seconds. */
   blockTime?: number;
   blockHash?: string;
-  /** Whether geth can read the public and private state of its last block. Absent from an older sidecar. */
+  /** Whether geth can read the public and private state of its last block. */
   headState?: boolean;
   peers?: number;
   /** Node ids of the connected peers: 128 hex digits, no 0x (from their enode URLs). */
@@ -108,7 +108,7 @@ export interface NodeStatus {
   sealers?: Record<string, number>;
   sealersWindow?: number;
   signer?: SignerStatus;
-  /** Absent before the first check, and from an older sidecar. */
+  /** Absent before the first check. */
   dns?: DnsStatus;
   /** Absent unless the gateway's configuration has `permissioning`. */
   permissioning?: PermissioningStatus | undefined;
@@ -138,12 +138,10 @@ export const CONSENSUS_METHODS = [
 ] as const;
 export type ConsensusMethod = (typeof CONSENSUS_METHODS)[number];
 
-/** Read from the database every few seconds. Both fields are absent before the first read. */
+/** Read from the database every few seconds. `frozen` is absent before the first read. */
 export interface ControlsObservation {
   /** `since` is in RFC 3339. */
   frozen?: { address: string; since: string }[];
-  /** Whether a gateway that enforces no freeze and no token rules uses the same database. */
-  olderGateway?: boolean;
 }
 
 export interface PolicyFileStatus {

@@ -100,11 +100,6 @@ export function policySettings(spec: {
 
 const hasSettings = (settings: PolicySettings): boolean => Object.values(settings).some((value) => value !== undefined);
 
-/** Whether gateways of release 0.2.0 and earlier cannot load the file. */
-export function needsPaymentControls(list: readonly Policy[], { payees: _, ...settings }: PolicySettings): boolean {
-  return hasSettings(settings) || list.some((each) => each.tokens ?? each.primaryTypes ?? each.valueApproval);
-}
-
 /** An empty list of receivers or recipients is invalid. */
 const NOBODY = [`0x${'0'.repeat(40)}`];
 

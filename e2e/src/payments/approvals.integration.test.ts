@@ -4,7 +4,6 @@ import { findSplitting } from '@quorum-operator/common/policies/bypasses.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { ISSUER } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import pg from 'pg';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { type CallOptions, CHAIN, erc20, Treasury, type User } from './treasury.ts';
@@ -236,29 +235,5 @@ describe.skipIf(!postgresBinaries())(`approvals and freezes on ${CHAIN} (Postgre
     expect((await setFrozen(false, 'adele', { session: false })).body.reason).toBe('session_required');
     await setFrozen(false);
     expect(await attempts()).toEqual(Array(5).fill(undefined));
-  });
-
-  test.each([
-    ['connects under the application name of 0.1.0', 'quorum-operator-signer', 'SELECT 1'],
-    [
-      'registers as 0.2.0 does behind a pooler',
-      'pooler',
-      "INSERT INTO gateways (name, server) SELECT 'older', server FROM gateways LIMIT 1",
-    ],
-  ])('refuses a freeze while a stand-in for an older gateway %s', async (_, application_name, sql) => {
-    const { host, port, database, user, caFile, certFile, keyFile } = treasury.postgres.config;
-    const [ca, cert, key] = [caFile, certFile, keyFile].map((file) => readFileSync(file!));
-    const older = new pg.Client({ host, port, database, user, application_name, ssl: { ca, cert, key } });
-    await older.connect();
-    await older.query(sql);
-    expect((await setFrozen(true)).body).toMatchObject({ status: 409, reason: 'older_gateway' });
-    await until(async () => {
-      await older.query('SELECT 1');
-      return (await treasury.status(0)).controls?.olderGateway === true;
-    });
-    expect((await pay('alice', 1)).status).toBe(202);
-    await older.query("DELETE FROM gateways WHERE name = 'older'");
-    await older.end();
-    await until(async () => (await treasury.status(0)).controls?.olderGateway === false);
   });
 });

@@ -210,11 +210,6 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
     await treasury.call('adele', '/v1/accounts/default/freeze', {});
     expect((await replace('alice', id)).reason).toBe('account_frozen');
     await treasury.call('adele', '/v1/accounts/default/unfreeze', {});
-    await treasury.store.query(
-      "INSERT INTO gateways (name, server, controls_seen_at) SELECT 'older', server, now() FROM gateways LIMIT 1",
-    );
-    expect((await replace('alice', id)).reason).toBe('older_gateway');
-    await treasury.store.query("DELETE FROM gateways WHERE name = 'older'");
 
     const { stdout, stderr } = await quorum(
       'replace',

@@ -214,19 +214,6 @@ describe.skipIf(postgresBinaries() === undefined)(
       await treasury.setEnabled('bob', true);
     });
 
-    test('while a stand-in for a gateway of 0.6.0 runs, proposals and their confirmations are refused', async () => {
-      const id = await add('Foxtrot', at('f1'));
-      await treasury.store.query(
-        `INSERT INTO gateways (name, server, controls_seen_at, migration, migration_seen_at)
-         SELECT 'older', server, now(), 39, now() FROM gateways LIMIT 1`,
-      );
-      expect(await reasonOf(propose({ remove: ['Delta'] }))).toBe('older_gateway');
-      expect(await reasonOf(admins.confirm('boris', id))).toBe('older_gateway');
-      await treasury.store.query('DELETE FROM gateways WHERE migration = 39');
-      expect(await admins.read(id)).toMatchObject({ state: 'pending', confirmations: [] });
-      await admins.reject('boris', id);
-    });
-
     test('turning the quorum on shows the own payees, and does not cover one that is confirmed meanwhile', async () => {
       await admins.call('adele', '/v1/pin', {});
       const turnOn = async () => (await admins.call('adele', '/v1/quorum', { required: 2 })).body;

@@ -132,7 +132,7 @@ describe.skipIf(postgresBinaries() === undefined)(
         if (action === 'disable') await admins.changeUser('adele', 'delete', user);
       });
 
-      test('turning it on needs enough administrators, a random PIN and no older gateway', async () => {
+      test('turning it on needs enough administrators and a random PIN', async () => {
         expect(await reasonOf(resize('adele', 2))).toBe('too_few_administrators');
         expect(await reasonOf(resize('adele', 1))).toBe('invalid_params');
         for (const user of ['boris', 'clara', 'shadow']) await admins.add(user);
@@ -142,12 +142,6 @@ describe.skipIf(postgresBinaries() === undefined)(
         await admins.call('adele', '/v1/pin', {});
         const rotations = (await audited('credential')).filter(({ action }) => action === 'pin');
         expect(rotations.map(({ pin }) => pin)).toEqual(['chosen', 'random']);
-        await treasury.store.query(
-          `INSERT INTO gateways (name, server, controls_seen_at, migration, migration_seen_at)
-           SELECT 'older', server, now(), 34, now() FROM gateways LIMIT 1`,
-        );
-        expect(await reasonOf(resize('adele', 2))).toBe('older_gateway');
-        await treasury.store.query("DELETE FROM gateways WHERE name = 'older'");
       });
 
       test('two administrators turn it on for exactly the users that they saw, and open invitations end', async () => {

@@ -4,7 +4,7 @@ import { referenceIn } from '@quorum-operator/signer-sidecar/adapters/geth/erc20
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { tokenModes } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { CHAIN, erc20, Treasury, type User } from './treasury.ts';
 
 const receiver = `0x${'cd'.repeat(20)}`;
@@ -93,18 +93,6 @@ describe.skipIf(!postgresBinaries())(`a reference that is sent on ${CHAIN} (Post
     expect(referenceIn(await calldataOf(JSON.parse(stdout)))).toBe('approved');
     const payment = { approvalId: id, sendReference: true };
     expect((await treasury.entries(token)).slice(-3)).toMatchObject(Array(3).fill({ purpose: { payment } }));
-  });
-
-  test('stores no approval request that an older gateway could sign without the reference', async () => {
-    const { store } = treasury;
-    await store.query(
-      "INSERT INTO gateways (name, server, controls_seen_at) SELECT 'older', server, now() FROM gateways LIMIT 1",
-    );
-    onTestFinished(async () => void (await store.query("DELETE FROM gateways WHERE name = 'older'")));
-    for (const dryRun of [true, false])
-      expect((await pay('rollout', { amount: '101', dryRun })).reason).toBe('older_gateway');
-    expect((await pay('rollout', { amount: '101', sendReference: false })).state).toBe('awaiting_approval');
-    expect((await pay('rollout, direct')).state).toBe('mined');
   });
 
   test('concurrent payments cannot overdraw the account', async () => {

@@ -77,6 +77,7 @@ export function createUserListener(
     metrics,
     log,
     drainTimes,
+    isOutdated: signing?.isOutdated,
     tlsPollMs,
   });
   return { listener, tracing, tenants };

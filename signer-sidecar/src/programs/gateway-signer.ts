@@ -61,6 +61,7 @@ export interface Signing {
   routes: RestRoute[];
   selfTests(all: boolean): Promise<SelfTests>;
   status(): SignerStatus;
+  isOutdated(): boolean;
   stop(): Promise<void>;
 }
 
@@ -78,6 +79,7 @@ interface SignerParts extends Tokens {
 export async function startSigner(
   config: GatewayConfig,
   forwarding: Forwarding,
+  canServe: () => Promise<boolean>,
   issuers: FollowedIssuers,
   metrics: Metrics,
   log: Logger,
@@ -88,11 +90,13 @@ export async function startSigner(
   const database = overrides.store === undefined ? new SignerDatabase(signerConfig, log) : undefined;
   const configuration = new GatewayConfiguration(config, metrics, log);
   let account: AccountHsm | undefined;
-  if (database)
+  if (database) {
+    database.canServe = canServe;
     database.beforeUse = (queries) => {
       account?.forget();
       return configuration.enforcement.read(queries);
     };
+  }
   const store = overrides.store ?? database!.store;
   const { beforeComparison = store, forBackup = store } = database ?? {};
   // `signer` and `credentials` are created below, before the first call of the callbacks that use them.
@@ -140,10 +144,14 @@ export async function startSigner(
       ? { ...route, handle: (request) => configuration.syncPayees().then(() => route.handle(request)) }
       : route;
   const written = overrides.chained && { log: overrides.chained, folder: tmpdir() };
+  const demanded = (): Store => {
+    database?.demand();
+    return forBackup;
+  };
   return {
     signer,
-    audit: (write, options) => exportAudit(forBackup, write, options),
-    dump: (write) => dumpStore(forBackup, write),
+    audit: (write, options) => exportAudit(demanded(), write, options),
+    dump: (write) => dumpStore(demanded(), write),
     load: database && ((lines, closed) => loadStore(database, lines, closed)),
     keyOpening,
     store,
@@ -156,6 +164,7 @@ export async function startSigner(
         all,
       ),
     status: statusReader(parts, signer, configuration, separation, controls),
+    isOutdated: () => database?.isOutdated() === true,
     async stop() {
       credentials?.stop();
       separation?.stop();
@@ -189,6 +198,7 @@ function createSigner(
     store,
     isValidator: config.node.role === 'Validator',
     auditStore: database?.beforeComparison,
+    isOutdated: () => database?.isOutdated() === true,
     chain: nodes,
     privates,
     state,
@@ -249,7 +259,7 @@ function startAuditing(
 }
 
 function createKeyOpening(
-  { config, signerConfig, service, metrics, log }: SignerParts,
+  { config, signerConfig, database, service, metrics, log }: SignerParts,
   { context }: Signer,
 ): KeyOpening | undefined {
   if (service === undefined) return undefined;
@@ -257,7 +267,13 @@ function createKeyOpening(
     organization: config.node.organization,
     tokenLabel: signerConfig.service!.hsm.tokenLabel,
     hsm: service.hsm,
-    audit: context.audit,
+    audit: {
+      write: (entry) => {
+        // The node cannot start before its Tessera.
+        database?.demand();
+        return context.audit.write(entry);
+      },
+    },
     registry: metrics.registry,
     log,
   });
@@ -272,12 +288,15 @@ function statusReader(
 ): () => SignerStatus {
   const replication = database.kind === 'postgres' ? new ReplicationWatch(store, overrides.replicationMs) : undefined;
   return () =>
-    withObserved(configuration.addTo({ ...signer.status(), controls: controls.latest() }), {
-      hsm,
-      database,
-      identity: signerDatabase?.identity(),
-      isUncompared: signerDatabase?.uncompared() !== undefined,
-      replication,
-      separation: separation?.latest(),
-    });
+    withObserved(
+      configuration.addTo({ ...signer.status(), controls: controls.latest(), fence: signerDatabase?.fence() }),
+      {
+        hsm,
+        database,
+        identity: signerDatabase?.identity(),
+        isUncompared: signerDatabase?.uncompared() !== undefined,
+        replication,
+        separation: separation?.latest(),
+      },
+    );
 }

@@ -87,8 +87,9 @@ export async function startGateway(
   let serving: { gateway: Gateway; warm(): boolean } | undefined;
   // Without its host, a tenant must still be able to read its records, freeze its account and take backups.
   const hasNodeOrHost = async () => nodes.host !== undefined || responds();
+  const canServe = async () => (await hasNodeOrHost()) && (await permissioning?.admits()) !== false;
   const probes = new ProbeServer({
-    ready: async () => serving?.warm() === true && (await hasNodeOrHost()) && (await permissioning?.admits()) !== false,
+    ready: async () => serving?.warm() === true && (await canServe()),
     geth: async () => (await listens()) || (await startAdvances()),
     preStop: async () => {
       await serving?.gateway.handOver(overrides.preStopMs ?? ENDPOINT_REMOVAL_MS);
@@ -99,7 +100,9 @@ export async function startGateway(
 
   const issuers = new FollowedIssuers(config.issuers, overrides.issuersFile ?? process.env[ISSUERS_FILE_VARIABLE], log);
   const signing =
-    config.signer === undefined ? undefined : await startSigner(config, forwarding, issuers, metrics, log, overrides);
+    config.signer === undefined
+      ? undefined
+      : await startSigner(config, forwarding, canServe, issuers, metrics, log, overrides);
   const parts = { config, tls: () => tls, forwarding, signing, issuers, metrics, log };
   const {
     listener: gateway,

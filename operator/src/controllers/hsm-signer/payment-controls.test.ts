@@ -4,7 +4,7 @@ import { parsePolicies } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
 import { paymentWarnings, withFreeze } from './payment-controls.ts';
-import { type GatewayPolicies, policiesCondition, policyFiles, policyStatus } from './policies.ts';
+import { type GatewayPolicies, policyFiles, policyStatus } from './policies.ts';
 
 const TOKEN = `0x${'c0'.repeat(20)}`;
 const OTHER = `0x${'0e'.repeat(20)}`;
@@ -139,28 +139,6 @@ test('writes settings to the ConfigMap only if they differ from the defaults, an
   );
   expect(parsePolicies(written({ policyDefault: 'Deny' })).settings).toEqual({ policyDefault: 'Deny' });
   expect(policyStatus(signer({ policyDefault: 'Deny' }), []).hash).not.toBe(policyStatus(signer(), []).hash);
-});
-
-test.each<[Record<string, unknown>, object | undefined, string]>([
-  [{ policies: [byToken] }, undefined, 'GatewayOutdated'],
-  [{ policyDefault: 'Deny' }, { frozen: [], olderGateway: true }, 'GatewayOutdated'],
-  [{ policies: [byToken] }, { frozen: [], olderGateway: false }, 'PoliciesLoaded'],
-  [{ policies: [byToken] }, {}, 'PoliciesLoaded'],
-  [{ policies: [bySelector] }, undefined, 'PoliciesLoaded'],
-])('reports the spec %j with a gateway whose controls are %j as %s', (spec, controls, reason) => {
-  const declared = signer(spec);
-  const gateways = [{ ...gateway(controls), policies: { hash: policyStatus(declared, []).hash, count: 1 } }];
-  expect(policiesCondition(declared, policyStatus(declared, gateways), gateways).reason).toBe(reason);
-});
-
-test('reports a gateway that does not know a field of a token rule as outdated', async () => {
-  const newer = { version: 1, policies: [{ ...byToken, tokens: [{ address: TOKEN, burn: {} }] }] };
-  const error = await Promise.resolve(JSON.stringify(newer))
-    .then(parsePolicies)
-    .catch(({ message }) => message);
-  const declared = signer({ policies: [byToken] });
-  const gateways = [{ ...gateway({ olderGateway: false }), policies: { count: 1, error } }];
-  expect(policiesCondition(declared, policyStatus(declared, gateways), gateways).reason).toBe('GatewayOutdated');
 });
 
 test('reports a freeze until a gateway that has read the database reports none', () => {

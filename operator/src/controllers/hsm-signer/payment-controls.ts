@@ -4,7 +4,7 @@ import { allBypasses, describeBypass } from '@quorum-operator/common/policies/by
 import { withAddresses } from '@quorum-operator/common/policies/payees.ts';
 import { reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { NewCondition } from '../../runtime/conditions.ts';
-import { type GatewayPolicies, hasOlderGateway } from './policies.ts';
+import type { GatewayPolicies } from './policies.ts';
 
 type Account = NonNullable<HsmSignerStatus['accounts']>[number];
 type Warning = Omit<NewCondition, 'observedGeneration'>;
@@ -32,20 +32,17 @@ export function paymentWarnings(
   gasHasPrice = false,
 ): Warning[] {
   return [
-    ...freezeWarning(accounts, gateways),
+    ...freezeWarning(accounts),
     ...stuckWarning(signer, gateways, gasHasPrice),
     ...bypassWarning(signer.spec, gasHasPrice),
   ];
 }
 
-function freezeWarning(accounts: readonly Account[], gateways: readonly GatewayPolicies[]): Warning[] {
+function freezeWarning(accounts: readonly Account[]): Warning[] {
   const frozen = accounts.filter(({ frozenSince }) => frozenSince !== undefined);
   if (frozen.length === 0) return [];
   const each = frozen.map(({ name, frozenSince }) => `Account ${name} has been frozen since ${frozenSince}.`);
-  const advice = hasOlderGateway(gateways)
-    ? 'An older gateway shares the database and ignores the freeze. Upgrade it, or disable the users.'
-    : 'To resume signing, run kubectl quorum unfreeze.';
-  const message = [...each, advice].join(' ');
+  const message = [...each, 'To resume signing, run kubectl quorum unfreeze.'].join(' ');
   return [{ type: 'SigningAllowed', status: 'False', reason: reasons.AccountFrozen, message }];
 }
 

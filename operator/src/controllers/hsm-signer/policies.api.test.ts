@@ -160,15 +160,14 @@ test('invalid policies are not delivered, and the previous ones stay in place', 
   await eventually(async () => expect(await delivered()).not.toBe(former));
 });
 
-test('delivers token rules with their defaults, and reports an older gateway and a bypass until they are gone', async () => {
+test('delivers token rules with their defaults, and reports a bypass until it is gone', async () => {
   const tokens = [{ address: `0x${'c0'.repeat(20)}`, maxPerDay: '5000000', approval: { roles: ['approver'] } }];
   const payments = { name: 'payments', roles: ['payer'], tokens };
   const bypass = async () => (await signer()).status?.conditions?.find(({ type }) => type === 'PoliciesEffective');
   await declare([{ ...payments, contractCreation: true }]);
-  await eventually(async () => {
-    expect(await condition()).toMatchObject({ status: 'False', reason: 'GatewayOutdated' });
-    expect(await bypass()).toMatchObject({ status: 'False', reason: 'PolicyBypassPossible' });
-  });
+  await eventually(async () =>
+    expect(await bypass()).toMatchObject({ status: 'False', reason: 'PolicyBypassPossible' }),
+  );
   const [{ approval }] = parsePolicies(await delivered()).policies[0]!.tokens as [PolicyToken];
   expect(approval).toEqual({ above: '0', count: 1, roles: ['approver'], expiresAfterMinutes: 1_440 });
   await declare([payments]);

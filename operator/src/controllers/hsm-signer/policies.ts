@@ -7,7 +7,6 @@ import {
   CURRENT_PAYEES_FILE,
   CURRENT_POLICIES_FILE,
   forOlderGateways,
-  needsPaymentControls,
   PAYEES_FILE,
   POLICIES_FILE,
   PoliciesInvalidError,
@@ -34,11 +33,6 @@ export interface GatewayPolicies {
   readonly error?: string | undefined;
   /** Reason why no node responds to the gateway. */
   readonly nodeError?: string | undefined;
-}
-
-/** Also true for an older gateway that the operator cannot reach, if another one finds it in the database. */
-export function hasOlderGateway(gateways: readonly GatewayPolicies[]): boolean {
-  return gateways.some(({ signing }) => signing !== undefined && (signing.controls?.olderGateway ?? !signing.controls));
 }
 
 export function policyFiles(spec: HsmSigner['spec']): Record<string, string> {
@@ -133,17 +127,6 @@ export function policiesCondition(
   const gateways = status.doors ?? [];
   if (gateways.length === 0) {
     return { type, status: 'Unknown', reason: reasons.PoliciesPending, message: 'No signing gateway is ready.' };
-  }
-  if (hasOlderGateway(observed) && needsPaymentControls(signer.spec.policies, policySettings(signer.spec))) {
-    const message =
-      'The new rules are not yet in force: an older gateway shares the database. It cannot read tokens, primaryTypes, policyDefault or audit.recordPrivateTransfers, and keeps enforcing its previous policies. Finish the rollout of the nodes.';
-    return { type, status: 'False', reason: reasons.GatewayOutdated, message };
-  }
-  // The operator writes only fields that its own schema has.
-  const outdated = observed.find(({ policies }) => policies?.error?.includes('Unrecognized key'));
-  if (outdated !== undefined) {
-    const message = `The new rules are not yet in force: gateway ${outdated.node} is too old to read them (${outdated.policies?.error}), and keeps enforcing its previous policies. Finish the rollout of the nodes.`;
-    return { type, status: 'False', reason: reasons.GatewayOutdated, message };
   }
   const others = gateways.filter(({ hash, message }) => hash !== status.hash || message !== undefined);
   const conflicting = new Set(observed.flatMap(({ policies }) => policies?.conflictingPayees ?? []));

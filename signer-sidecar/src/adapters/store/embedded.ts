@@ -2,6 +2,7 @@
 import type { PGlite } from '@electric-sql/pglite';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { Logger } from 'pino';
+import { throwIfFenced } from './fence.ts';
 import { migrate } from './migrate.ts';
 import { openPglite } from './pglite.ts';
 import { type Driver, type Exec, type Queries, StoreUnavailableError, type Transaction } from './store.ts';
@@ -59,7 +60,7 @@ export class EmbeddedStore implements Driver {
   }
 
   async query<Row extends object>(sql: string, parameters: unknown[] = []): Promise<Row[]> {
-    return (await this.#use().query<Row>(sql, parameters)).rows;
+    return (await this.#use().query<Row>(sql, parameters).catch(fail)).rows;
   }
 
   async transaction<T>(work: (queries: Transaction) => Promise<T>): Promise<T> {
@@ -96,10 +97,15 @@ export class EmbeddedStore implements Driver {
   }
 }
 
+function fail(error: unknown): never {
+  throwIfFenced(error);
+  throw error;
+}
+
 function inTransaction<T>(database: PGlite, work: (queries: Queries, exec: Exec) => Promise<T>): Promise<T> {
   return database.transaction((tx) => {
     const query: Queries['query'] = async <Row>(sql: string, parameters: unknown[] = []) =>
-      (await tx.query<Row>(sql, parameters)).rows;
+      (await tx.query<Row>(sql, parameters).catch(fail)).rows;
     return work({ query }, (sql) => tx.exec(sql));
   });
 }

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { raiseFence, stopWriters } from './fence.ts';
 import { sql as signer } from './migrations/0001-signer.ts';
 import { sql as audit } from './migrations/0002-audit.ts';
 import { sql as users } from './migrations/0003-users.ts';
@@ -38,6 +39,7 @@ import { sql as administratorQuorum } from './migrations/0039-administrator-quor
 import { sql as changeReviews } from './migrations/0040-change-reviews.ts';
 import { sql as approvedCalls } from './migrations/0041-approved-calls.ts';
 import { sql as ownPayees } from './migrations/0042-own-payees.ts';
+import { sql as fence } from './migrations/0043-fence.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -93,6 +95,7 @@ const migrations: Migration[] = [
   { version: 40, name: 'change-reviews', sql: changeReviews },
   { version: 41, name: 'approved-calls', sql: approvedCalls },
   { version: 42, name: 'own-payees', sql: ownPayees },
+  { version: 43, name: 'fence', sql: fence },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;
@@ -128,8 +131,8 @@ const LOCK = 7_202_611;
 const INDEX_LOCK = 7_202_613; // 7_202_612 is used in audit/checkpoints.ts
 
 /**
- * Migrates the schema to this program's version. Call it inside a transaction. A newer schema is left alone: migrations
- * only add, so that gateways of two versions can run during a rollout.
+ * Migrates the schema to this program's version. Call it inside a transaction. From then on, the fence refuses writes
+ * by gateways that lack one of the migrations.
  * @param exec runs several SQL statements without parameters
  * @param concurrently leaves the indexes of a non-empty table to `buildIndexes`
  * @returns names of the applied migrations
@@ -152,8 +155,7 @@ export async function migrateTo(queries: Queries, exec: Exec, target: number): P
   const rows = await queries.query<{ version: number }>('SELECT version FROM schema_migrations');
   const done = new Set(rows.map((row) => row.version));
   const pending = migrations.filter(({ version }) => version <= target && !done.has(version));
-  // A signature locks its nonce first. Locking another table before `nonces` would deadlock with an older gateway.
-  if (done.size > 0 && pending.length > 0) await exec('LOCK TABLE nonces IN EXCLUSIVE MODE');
+  if (done.size > 0 && pending.length > 0) await stopWriters(queries, exec);
   for (const migration of pending) {
     await exec(migration.sql);
     await migration.step?.(queries);
@@ -162,6 +164,7 @@ export async function migrateTo(queries: Queries, exec: Exec, target: number): P
       migration.name,
     ]);
   }
+  if (pending.length > 0) await raiseFence(queries, exec, target);
   return pending.map(({ name }) => name);
 }
 

@@ -1,5 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import type { PGlite } from '@electric-sql/pglite';
+import { writerName } from './fence.ts';
+import { NEWEST_MIGRATION } from './migrate.ts';
 
 /** Only V8's baseline compiler. The optimizing compiler takes 500 MiB for Postgres, whenever its code becomes hot. */
 const WASM_FLAGS = ['--liftoff-only', '--no-wasm-tier-up', '--no-wasm-dynamic-tiering'];
@@ -15,8 +17,9 @@ const BUFFERS = 'shared_buffers=16MB';
 export async function openPglite(directory: string, settings: readonly string[] = []): Promise<PGlite> {
   for (const flag of WASM_FLAGS) setFlagsFromString(flag);
   const { PGlite } = await import('@electric-sql/pglite');
+  const name = `application_name=${writerName(NEWEST_MIGRATION)}`;
   return PGlite.create(directory, {
     initDbStartParams: ['-c', BUFFERS],
-    startParams: [...PGlite.defaultStartParams, ...[BUFFERS, ...settings].flatMap((setting) => ['-c', setting])],
+    startParams: [...PGlite.defaultStartParams, ...[BUFFERS, name, ...settings].flatMap((setting) => ['-c', setting])],
   });
 }

@@ -23,6 +23,9 @@ export class PostgresClient extends pg.Client {
   pooled = false;
   /** The server's start time, which changes after a failover. Set by `setUp`. */
   server: string | undefined;
+  /** Whether the server got the application name, by which the fence knows a gateway. Set by `setUp`. */
+  keepsName = true;
+  readonly #name: string;
   readonly #login: PostgresLogin;
   readonly #password: string | undefined;
   #begin = 'BEGIN';
@@ -34,6 +37,7 @@ export class PostgresClient extends pg.Client {
   constructor(login: PostgresLogin) {
     const options = login.options();
     super({ ...options, connectionTimeoutMillis: CONNECT_MS });
+    this.#name = options.application_name!;
     this.#login = login;
     this.#password = options.password;
     this.once('connect', () => login.record(this.#password, 'accepted'));
@@ -53,9 +57,10 @@ export class PostgresClient extends pg.Client {
 
   /** Applies the timeouts, and detects a pooler by its process ID, which differs from the backend's. */
   async setUp(timeouts: Timeouts): Promise<void> {
-    const [row] = await this.run<{ pid: number; server: string }>({
-      text: `SELECT pg_backend_pid() AS pid, ${SERVER} AS server`,
+    const [row] = await this.run<{ pid: number; server: string; name: string }>({
+      text: `SELECT pg_backend_pid() AS pid, ${SERVER} AS server, current_setting('application_name') AS name`,
     });
+    this.keepsName = row!.name.startsWith(this.#name);
     this.pooled = row!.pid !== (this as unknown as { processID: number }).processID;
     const settings = Object.entries(timeouts).map(
       ([name, ms]) => `SET ${this.pooled ? 'LOCAL' : 'SESSION'} ${name} = ${Math.round(ms)}`,

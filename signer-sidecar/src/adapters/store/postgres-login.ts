@@ -4,6 +4,8 @@ import { createSecureContext, type SecureContext } from 'node:tls';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type pg from 'pg';
 import { readPasswordFile } from '../../base/password-file.ts';
+import { writerName } from './fence.ts';
+import { NEWEST_MIGRATION } from './migrate.ts';
 
 export type PostgresConfig = Extract<DatabaseConfig, { kind: 'postgres' }>;
 
@@ -30,8 +32,7 @@ export class PostgresLogin {
       user,
       ...(passwordFile === undefined ? {} : { password: this.#password(passwordFile) }),
       ssl: { host, secureContext: this.#secureContext(), rejectUnauthorized: true },
-      // Without the suffix, the name marks an older gateway (older-gateways.ts).
-      application_name: 'quorum-operator-signer/2',
+      application_name: writerName(NEWEST_MIGRATION),
       keepAlive: true,
       keepAliveInitialDelayMillis: 10_000,
     };

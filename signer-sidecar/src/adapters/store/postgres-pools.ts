@@ -1,6 +1,7 @@
 import pg from 'pg';
 import type { Logger } from 'pino';
 import { Repeater } from '../../base/repeater.ts';
+import { OutdatedGatewayError } from './fence.ts';
 import { CONNECT_MS, PostgresClient, type Timeouts, WATCHDOG_TICKS } from './postgres-client.ts';
 import { describeError, isLoginRefusal, sqlState, suggestsFailover } from './postgres-errors.ts';
 import type { PostgresLogin } from './postgres-login.ts';
@@ -89,6 +90,7 @@ export class PostgresPools {
       if (client.server === undefined) await this.#setUp(pool, client);
       return await work(client);
     } catch (error) {
+      if (error instanceof OutdatedGatewayError) throw error;
       if (error instanceof StoreUnavailableError || error instanceof CommitUnknownError) {
         state.retired = true;
         if (suggestsFailover(error.cause)) this.#retire(() => true);
@@ -126,6 +128,8 @@ export class PostgresPools {
     pool.options.idleTimeoutMillis = client.pooled ? IDLE_MS.pooled : IDLE_MS.direct;
     if (client.server === this.#server) return;
     this.#server = client.server;
+    if (!client.keepsName)
+      this.#options.log.warn('a pooler replaces application_name, so the database cannot refuse an outdated gateway');
     this.#retire(({ server }) => server !== undefined && server !== client.server);
   }
 

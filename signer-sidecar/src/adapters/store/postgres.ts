@@ -2,6 +2,7 @@
 import type pg from 'pg';
 import type { Logger } from 'pino';
 import { Repeater } from '../../base/repeater.ts';
+import { throwIfFenced } from './fence.ts';
 import { buildIndexes, mayBuildIndexes, migrate, missingIndexes } from './migrate.ts';
 import { PostgresClient } from './postgres-client.ts';
 import { describeError, isConnectionLoss, isUnprepared, sqlState } from './postgres-errors.ts';
@@ -198,6 +199,7 @@ export class PostgresStore implements Driver {
   }
 
   readonly #fail = (error: Error): never => {
+    throwIfFenced(error);
     if (isUnprepared(error)) {
       this.#prepares = false;
       this.#log.warn('the database lost a prepared statement; prepared statements are now disabled');

@@ -47,11 +47,21 @@ export const answerTooLarge = (limit: number) =>
   });
 
 export const databaseUnavailable = (cause: unknown) =>
+  (cause as { isOutdated?: true } | undefined)?.isOutdated
+    ? gatewayOutdated()
+    : unavailable(
+        'database_unavailable',
+        "the signer's database is unavailable; nothing was sent and no nonce was used",
+        'Retry. If the error persists, check the conditions of the HsmSigner (kubectl describe hsmsigner).',
+        { cause },
+      );
+
+/** Has the reason of an unavailable database, because the remedy is the same: a retry reaches another gateway. */
+export const gatewayOutdated = () =>
   unavailable(
     'database_unavailable',
-    "the signer's database is unavailable; nothing was sent and no nonce was used",
-    'Retry. If the error persists, check the conditions of the HsmSigner (kubectl describe hsmsigner).',
-    { cause },
+    "this gateway is outdated, and may only read the signer's database; nothing was signed or changed",
+    'Retry. If the error persists, see condition reason GatewayOutdated of the HsmSigner (kubectl describe hsmsigner).',
   );
 
 export const auditUnavailable = (cause: unknown) =>

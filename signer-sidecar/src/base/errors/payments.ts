@@ -32,8 +32,6 @@ export const accountFrozen = (account: string, since: string): RpcError =>
     { since },
   );
 
-export const olderGateway = (problem: string, action: string): RpcError => conflict('older_gateway', problem, action);
-
 export const notReplaceable = (why: string, action: string): RpcError =>
   conflict('not_replaceable', `the transaction was not replaced: ${why}`, action);
 

@@ -106,6 +106,8 @@ export class AccountBoundElsewhereError extends Error {
 
 /** Registers the accounts and their lineages in the database, and checks that existing ones are bound to this chain. */
 export async function bindAccounts(store: Store, accounts: Accounts, chain: GatewayConfig['chain']): Promise<void> {
+  // An outdated gateway cannot write, but its reads must cover the rotated keys too.
+  await accounts.readLineages(store);
   const configurations = [`${chain.genesisSha256}/${chain.configHash}`, ...(chain.earlier ?? [])];
   for (const account of accounts.all()) {
     await store.query(

@@ -2,16 +2,14 @@ import { randomUUID } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { ApprovalAction, AuditEntry, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
-import type { Store } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
-import { type ApprovalRule, idempotencyConflict, throwDatabaseError, tooManyApprovals } from '../../base/errors.ts';
+import { type ApprovalRule, idempotencyConflict, tooManyApprovals } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { lockedChange } from '../nonces/locked.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import type { Warning } from '../payments/warnings.ts';
 import { isKeyInUse } from '../transactions/idempotency.ts';
-import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { CALL } from '../upgrades/older-rows.ts';
 import { checkReference } from './admission.ts';
 import type { ApprovalContext } from './context.ts';
@@ -34,11 +32,6 @@ export function participantOf({ identity: { issuer, subject, roles = [] } }: Cal
   return { issuer, subject, roles };
 }
 
-/** @throws RpcError older_gateway if an older gateway would misread the transfer's approval request */
-export async function requireUpgradedFor(store: Store, { call, sendReference }: Transfer): Promise<void> {
-  if (call ?? sendReference) await requireUpgraded(store, call ? 'call' : 'sendReference');
-}
-
 /**
  * Stores a transfer or a call that needs approval, if it could be signed now. It takes no nonce, and reserves no funds and no part
  * of a daily limit.
@@ -56,7 +49,6 @@ export function requestApproval(
   return context.authorization.auditingRefusals(caller, account, transferIntent(transfer), async () => {
     const rules = await context.authorization.authenticate(caller, account, transferIntent(transfer));
     await context.freezes.check(account);
-    await requireUpgradedFor(context.store, transfer).catch(throwDatabaseError);
     const intent = await context.payments.simulate(transfer);
     return lockedChange(context, account, async (locked, record) => {
       const { queries } = locked;

@@ -10,7 +10,6 @@ import { type Configuration, NO_CONFIGURATION, payeesIn, versionOf } from '../co
 import { readDeclared } from '../configuration/rows.ts';
 import { insertUserEvent } from '../events/users.ts';
 import { readOwnPayees } from '../payees/rows.ts';
-import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { namedText, pinHoldersText, userText } from '../users/people.ts';
 import { credentialRows, setUser } from '../users/rows.ts';
 import { deleteSessions } from '../users/session-rows.ts';
@@ -200,7 +199,6 @@ async function turningOn(
   declared: Configuration,
 ): Promise<Decision> {
   const { queries, organization } = transaction;
-  await requireUpgraded({ kind: transaction.store.kind, query: queries.query.bind(queries) }, 'quorum');
   const known = (await credentialRows(queries, organization)).filter(({ random }) => !random);
   const isFixed = known.every((credential) => credential.isFixed);
   if (known.length > 0 && !(isFixed && acceptKnownPin)) throw pinNotRandom(isFixed);

@@ -14,7 +14,6 @@ import { isSameAddress } from '../payees/merge.ts';
 import { assertAsReviewed, assertFewEdits, assertFewWaiting, rivalWarnings, summaryOf } from '../payees/proposals.ts';
 import { countRecentEdits, editsOf, putEdits, putOwnPayees, readOwnPayees } from '../payees/rows.ts';
 import { storeVersion } from '../policies/history.ts';
-import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { isFor, openChange, type Proposal, vote, withdrawChanges } from './changes.ts';
 import { applyIfDecided } from './guard.ts';
 import { readMembers } from './member-rows.ts';
@@ -41,9 +40,7 @@ async function readLists(reader: Reader): Promise<ListsInForce> {
 
 /** @throws RpcError unless the organization can edit its payees now */
 export async function editableLists(reader: Reader): Promise<ListsInForce> {
-  const { store, queries, status } = reader;
-  if (status.kind === 'unaccepted') throw databaseNotAccepted();
-  await requireUpgraded({ kind: store.kind, query: queries.query.bind(queries) }, 'payees');
+  if (reader.status.kind === 'unaccepted') throw databaseNotAccepted();
   const lists = await readLists(reader);
   if (!lists.isSelfService) throw selfServiceOff();
   return lists;

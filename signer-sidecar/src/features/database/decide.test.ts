@@ -11,6 +11,7 @@ const row = (changes: Partial<IdentityRow>): IdentityRow => ({
   compared: true,
   closed: false,
   switchedAt: 0,
+  minWriter: 0,
   accounts: ['0x1'],
   ...changes,
 });

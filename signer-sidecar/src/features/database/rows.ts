@@ -16,6 +16,8 @@ export interface IdentityRow {
   readonly closed: boolean;
   /** Modification time, in milliseconds, of the file that last changed `closed`. */
   readonly switchedAt: number;
+  /** The migration that a gateway must have to write. It is 0 in a schema without the fence. */
+  readonly minWriter: number;
   /** Addresses of the registered accounts. */
   readonly accounts: readonly string[];
 }
@@ -35,7 +37,8 @@ export async function readIdentity(queries: Queries): Promise<Found> {
 export async function readIdentityRow(queries: Queries, statement?: string): Promise<Found> {
   const [row] = await queries.query<IdentityRow>(
     `SELECT id, replaces, loaded, loaded_from AS "loadedFrom", compared, closed, switched_at AS "switchedAt",
-       ARRAY(SELECT address FROM accounts) AS accounts FROM database_identity`,
+       coalesce(to_jsonb(i) ->> 'min_writer', '0')::integer AS "minWriter",
+       ARRAY(SELECT address FROM accounts) AS accounts FROM database_identity i`,
     [],
     statement,
   );

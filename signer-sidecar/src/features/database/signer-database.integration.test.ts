@@ -6,7 +6,7 @@ import type { DatabaseConfig, SignerConfig } from '@quorum-operator/common/contr
 import { DATABASE_FILE, type ExpectedDatabase } from '@quorum-operator/common/contracts/signer-database.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import { type Queries, StoreUnavailableError } from '../../adapters/store/store.ts';
@@ -88,8 +88,9 @@ describe.skipIf(postgresBinaries() === undefined)("a signer's database (Postgres
   test('adopts the schema of an earlier release only while no id is expected', async () => {
     const { config, stop } = await inUse();
     await stop();
-    const undo = `DROP FUNCTION refuse_if_closed CASCADE; DROP TABLE database_identity, missing_nonces;
-      DELETE FROM schema_migrations WHERE version = 29`;
+    const undo = `DROP FUNCTION refuse_if_closed, refuse_if_outdated CASCADE; DROP TABLE database_identity, missing_nonces;
+      ALTER TABLE gateways ADD controls_seen_at date, ADD migration integer, ADD migration_seen_at date;
+      DELETE FROM schema_migrations WHERE version IN (29, 43)`;
     await postgres.sql(undo, config.database);
     const { database, reaches, mount } = open(config, { id: 'another' });
     expect(await reaches('foreign')).toBeUndefined();
@@ -98,6 +99,20 @@ describe.skipIf(postgresBinaries() === undefined)("a signer's database (Postgres
     mount({});
     await database.store.whenReady();
     expect(await database.store.query('SELECT address FROM accounts')).toEqual([{ address: ACCOUNT }]);
+  });
+
+  test.each(['the pod can serve', 'a request needs the database'])('migrates only when %s', async (event) => {
+    const { config, id, stop } = await inUse();
+    await stop();
+    await postgres.sql('UPDATE database_identity SET min_writer = min_writer - 1', config.database);
+    const { database, store, reaches } = open(config, { id });
+    const canServe = vi.fn(async () => false);
+    database.canServe = canServe;
+    await until(() => canServe.mock.calls.length > 2);
+    expect([store.ready(), database.fence().minWriter]).toEqual([false, undefined]);
+    if (event === 'the pod can serve') canServe.mockResolvedValue(true);
+    else database.demand();
+    await reaches('serving');
   });
 
   test('does not initialize its database again when it is emptied, unless it is abandoned', async () => {

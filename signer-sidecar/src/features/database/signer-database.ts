@@ -4,9 +4,10 @@
  */
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
-import type { DatabaseIdentity } from '@quorum-operator/common/contracts/signer-database.ts';
+import type { DatabaseIdentity, Fence } from '@quorum-operator/common/contracts/signer-database.ts';
 import type { Logger } from 'pino';
-import { migrate } from '../../adapters/store/migrate.ts';
+import { OUTDATED } from '../../adapters/store/fence.ts';
+import { migrate, NEWEST_MIGRATION } from '../../adapters/store/migrate.ts';
 import { openStore } from '../../adapters/store/open.ts';
 import { type Driver, type Exec, type Queries, type Store, StoreUnavailableError } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
@@ -31,9 +32,12 @@ const REFUSALS = {
   empty: `the database is empty, and the gateway is not allowed to initialize it. ${SEE_STATUS}`,
   foreign: `the database is not this signer's. ${SEE_STATUS}`,
   closed: `the database is closed for a move. ${SEE_STATUS}`,
+  premature: 'the database will be migrated when this pod can serve requests',
   uncompared:
     'the database may be behind the chain. Signing starts when a node has a new block, and the two have been compared',
 };
+
+const isTooNew = ({ minWriter }: IdentityRow): boolean => minWriter > NEWEST_MIGRATION;
 
 export class SignerDatabase {
   /** Usable while the database is serving and is known not to be behind the chain. */
@@ -47,6 +51,11 @@ export class SignerDatabase {
   readonly forBackup: Store;
   /** Awaited before the gateway begins to use a database, in the transaction that checks its identity. */
   beforeUse: ((queries: Queries) => Promise<unknown>) | undefined;
+  /**
+   * Whether the pod could serve requests if it had its database. A migration waits for that, because it stops the other
+   * gateways from signing, and because a pod that never starts must be able to return to its previous image.
+   */
+  canServe: () => Promise<boolean> = async () => true;
   readonly #driver: Driver;
   readonly #expectation: Expectation;
   readonly #addresses: readonly string[];
@@ -58,6 +67,7 @@ export class SignerDatabase {
   /** Set while the database is the signer's, and migrated. */
   #own: IdentityRow | undefined;
   #failure: string | undefined;
+  #isNeeded = false;
   #checked = Promise.withResolvers<void>();
 
   constructor({ database, policiesFile, accounts }: SignerConfig, log: Logger, checkMs = CHECK_MS) {
@@ -78,6 +88,20 @@ export class SignerDatabase {
   /** Returns undefined until the database has been read. */
   identity(): DatabaseIdentity | undefined {
     return this.#identity;
+  }
+
+  fence(): Fence {
+    return { version: NEWEST_MIGRATION, minWriter: this.#own?.minWriter };
+  }
+
+  /** Whether the database refuses this gateway's writes. */
+  isOutdated(): boolean {
+    return this.#own !== undefined && isTooNew(this.#own);
+  }
+
+  /** Lets a migration begin although the pod cannot serve. For requests that must succeed while the node is down. */
+  demand(): void {
+    this.#isNeeded = true;
   }
 
   /** Returns the id of a serving database that must be compared with the chain. */
@@ -169,8 +193,7 @@ export class SignerDatabase {
     if (!isKnown) this.#own = undefined;
     if (decision.kind !== 'own' || (isKnown && !decision.accept && !decision.compare)) return { ...decision, found };
     if (!isKnown) {
-      const applied = await migrate(queries, exec, this.#driver.kind === 'postgres');
-      if (applied.length > 0) this.#log.info({ applied }, 'database migrated');
+      await this.#migrate(queries, exec, found);
       await this.beforeUse?.(queries);
     }
     if (decision.accept) await markAccepted(queries, decision.accept.replaces);
@@ -178,14 +201,25 @@ export class SignerDatabase {
     return { ...decision, found: await readIdentity(queries) };
   }
 
+  async #migrate(queries: Queries, exec: Exec, found: Found): Promise<void> {
+    if (typeof found === 'object' && isTooNew(found)) return;
+    const raisesFence = found === 'unnamed' || (found !== 'empty' && found.minWriter < NEWEST_MIGRATION);
+    if (raisesFence && !this.#isNeeded && !(await this.canServe())) throw new StoreUnavailableError(REFUSALS.premature);
+    const applied = await migrate(queries, exec, this.#driver.kind === 'postgres');
+    if (applied.length > 0) this.#log.info({ applied }, 'database migrated');
+  }
+
   async #use(found: IdentityRow, { file }: Expected): Promise<void> {
     this.#expectation.adopt(found.id);
-    if (this.#own === undefined) {
+    const mayWrite = !isTooNew(found);
+    if (!mayWrite && !this.isOutdated())
+      this.#log.error({ version: NEWEST_MIGRATION, minWriter: found.minWriter }, `${OUTDATED}; it signs nothing`);
+    if (mayWrite && this.#own === undefined) {
       this.#failure = 'indexes are being built';
       await this.#driver.buildIndexes();
     }
     let row = found;
-    if (file !== undefined && switchesClosed(row, file)) {
+    if (mayWrite && file !== undefined && switchesClosed(row, file)) {
       // Take no new requests while the running ones finish.
       this.#own = { ...row, closed: true };
       row = await this.#driver.transaction(async (queries) => {

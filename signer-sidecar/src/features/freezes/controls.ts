@@ -1,23 +1,18 @@
 import type { ControlsObservation } from '@quorum-operator/common/contracts/status.ts';
 import { Gauge, type Registry } from 'prom-client';
 import type { Store } from '../../adapters/store/store.ts';
-import { cached } from '../../base/cached.ts';
 import { Repeater } from '../../base/repeater.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { hasOlderGateway } from '../upgrades/older-gateways.ts';
 import { readFreezes } from './rows.ts';
 
 const POLL_MS = 3_000;
-/** The query of older gateways costs more, and its result is only reported. */
-const OLDER_GATEWAY_MS = 8_000;
 
-/** Reports freezes and older gateways for status and metrics. Keeps the last result while the database is unavailable. */
+/** Reports freezes for status and metrics. Keeps the last result while the database is unavailable. */
 export class ControlsWatch {
   readonly #store: Store;
   readonly #accounts: readonly Account[];
   readonly #frozen: Gauge;
   readonly #repeater = new Repeater();
-  readonly #hasOlderGateway = cached(() => hasOlderGateway(this.#store), OLDER_GATEWAY_MS);
   #latest: ControlsObservation = {};
 
   constructor(store: Store, accounts: readonly Account[], registry: Registry) {
@@ -48,6 +43,6 @@ export class ControlsWatch {
       this.#frozen.set({ account: address }, freeze === undefined ? 0 : 1);
       return freeze === undefined ? [] : [{ address, since: freeze.since }];
     });
-    this.#latest = { frozen, olderGateway: await this.#hasOlderGateway() };
+    this.#latest = { frozen };
   }
 }

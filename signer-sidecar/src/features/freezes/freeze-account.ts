@@ -6,7 +6,6 @@ import type { Intent } from '../../base/intent.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
 import { type AuditedStore, auditedChange, checkedChange, type RecordEntry } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
-import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import type { Freezes } from './freezes.ts';
 import { deleteFreeze, type Freeze, insertFreeze, insertLaterFreeze, readFreezes, withLaterFreezes } from './rows.ts';
 
@@ -28,7 +27,6 @@ export async function freezeAccount(
   reason: string | undefined,
 ): Promise<Freeze> {
   try {
-    await requireUpgraded(context.store, 'freeze');
     const { address } = account;
     const entry = freezeEntry('freeze', account, caller, reason);
     const freezeFirst = async (queries: Queries, record: RecordEntry): Promise<Freeze | undefined> => {

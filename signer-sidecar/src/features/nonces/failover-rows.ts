@@ -1,4 +1,3 @@
-import { NEWEST_MIGRATION } from '../../adapters/store/migrate.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { SERVER } from '../../adapters/store/writable.ts';
 import { addSpending } from '../policies/spending-rows.ts';
@@ -31,11 +30,9 @@ export async function readCheckIn(queries: Queries, name: string): Promise<Check
 /** Records that the gateway has nothing more to restore on `server`, and removes those that stopped renewing their rows there. */
 export async function checkIn(queries: Queries, name: string, server: string): Promise<void> {
   await queries.query(
-    `INSERT INTO gateways AS g (name, server, controls_seen_at, migration, migration_seen_at)
-     VALUES ($1, $2, now(), $3, now()) ON CONFLICT (name) DO UPDATE
-     SET server = $2, seen_at = now(), controls_seen_at = now(), migration = $3, migration_seen_at = now(),
-       checked_at = CASE WHEN g.server = $2 THEN g.checked_at ELSE now() END`,
-    [name, server, NEWEST_MIGRATION],
+    `INSERT INTO gateways AS g (name, server) VALUES ($1, $2) ON CONFLICT (name) DO UPDATE
+     SET server = $2, seen_at = now(), checked_at = CASE WHEN g.server = $2 THEN g.checked_at ELSE now() END`,
+    [name, server],
   );
   await queries.query(
     `DELETE FROM gateways WHERE server = ${SERVER} AND seen_at < now() - make_interval(secs => ${RENEW_SECONDS * 6})`,

@@ -16,7 +16,6 @@ import { lockedChange } from '../nonces/locked.ts';
 import { digestOf, type FileRow, termsOf } from '../payments/file.ts';
 import { transferIntent } from '../payments/transfer.ts';
 import type { TransferContext } from '../transfers/request.ts';
-import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { FILE } from '../upgrades/older-rows.ts';
 import type { Due, FileRule } from './checks.ts';
 import type { ParsedFile } from './request.ts';
@@ -45,7 +44,6 @@ export async function requestApproval(
     file: { sha256: digestOf(rows), totals, name: file.name },
   };
   const rules = await context.authorization.authenticate(payer, account, transferIntent(rows[0]!));
-  await requireUpgraded(context.store, 'paymentFile');
   return lockedChange(context, account, async ({ queries }, record) => {
     const isPaid = [...(await attemptsOf(queries, address, rows)).values()].some(({ holds }) => holds);
     if (isPaid || (await requestsOf(queries, address, rows)).size > 0) return undefined;

@@ -19,7 +19,6 @@ import { approved, type PolicyAuthorizer } from '../policies/authorizer.ts';
 import type { Authorization } from '../signing/authorization.ts';
 import type { Signatures } from '../signing/signatures.ts';
 import { insertSignedHashes, openTransactions } from '../transactions/rows.ts';
-import { requireUpgraded } from '../upgrades/older-gateways.ts';
 import { type ReplaceableRow, reserveAtLeast, storeCancellation, storeRepriced } from './rows.ts';
 
 const METHOD = 'POST /v1/transactions/{id}/replace';
@@ -66,7 +65,6 @@ export async function replaceTransaction(
   const account = context.accounts.get(address);
   context.assertUsable();
   const rules = await context.authorization.authenticate(caller, account, { kind: 'message', method: METHOD });
-  await requireUpgraded(store, 'replace');
   const isOpen = row.status === 'signed' || row.status === 'sent';
   if (!isOpen || (await getNonce(chain, address)) > nonce)
     throw notReplaceable('it is no longer pending', `Read its outcome with GET /v1/transactions/${id}.`);

@@ -2,7 +2,6 @@ import { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { databaseError, RpcError } from '../../base/errors.ts';
 import { checkReference } from '../approvals/admission.ts';
-import { requireUpgradedFor } from '../approvals/request.ts';
 import { remainingLimit, remainingLimits } from '../balances/remaining-limits.ts';
 import { dependsOnState } from '../gas/simulate.ts';
 import { unlockedAccount } from '../nonces/locked.ts';
@@ -26,7 +25,6 @@ const VERDICTS = new Set([
   'rejected',
   'private_refused',
   'retired_account',
-  'older_gateway',
 ]);
 
 export const verdictFields = {
@@ -93,7 +91,6 @@ export async function dryRunVerdict(
     await checkReference(unlocked, priced).catch((error) => rethrowWithHolder(context, caller, error));
     await unlocked.funds.check(context.chain, { native: priced.cost });
     granted = await policies?.choose(unlocked, caller, account, priced);
-    if (granted?.approval) await requireUpgradedFor(context.store, transfer);
     return allowed(granted);
   };
   try {

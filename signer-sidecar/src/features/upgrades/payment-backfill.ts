@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import type { Store } from '../../adapters/store/store.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
-import { hasOlderGateway } from './older-gateways.ts';
 import { decodePayment } from './older-rows.ts';
 
 const ROWS_AT_ONCE = 200;
@@ -27,8 +26,6 @@ export async function backfillPayments(store: Store, log: Logger, stopped: Abort
 async function nextRows(store: Store): Promise<'done' | 'more' | 'later'> {
   const [progress] = await store.query<{ last_id: string | null }>('SELECT last_id FROM payments_backfill');
   if (progress?.last_id === null) return 'done';
-  // An older gateway would add rows behind the cursor.
-  if (await hasOlderGateway(store)) return 'later';
   const rows = await store.query<{ id: string; raw: string | null; private_args: string | null }>(
     `SELECT id, CASE WHEN purpose = 'request' AND policy_version IS NULL THEN raw END AS raw, private_args
      FROM transactions WHERE id > coalesce($1::uuid, '00000000-0000-0000-0000-000000000000') ORDER BY id LIMIT ${ROWS_AT_ONCE}`,

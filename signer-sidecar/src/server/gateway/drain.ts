@@ -40,6 +40,7 @@ const WAITING_SHARE = 0.75;
 export class Drain {
   readonly #servers: readonly Server[];
   readonly #times: DrainTimes;
+  readonly #isOutdated: () => boolean;
   /** Includes connections in the TLS handshake, which the HTTP server does not track. */
   readonly #connections = new Set<Socket>();
   /** The newest unfinished response of each connection. */
@@ -52,8 +53,12 @@ export class Drain {
   #resume: NodeJS.Timeout | undefined;
   #closed = false;
 
-  /** Must be constructed before the servers get their request handlers. */
-  constructor(servers: readonly Server[], times: DrainTimes) {
+  /**
+   * Must be constructed before the servers get their request handlers.
+   * @param isOutdated whether the gateway can no longer sign, and should hand its clients over although it keeps running
+   */
+  constructor(servers: readonly Server[], times: DrainTimes, isOutdated: () => boolean = () => false) {
+    this.#isOutdated = isOutdated;
     this.#servers = servers;
     this.#times = times;
     for (const server of servers) this.#track(server);
@@ -78,6 +83,10 @@ export class Drain {
     return this.#handover !== undefined;
   }
 
+  get movesClients(): boolean {
+    return this.isDraining || this.#isOutdated();
+  }
+
   get closed(): boolean {
     return this.#closed;
   }
@@ -93,7 +102,7 @@ export class Drain {
 
   /** Call before writing the headers of a response. During a drain it makes the response the connection's last. */
   beforeResponse(response: ServerResponse): void {
-    if (this.#handover === undefined) return;
+    if (!this.movesClients) return;
     const { socket } = response.req;
     if (this.#gateways.has(socket) && !this.#closed) return;
     // Pipelined requests behind this one are already running and need their responses.

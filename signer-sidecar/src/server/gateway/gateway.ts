@@ -67,6 +67,7 @@ export interface GatewayParts {
   metrics: Metrics;
   log: Logger;
   drainTimes: DrainTimes;
+  isOutdated?: (() => boolean) | undefined;
   tlsPollMs: number | undefined;
 }
 
@@ -124,11 +125,12 @@ export class Gateway {
     this.#drain = new Drain(
       listeners.map(({ server }) => server),
       parts.drainTimes,
+      parts.isOutdated,
     );
     for (const listener of listeners) {
       listener.onRequest(
         (request, response, client) => void this.#serve(request, response, client),
-        () => this.#drain.isDraining,
+        () => this.#drain.movesClients,
       );
       listener.server.on(
         'upgrade',

@@ -7,10 +7,11 @@ import type { PrivateState } from '../../adapters/geth/forward/private-state.ts'
 import type { PrivateSender } from '../../adapters/geth/send-raw.ts';
 import { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
+import { OUTDATED } from '../../adapters/store/fence.ts';
 import { type Store, StoreUnavailableError } from '../../adapters/store/store.ts';
 import type { PayloadStore } from '../../adapters/tessera/client.ts';
 import type { Caller } from '../../base/caller.ts';
-import { databaseUnavailable, hsmUnavailable, internalError, RpcError } from '../../base/errors.ts';
+import { databaseUnavailable, gatewayOutdated, hsmUnavailable, internalError, RpcError } from '../../base/errors.ts';
 import type { SignaturePurpose } from '../../base/intent.ts';
 import type { LocalMethod } from '../../base/methods.ts';
 import { type Account, Accounts, bindAccounts } from '../../features/accounts/accounts.ts';
@@ -74,6 +75,8 @@ export interface SignerParts {
   store: Store;
   /** The same database for the audit log, which is written even while `store` waits for the chain. Default: `store`. */
   auditStore?: Store | undefined;
+  /** Whether the fence refuses this gateway's writes. */
+  isOutdated?: () => boolean;
   chain: ChainClient;
   /** Access to Tessera. Without it, private transactions are refused. */
   privates?: (PayloadStore & PrivateSender) | undefined;
@@ -264,6 +267,7 @@ export class Signer {
 
   #assertUsable(): void {
     const { hsm, store } = this.#parts;
+    if (this.#parts.isOutdated?.()) throw gatewayOutdated();
     if (this.#refusal !== undefined) throw internalError(this.#refusal);
     if (!this.#bound || !store.ready())
       throw databaseUnavailable(new Error(store.lastError() ?? 'the accounts are not yet registered in the database'));
@@ -293,8 +297,10 @@ export class Signer {
         : [],
     );
     const hsmReady = loggedIn || idle;
-    const databaseReady = store.ready() && this.#bound;
+    const isOutdated = this.#parts.isOutdated?.() === true;
+    const databaseReady = store.ready() && this.#bound && !isOutdated;
     const lastError =
+      (isOutdated ? OUTDATED : undefined) ??
       this.#refusal?.message ??
       (idle ? undefined : hsm.lastError()?.message) ??
       (databaseReady ? undefined : store.lastError()) ??

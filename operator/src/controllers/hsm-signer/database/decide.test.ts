@@ -310,7 +310,6 @@ describe('the administrator quorum', () => {
     ['ChangesPending', reporting({ waiting: [{ id: '1', kind: 'configuration' }] })],
     ['DatabaseNotAccepted', reporting({ accepted: false })],
     ['RecoveryRequested', reporting({ accepted: false, waiting: [{ id: '1', kind: 'recovery' }] })],
-    ['GatewayOutdated', { gateways: [gateway(onA, serving('one'))] }],
     [undefined, reporting(null)],
   ])('has the reason %s', (reason, input) => {
     expect(quorumCondition(given(input), 2)[0]?.reason).toBe(reason);

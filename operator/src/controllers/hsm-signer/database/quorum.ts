@@ -45,16 +45,10 @@ export function quorumCondition(
   const reports = gateways.flatMap(({ signing }) => signing?.quorum ?? []);
   const waiting = [...new Map(reports.flatMap((report) => report.waiting).map((each) => [each.id, each])).values()];
   const recovery = waiting.find(({ kind }) => kind === 'recovery');
-  const older = gateways.find(({ signing }) => signing !== undefined && signing.quorum === undefined);
   const review = `Run kubectl quorum signer changes --signer ${signer.metadata.name} -n ${signer.metadata.namespace}`;
   const unmet = (reason: string, message: string): ReturnType<typeof quorumCondition> => [
     { type, status: 'False', reason, message },
   ];
-  if (older)
-    return unmet(
-      reasons.GatewayOutdated,
-      `Gateway ${older.node} is too old to enforce the administrator quorum. Upgrade it.`,
-    );
   if (recovery)
     return unmet(
       reasons.RecoveryRequested,
