@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { policy } from '@quorum-operator/common/api/policies.ts';
-import { CURRENT_PAYEES_FILE, policiesDocument } from '@quorum-operator/common/policies/document.ts';
+import { PAYEES_FILE, policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { post } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { getAddress, id } from 'ethers';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
@@ -32,7 +32,7 @@ async function declare({ selfService = true, onlyPayees = false, others = [] as 
   const name = `payments-${id(JSON.stringify([selfService, onlyPayees, others])).slice(2, 10)}`;
   const tokens = [{ address: treasury.token, confirmedPayees: onlyPayees || undefined }];
   const settings = { selfServicePayees: selfService || undefined };
-  treasury.file(CURRENT_PAYEES_FILE, JSON.stringify([{ name: 'Globex', address: PAYEE }, ...others]));
+  treasury.file(PAYEES_FILE, JSON.stringify([{ name: 'Globex', address: PAYEE }, ...others]));
   treasury.file(
     'policies.json',
     policiesDocument([policy.parse({ name, roles: ['payer'], users: [{ subject: 'adele' }], tokens })], settings),

@@ -11,13 +11,7 @@ import { withAddresses } from './payees.ts';
 
 export const POLICIES_FILE = 'policies.json';
 
-/**
- * Holds the whole document if it has rules that release 0.6.0 cannot read. policies.json then has a stricter version,
- * because an older gateway that cannot load that file would keep its previous policies, which may be looser.
- */
-export const CURRENT_POLICIES_FILE = 'current-policies.json';
-
-/** A separate file, because older gateways refuse new fields in policies.json. */
+/** Holds the names in `spec.keys`, which are not part of the policies' hash. */
 export const ACCOUNTS_FILE = 'accounts.json';
 
 /** Holds `spec.geth.minGasPrice` of the Consortium, so that gateways follow a change before they restart. Absent where gas is free. */
@@ -36,11 +30,8 @@ export function parseStatementTokens(text: string): string[] {
   return [...new Set(tokens.map((token) => token.toLowerCase()))];
 }
 
-/** Holds `spec.payees`, which is part of the policies' hash. Older gateways ignore the file. Absent if the list is empty. */
+/** Holds `spec.payees`, which is part of the policies' hash. Absent if the list is empty. */
 export const PAYEES_FILE = 'payees.json';
-
-/** Replaces payees.json with `spec.selfServicePayees`. An older gateway would miss a conflict, so it must resolve no name. */
-export const CURRENT_PAYEES_FILE = 'current-payees.json';
 
 /** @throws PoliciesInvalidError */
 export function parsePayees(text: string): Payee[] {
@@ -69,8 +60,8 @@ export function parseAccounts(text: string): DeclaredAccounts {
 }
 
 /**
- * Settings that gateways load together with the policies. Defaults are left out, so that an older gateway can still
- * read the file, and a signer that uses none of them keeps its hash.
+ * Settings that gateways load together with the policies. Defaults are left out, because stored hashes, which
+ * administrators have confirmed, do not cover them.
  */
 const settingsSchema = z.object({
   policyDefault: z.literal('Deny').optional(),
@@ -99,35 +90,6 @@ export function policySettings(spec: {
 }
 
 const hasSettings = (settings: PolicySettings): boolean => Object.values(settings).some((value) => value !== undefined);
-
-/** An empty list of receivers or recipients is invalid. */
-const NOBODY = [`0x${'0'.repeat(40)}`];
-
-/**
- * Returns the policies for gateways of release 0.6.0 and earlier. They allow no allowance, no call that needs approval,
- * and no recipient that only `confirmedPayees` allows.
- */
-export function forOlderGateways(
-  list: readonly Policy[],
-  { recordPrivateCalls: _, selfServicePayees, ...settings }: PolicySettings,
-): [list: Policy[], settings: PolicySettings] {
-  const withoutCalls = ({ selectors }: Policy): Partial<Policy> => ({
-    selectors: ['0x'],
-    contractCreation: false,
-    // The policy must still name its accounts, which would otherwise be open to every user.
-    ...(selectors && !selectors.includes('0x') && { receivers: NOBODY, maxValuePerTransaction: '0' }),
-  });
-  const older = list.map(({ callApproval, ...policy }) => ({
-    ...policy,
-    ...(callApproval && withoutCalls(policy)),
-    tokens: policy.tokens?.map(({ spenders: _, confirmedPayees, ...token }) =>
-      confirmedPayees && !token.recipients ? { ...token, recipients: NOBODY, maxPerTransaction: '0' } : token,
-    ),
-  }));
-  return selfServicePayees
-    ? [[...withAddresses(older, settings.payees)], { ...settings, payees: undefined }]
-    : [older, settings];
-}
 
 /** The text that the hash covers: the list, or with settings an object that contains it. */
 export function canonicalPolicies(list: readonly Policy[], settings: PolicySettings = {}): string {

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { ProxyProcess } from '@quorum-operator/cli/test/proxy/clients.ts';
 import { policy } from '@quorum-operator/common/api/policies.ts';
-import { CURRENT_PAYEES_FILE, policiesDocument } from '@quorum-operator/common/policies/document.ts';
+import { PAYEES_FILE, policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { getAddress, parseEther } from 'ethers';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -45,7 +45,7 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
     const name = `suppliers-${++version}`;
     const tokens = [{ address: bank.token, confirmedPayees: onlyPayees || undefined }];
     const policies = [policy.parse({ name, roles: ['payer', 'admin'], tokens })];
-    writeFileSync(bank.pki.file(CURRENT_PAYEES_FILE), JSON.stringify([entry(ACME), ...others]));
+    writeFileSync(bank.pki.file(PAYEES_FILE), JSON.stringify([entry(ACME), ...others]));
     writeFileSync(bank.pki.file('policies.json'), policiesDocument(policies, { selfServicePayees: true }));
     const body = { receiver: ACME, token: bank.token, amount: '1', dryRun: true };
     await expect

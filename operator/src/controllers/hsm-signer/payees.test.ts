@@ -13,11 +13,9 @@ const CHECKSUMMED = '0x70997970C51812dc3A010C7d01b50e0d17dc79C8';
 const byName = signer({ payees: named('Acme'), policies: paying(['ACME', address(1), CHECKSUMMED]) });
 const byAddress = signer({ policies: paying([address(1), CHECKSUMMED]) });
 
-test('an older gateway gets the same files as if the policies listed addresses, and status says what it lacks', () => {
+test('policies.json lists the addresses of named recipients', () => {
   const { 'payees.json': _, ...files } = policyFiles(byName.spec);
   expect(files).toEqual(policyFiles(byAddress.spec));
-  const older = { node: 'a', policies: { hash: policiesHash(byAddress.spec.policies), count: 1 } };
-  expect(policyStatus(byName, [older]).doors?.[0]?.message).toMatch(/^enforces the policies, but .* spec.payees/);
 });
 
 test('the gateway and the operator compute one version, which covers the payees', () => {
@@ -53,22 +51,9 @@ test.each([
   'confirmedPayees with %j and the payees %j allows these transfers, mints and allowances',
   (rules, payees, allowed) => {
     const files = policyFiles(signer({ payees, policies: forPayees(rules) }).spec);
-    expect(allowedBy(files['current-policies.json']!, payees)).toEqual(allowed);
+    expect(allowedBy(files['policies.json']!, payees)).toEqual(allowed);
   },
 );
-
-test('with the opt-in, an older gateway resolves no name, and pays only the listed recipients', () => {
-  const filesOf = (rules = {}) =>
-    policyFiles(signer({ selfServicePayees: true, payees: named('Acme', 'Bolt'), policies: forPayees(rules) }).spec);
-  const files = filesOf({ recipients: ['Bolt'] });
-  expect([files['payees.json'], parsePayees(files['current-payees.json']!)]).toEqual([
-    undefined,
-    named('Acme', 'Bolt'),
-  ]);
-  expect(files['policies.json']).not.toMatch(/Payees/);
-  expect(allowedBy(files['policies.json']!)[0]).toEqual([address(2)]);
-  expect(allowedBy(filesOf()['policies.json']!)[0]).toEqual([address(0)]);
-});
 
 test("reports an entry that conflicts with the organization's own payees", () => {
   const declared = signer({ selfServicePayees: true, payees: named('Acme') });

@@ -122,16 +122,6 @@ const gateway = (controls?: object): GatewayPolicies => ({
   signing: { accounts: [], hsmReady: true, ...(controls && { controls }) },
 });
 
-test('writes rules that release 0.6.0 cannot read to a file of their own, and stricter ones for that release', () => {
-  const files = policyFiles(signer({ policies: [calls], audit: { recordPrivateCalls: true } }).spec);
-  expect(files['policies.json']).not.toMatch(/callApproval|recordPrivateCalls|pause/);
-  expect(parsePolicies(files['current-policies.json']!)).toMatchObject({
-    policies: [{ callApproval }],
-    settings: { recordPrivateCalls: true },
-  });
-  expect(policyFiles(signer({ policies: [byToken] }).spec)).not.toHaveProperty(['current-policies.json']);
-});
-
 test('writes settings to the ConfigMap only if they differ from the defaults, and hashes them', () => {
   const written = (spec: Record<string, unknown>) => policyFiles(signer(spec).spec)['policies.json']!;
   expect(written({ policyDefault: 'Allow', audit: { recordPrivateTransfers: false } })).toBe(

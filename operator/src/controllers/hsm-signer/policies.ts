@@ -4,9 +4,6 @@ import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import {
   ACCOUNTS_FILE,
   accountsDocument,
-  CURRENT_PAYEES_FILE,
-  CURRENT_POLICIES_FILE,
-  forOlderGateways,
   PAYEES_FILE,
   POLICIES_FILE,
   PoliciesInvalidError,
@@ -15,7 +12,7 @@ import {
   policySettings,
   STATEMENT_TOKENS_FILE,
 } from '@quorum-operator/common/policies/document.ts';
-import { payeesProblem, withAddresses } from '@quorum-operator/common/policies/payees.ts';
+import { payeesProblem } from '@quorum-operator/common/policies/payees.ts';
 import { type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { DnsReport } from '../../domain/workload/networking/dns.ts';
 
@@ -38,14 +35,9 @@ export interface GatewayPolicies {
 export function policyFiles(spec: HsmSigner['spec']): Record<string, string> {
   const settings = policySettings(spec);
   const tokens = spec.statements?.tokens ?? [];
-  const current = policiesDocument(spec.policies, settings);
-  const older = policiesDocument(...forOlderGateways(spec.policies, settings));
   return {
-    [POLICIES_FILE]: older,
-    ...(current !== older && { [CURRENT_POLICIES_FILE]: current }),
-    ...(settings.payees && {
-      [settings.selfServicePayees ? CURRENT_PAYEES_FILE : PAYEES_FILE]: JSON.stringify(settings.payees),
-    }),
+    [POLICIES_FILE]: policiesDocument(spec.policies, settings),
+    ...(settings.payees && { [PAYEES_FILE]: JSON.stringify(settings.payees) }),
     [ACCOUNTS_FILE]: accountsDocument(spec.keys),
     ...(tokens.length > 0 && { [STATEMENT_TOKENS_FILE]: JSON.stringify(tokens) }),
   };
@@ -74,16 +66,6 @@ export function policyStatus(
   gateways: readonly GatewayPolicies[],
 ): NonNullable<HsmSignerStatus['policies']> {
   const hash = policiesHash(spec.policies, policySettings(spec));
-  const { payees, ...settings } = policySettings(spec);
-  const withoutPayees = payees && policiesHash(withAddresses(spec.policies, payees), settings);
-  const stricter = policiesHash(...forOlderGateways(spec.policies, policySettings(spec)));
-  const lagOf = (loaded: string | undefined): string => {
-    if (loaded !== undefined && loaded === withoutPayees)
-      return 'enforces the policies, but has not loaded spec.payees, which release 0.4.0 and earlier ignore';
-    const older =
-      ', or is of release 0.6.0 or earlier, and refuses what needs callApproval, spenders, confirmedPayees or selfServicePayees';
-    return `has not loaded them yet${loaded === stricter ? older : ''}`;
-  };
   // `rotate account` waits for this list, which must not show a key before the gateway knows its predecessor.
   const isCurrent = ({ name, succeeds }: SignerStatus['accounts'][number]): boolean =>
     (spec.keys.find((key) => key.name === name)?.succeeds ?? succeeds) === succeeds;
@@ -94,7 +76,7 @@ export function policyStatus(
       .sort((a, b) => (a.node < b.node ? -1 : 1))
       .map(({ node, policies, signing, error }) => {
         const waits = signing?.quorum?.waiting.some(({ kind }) => kind === 'configuration');
-        const lag = waits ? 'waits for the administrator quorum' : lagOf(policies?.hash);
+        const lag = waits ? 'waits for the administrator quorum' : 'has not loaded them yet';
         const message = error ?? policies?.error ?? (policies?.hash === hash ? undefined : lag);
         return {
           node,

@@ -51,13 +51,7 @@ describe("the gateways' reports", () => {
   const policies = (at: number, value: string): Report => ({ part: 'policies', at, value });
   const first = withReport({ configuration: NO_CONFIGURATION, times: {} }, policies(1, whole));
 
-  test("an older gateway's later version of the same policies is replaced, and cannot return", () => {
-    const byOlder = { configuration: { issuers: {}, policies: stricter }, times: { ...first.times, policies: 5 } };
-    const { configuration, times } = withReport(byOlder, policies(1, whole));
-    expect([configuration.policies, times.policies]).toEqual([whole, 5]);
-  });
-
-  test('a lagging gateway does not undo an edit that removes only new fields', () => {
+  test('a lagging gateway does not undo an edit', () => {
     const { configuration } = [policies(5, stricter), policies(2, whole)].reduce(withReport, first);
     expect(configuration.policies).toBe(stricter);
   });

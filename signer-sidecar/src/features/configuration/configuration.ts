@@ -7,7 +7,6 @@ import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-fil
 import { compilePolicies, type PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import {
   canonicalPolicies,
-  forOlderGateways,
   PoliciesInvalidError,
   type PolicySettings,
   parsePolicies,
@@ -47,18 +46,7 @@ export const isSame = (one: unknown, other: unknown): boolean => sortedJson(one)
 export const issuerName = ({ issuer, node }: Pick<LoadedIssuer, 'issuer' | 'node'>): string =>
   node === undefined ? issuer : `${issuer} at QuorumNode ${node}`;
 
-/** A key of `times`. It equals the time of `policies`, unless an older gateway has reported them since. */
-const WHOLE_POLICIES = 'whole policies';
-
-function asOlderGatewaysRead(document: string): string {
-  const { policies, ...settings } = policiesIn({ policies: document, issuers: {} });
-  return canonicalPolicies(...forOlderGateways(policies, settings));
-}
-
-/**
- * Kubelets update their pods' files up to a minute apart, so a report never replaces a later one. The exception is an
- * older gateway's stricter version of the same policies, which would otherwise outlast that gateway.
- */
+/** Kubelets update their pods' files up to a minute apart, so a report never replaces a later one. */
 export function withReport(declared: Declared, report: Report): Declared {
   const { configuration } = declared;
   const times = { [report.part]: report.at, ...declared.times };
@@ -72,11 +60,7 @@ export function withReport(declared: Declared, report: Report): Declared {
     return { configuration: { ...configuration, accounts }, times };
   }
   if (report.part === 'policies') {
-    const { policies: stored } = configuration;
-    const isFromOlder = declared.times.policies !== declared.times[WHOLE_POLICIES];
-    const isCompleted = isFromOlder && stored === asOlderGatewaysRead(report.value);
-    const policies = isCompleted ? report.value : latest('policies', stored, report.value)!;
-    if (policies !== stored) times.policies = times[WHOLE_POLICIES] = Math.max(times.policies!, report.at);
+    const policies = latest('policies', configuration.policies, report.value)!;
     return { configuration: { ...configuration, policies }, times };
   }
   const stored = new Map(Object.entries(configuration.issuers));

@@ -9,8 +9,6 @@ import type { PolicyFileStatus } from '@quorum-operator/common/contracts/status.
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import {
   ACCOUNTS_FILE,
-  CURRENT_PAYEES_FILE,
-  CURRENT_POLICIES_FILE,
   MIN_GAS_PRICE_FILE,
   PAYEES_FILE,
   parseAccounts,
@@ -131,18 +129,10 @@ function read(
   try {
     const resolved = realpathSync(file);
     // Policies last: if the kubelet deletes this version meanwhile, the accounts must not seem absent.
-    const [accounts, price, tokens, payees, currentPayees, current] = [
-      ACCOUNTS_FILE,
-      MIN_GAS_PRICE_FILE,
-      STATEMENT_TOKENS_FILE,
-      PAYEES_FILE,
-      CURRENT_PAYEES_FILE,
-      CURRENT_POLICIES_FILE,
-    ]
+    const [accounts, price, tokens, payees] = [ACCOUNTS_FILE, MIN_GAS_PRICE_FILE, STATEMENT_TOKENS_FILE, PAYEES_FILE]
       .map((name) => join(dirname(resolved), name))
       .map((path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
-    const policies = readFileSync(resolved, 'utf8');
-    return { policies: current ?? policies, accounts, price, tokens, payees: currentPayees ?? payees };
+    return { policies: readFileSync(resolved, 'utf8'), accounts, price, tokens, payees };
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? 'unreadable';
     throw new Error(

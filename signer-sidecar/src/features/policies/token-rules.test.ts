@@ -1,6 +1,6 @@
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
-import { forOlderGateways, type PolicySettings } from '@quorum-operator/common/policies/document.ts';
+import type { PolicySettings } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
 import { mintData, tokenCallData, transferData } from '../../adapters/geth/erc20.ts';
 import type { Intent, TransactionIntent } from '../../base/intent.ts';
@@ -282,19 +282,3 @@ test.each<[string, Intent, string]>([
 ])('under callApproval, decides %s', (_, intent, expected) => {
   expect(outcome([contracts], intent)).toBe(expected);
 });
-
-test.each([[undefined], [['0x', 'approve(address,uint256)']], [['approve(address,uint256)']]])(
-  'the policies for older gateways allow nothing that waits or is refused here, with the selectors %j',
-  (selectors) => {
-    const list = [{ ...contracts, selectors }, payments({ spenders: [PAYEE], recipients: [OTHER] })];
-    const [older] = forOlderGateways(
-      list.map((each) => policy.parse(each)),
-      {},
-    );
-    expect(JSON.stringify(older)).not.toMatch(/callApproval|spenders/);
-    const intents = [allow(PAYEE, 1n), send(), send(0n, { to: undefined }), send(0n, { to: undefined, data: '0x' })];
-    expect(intents.map((intent) => outcome(older, intent)).filter((each) => /allowed|approval/.test(each))).toEqual([]);
-    const coin = send(0n, { to: PAYEE, data: '0x', value: 1n });
-    expect(outcome(older, coin) === 'allowed').toBe(outcome(list, coin) === 'allowed');
-  },
-);
