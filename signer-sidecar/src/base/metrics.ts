@@ -150,7 +150,7 @@ export class Metrics {
     this.gauge('quorum_signer_policies', 'Number of active policies.', () => status().count);
     this.gauge(
       'quorum_signer_policies_stale',
-      '1 if the policy file cannot be loaded and the previous policies remain active.',
+      '1 if the policy file cannot be loaded, so that the gateway signs nothing.',
       () => (status().error === undefined ? 0 : 1),
     );
     const counter: Counter = new Counter({

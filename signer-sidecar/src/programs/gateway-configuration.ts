@@ -3,7 +3,7 @@ import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-co
 import type { PolicyFileStatus, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { Logger } from 'pino';
 import type { Queries } from '../adapters/store/store.ts';
-import { throwDatabaseError } from '../base/errors.ts';
+import { policiesNotLoaded, throwDatabaseError } from '../base/errors.ts';
 import type { Metrics } from '../base/metrics.ts';
 import { Enforcement } from '../features/changes/enforcement.ts';
 import type { ChangeServices } from '../features/changes/routes.ts';
@@ -92,12 +92,17 @@ export class GatewayConfiguration {
     if (this.policies?.snapshot()?.ownPayees) await this.#watch?.syncPayees().catch(throwDatabaseError);
   }
 
-  /** A signer without loaded policies signs nothing, so it is not ready. */
+  /** @throws RpcError while the policy file cannot be loaded, because the previous policies may be looser */
+  assertCurrent(): void {
+    if (this.#file?.isCurrent() === false) throw policiesNotLoaded();
+  }
+
+  /** A signer without its current policies signs nothing, so it is not ready. */
   addTo(signer: SignerStatus): SignerStatus {
     const status = { ...signer, quorum: this.#watch?.latest() ?? null };
     if (this.#file === undefined) return status;
     const policies = this.#policyStatus(this.#file);
-    if (policies.hash !== undefined) return { ...status, policies };
+    if (policies.hash !== undefined && policies.error === undefined) return { ...status, policies };
     return { ...status, policies, ready: false, lastError: policies.error ?? 'no policies are loaded' };
   }
 

@@ -212,6 +212,7 @@ function createSigner(
       failure: (kind) => metrics.auditFailure(kind),
     },
     policies,
+    assertPolicies: () => configuration.assertCurrent(),
     assertMaySign: (account) => enforcement.assertMaySign(account),
     beforeTransaction: () => configuration.syncPayees(),
     authorizers:

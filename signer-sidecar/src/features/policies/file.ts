@@ -1,6 +1,6 @@
 /**
  * Watches policies.json. kubelet swaps the whole directory through its `..data` symlink, so the directory is watched
- * and not the file. An invalid file leaves the previous policies in effect.
+ * and not the file. While the file cannot be loaded, nothing is signed, and reads use the previous policies.
  */
 
 import { existsSync, type FSWatcher, readFileSync, realpathSync, statSync, watch } from 'node:fs';
@@ -65,6 +65,11 @@ export class PolicyFile {
     return this.#snapshot;
   }
 
+  /** Whether the snapshot is that of the file as it was last read. */
+  isCurrent(): boolean {
+    return this.#error === undefined;
+  }
+
   status(): PolicyFileStatus {
     const hash = this.#snapshot?.hash;
     return {
@@ -110,8 +115,7 @@ export class PolicyFile {
       if (this.#error === message) return;
       this.#error = message;
       this.#failures += 1;
-      const former = this.#snapshot === undefined ? 'signing is disabled' : 'keeping the previous policies';
-      this.#log.error({ reason: message, hash: this.#snapshot?.hash }, `failed to load policies; ${former}`);
+      this.#log.error({ reason: message }, 'failed to load policies; signing is disabled');
     }
   }
 

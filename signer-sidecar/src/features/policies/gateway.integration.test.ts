@@ -108,16 +108,17 @@ test('applies a changed mount without a restart and matches roles from the JWT',
   expect((await ops('/metrics')).text).toMatch(/quorum_signer_policy_refusals_total\{rule="users"\} [5-9]/);
 });
 
-test('keeps the policies when the file is invalid, and reports the error in status and metrics', async () => {
+test('signs nothing while the file is invalid, and reports the error in status and metrics', async () => {
   const hash = (await ops('/status')).body.signer.policies.hash;
   put('{"version":1,"policies":[{"name":"all"}]}');
   await until(async () => (await ops('/status')).body.signer.policies.error !== undefined);
-  const { policies } = (await ops('/status')).body.signer;
+  const { policies, ready } = (await ops('/status')).body.signer;
+  expect(ready).toBe(false);
   expect(policies).toMatchObject({ hash, count: 1, error: expect.stringMatching(/users.*roles.*everyone/) });
   const { text } = await ops('/metrics');
   expect(text).toMatch(/^quorum_signer_policies_stale 1$/m);
   expect(text).toMatch(/^quorum_signer_policy_load_failures_total [12]$/m);
-  expect((await sign()).error.data.rule).toBe('users');
+  expect((await sign(['clerk'])).error.data).toMatchObject({ reason: 'policies_not_loaded', retryable: true });
   declare();
   await until(async () => (await sign()).result !== undefined);
   expect((await ops('/metrics')).text).toMatch(/^quorum_signer_policies_stale 0$/m);

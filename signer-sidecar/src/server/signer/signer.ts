@@ -84,6 +84,8 @@ export interface SignerParts {
   log: Logger;
   /** Without policies, every user may sign anything. */
   policies?: PolicyEngine | undefined;
+  /** Throws if `policies` are not the current ones. */
+  assertPolicies?: () => void;
   /** See `Enforcement`. */
   assertMaySign?: (account?: Account) => void;
   /** Awaited before a JSON-RPC request for a transaction is served. */
@@ -271,6 +273,7 @@ export class Signer {
     if (this.#refusal !== undefined) throw internalError(this.#refusal);
     if (!this.#bound || !store.ready())
       throw databaseUnavailable(new Error(store.lastError() ?? 'the accounts are not yet registered in the database'));
+    this.#parts.assertPolicies?.();
     // An idle token is usable, because the request's session will log in.
     if (!hsm.ready() && hsm.idle?.() !== true)
       throw hsmUnavailable(hsm.lastError()?.code ?? 'HSM_UNAVAILABLE', true, hsm.lastError());
