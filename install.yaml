@@ -908,7 +908,7 @@ spec:
                           minLength: 1
                           maxLength: 524288
                         configMapRef:
-                          description: ConfigMap that holds the genesis.json, as UTF-8 or UTF-16 text or compressed with gzip (up to 8 MiB of JSON). If the key is missing, the key with the suffix .gz is read.
+                          description: ConfigMap that holds the genesis.json, as UTF-8, as UTF-16 with a byte order mark, or compressed with gzip (up to 8 MiB of JSON). If the key is missing, the key with the suffix .gz is read.
                           type: object
                           required:
                             - namespace

@@ -11,7 +11,7 @@ import {
   ORGANIZATION_NAME_LENGTH,
 } from '@quorum-operator/common/api/common.ts';
 import { isWorkloadName, WORKLOAD_NAME_REQUIREMENT } from '@quorum-operator/common/api/name-rules.ts';
-import { decodeText } from '@quorum-operator/common/ethereum/genesis-file.ts';
+import { decodeText } from '@quorum-operator/common/base/decode-text.ts';
 import { identityOfPublicKey, parseEnode } from '@quorum-operator/common/ethereum/node-key.ts';
 import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { oneOf, type ValuesOf } from '../base/command-line.ts';

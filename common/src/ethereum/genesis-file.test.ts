@@ -31,13 +31,15 @@ describe('a genesis file', () => {
   it.each<[string, Buffer]>([
     ['UTF-8', Buffer.from(text)],
     ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${text}`)],
-    ['UTF-16 LE', utf16le(text)],
     ['UTF-16 LE with a byte order mark', utf16le(`\uFEFF${text}`)],
-    ['UTF-16 BE', utf16be(text)],
     ['UTF-16 BE with a byte order mark', utf16be(`\uFEFF${text}`)],
   ])('in %s reads as the clean file, compressed or not', (_, file) => {
     expect(decodeGenesisFile(file)).toBe(text);
     expect(decodeGenesisFile(gzipSync(file))).toBe(text);
+  });
+
+  it.each([utf16le, utf16be])('is refused in UTF-16 without a byte order mark (%#)', (encode) => {
+    expect(() => decodeGenesisFile(encode(text))).toThrow('byte order mark');
   });
 
   it('limits the file to exactly 8 MiB, also in UTF-16', () => {
@@ -74,7 +76,7 @@ describe('a genesis file', () => {
 describe('a genesis in a ConfigMap', () => {
   it.each<[string, object]>([
     ['data', { data: { 'genesis.json': text } }],
-    ['binaryData', { binaryData: { 'genesis.json': utf16le(text).toString('base64') } }],
+    ['binaryData', { binaryData: { 'genesis.json': utf16le(`\uFEFF${text}`).toString('base64') } }],
     ['binaryData with .gz', { binaryData: { 'genesis.json.gz': gzipSync(text).toString('base64') } }],
   ])('finds the genesis in %s', (_, content) => {
     expect(decodeGenesisFile(configMapFile(configMap(content), 'genesis.json')!)).toBe(text);

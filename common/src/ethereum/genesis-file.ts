@@ -1,4 +1,5 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { decodeText } from '../base/decode-text.ts';
 import { memoize } from '../base/memoize.ts';
 import type { ConfigMap } from '../kube/manifests.ts';
 
@@ -16,19 +17,14 @@ const compress = memoize((text) => gzipSync(text, { level: 9 }), 8);
 /** Every organization's namespace has a copy, and all copies share one string. */
 const unpack = memoize((base64) => decompress(Buffer.from(base64, 'base64')).toString(), 4);
 
-/** Decodes UTF-8 or UTF-16, with or without a byte order mark. The text must start with an ASCII character. */
-export function decodeText(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  const encoding = first === 0xff || second === 0 ? 'utf-16le' : first === 0xfe || first === 0 ? 'utf-16be' : 'utf-8';
-  return new TextDecoder(encoding).decode(bytes);
-}
-
 /** Accepts gzip. Throws when the file is damaged or exceeds a limit. */
 export function decodeGenesisFile(file: Uint8Array): string {
   const text = decodeText(file[0] === 0x1f && file[1] === 0x8b ? decompress(file) : file);
   const size = Buffer.byteLength(text);
   if (size > MAX_GENESIS_BYTES || (size > MAX_PLAIN_BYTES && compress(text).length > MAX_COMPRESSED_BYTES))
     throw new Error(TOO_LARGE);
+  if (text.slice(0, 2).includes('\0'))
+    throw new Error('the genesis is binary, or UTF-16 without a byte order mark; save it as UTF-8');
   return text;
 }
 

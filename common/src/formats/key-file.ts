@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { parseJson } from '../base/json.ts';
 import { publicKeyOf } from './sealed-key.ts';
+import { decodeTrimmed } from './secret-file.ts';
 
 const KEY_BYTES = 32;
 
@@ -10,15 +11,6 @@ const keyFileSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('argon2sbox') }),
 ]);
 
-/** Decodes an ASCII file saved as UTF-8 or UTF-16, dropping byte order marks and surrounding whitespace. */
-export function asciiText(file: Buffer): string {
-  return file
-    .toString('latin1')
-    .replaceAll('\0', '')
-    .replace(/\xef\xbb\xbf|\xff\xfe|\xfe\xff/g, '')
-    .trim();
-}
-
 /**
  * Reads an unlocked Tessera `.key` file, or a key in base64.
  * @param name file name for error messages
@@ -26,7 +18,7 @@ export function asciiText(file: Buffer): string {
  * @throws Error with the cause and a remedy
  */
 export function parsePrivateKey(file: Buffer, name: string): Buffer {
-  const text = asciiText(file);
+  const text = decodeTrimmed(file);
   const key = Buffer.from(text.startsWith('{') ? unlockedKey(text, name) : text, 'base64');
   if (key.length === KEY_BYTES) return key;
   key.fill(0);
@@ -59,7 +51,7 @@ export function parseKeyPair(
 ): { readonly privateKey: Buffer; readonly publicKey: string } {
   const privateKey = parsePrivateKey(files.privateKey, names.privateKey);
   const publicKey = publicKeyOf(privateKey);
-  const declared = asciiText(files.publicKey);
+  const declared = decodeTrimmed(files.publicKey);
   if (declared === publicKey) return { privateKey, publicKey };
   privateKey.fill(0);
   // `declared` is never quoted: it is the private key when the files are swapped.

@@ -19,6 +19,10 @@ test.each([
   expect([decodeSecret(file), decodeTrimmed(file), isText(decodeSecret(file))]).toEqual([SECRET, SECRET.trim(), true]);
 });
 
+test('a short PIN in UTF-16 needs no byte order mark, and invalid bytes keep their stored reading', () => {
+  expect([le('1234'), Buffer.from('wörd', 'latin1')].map(decodeSecret)).toEqual(['1234', 'w\uFFFDrd']);
+});
+
 test.each([
   ['Windows-1252', Buffer.from('wörd', 'latin1')],
   ['UTF-32', Buffer.from('fffe00006100000062000000', 'hex')],

@@ -1,21 +1,23 @@
+import { decodeText, type Encoding, markedEncoding } from '../base/decode-text.ts';
+
 /**
  * Decodes a file in UTF-8 or UTF-16, dropping byte order marks and trailing blank lines. Spaces on the last line of
  * text are kept. Invalid bytes become U+FFFD.
+ *
+ * This is a stored format: password hashes, HSM tokens and sealed keys were derived from the result, so it must never
+ * change for any file.
  */
 export function decodeSecret(file: Buffer): string {
-  const encoding = encodingOf(file);
+  const encoding = markedEncoding(file) ?? unmarkedEncoding(file);
   // A Unix tool can append a one-byte line feed to a UTF-16 file.
   const whole = encoding !== 'utf-8' && file.length % 2 === 1 && file.at(-1) === 0x0a ? file.subarray(0, -1) : file;
-  return new TextDecoder(encoding)
-    .decode(whole)
+  return decodeText(whole, encoding)
     .replace(/^\uFEFF+/, '')
     .replace(/[\r\n]\s*$/, '');
 }
 
-/** Without a byte order mark, UTF-16 is detected by the zero bytes of its ASCII characters. */
-export function encodingOf(file: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if (file[0] === 0xff && file[1] === 0xfe) return 'utf-16le';
-  if (file[0] === 0xfe && file[1] === 0xff) return 'utf-16be';
+/** A secret without a byte order mark is UTF-16 if it has the zero bytes of ASCII characters. */
+function unmarkedEncoding(file: Buffer): Encoding {
   const zerosAt = (parity: number): number => file.filter((byte, at) => byte === 0 && at % 2 === parity).length;
   const [even, odd] = [zerosAt(0), zerosAt(1)];
   // One zero byte is more likely the terminator of a C string.

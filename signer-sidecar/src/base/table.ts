@@ -1,7 +1,7 @@
 /** Finds the table in a file that a spreadsheet saved: its encoding, separator, header and records. */
 import { isUtf8 } from 'node:buffer';
+import { decodeText } from '@quorum-operator/common/base/decode-text.ts';
 import { MAX_FILE_BYTES, MAX_FILE_ROWS } from '@quorum-operator/common/contracts/payment-file.ts';
-import { encodingOf } from '@quorum-operator/common/formats/secret-file.ts';
 import { CsvError, type Options, parse } from 'csv-parse/sync';
 import type { RpcError } from './errors.ts';
 import { unreadable } from './file-problems.ts';
@@ -61,6 +61,8 @@ export function readTable(bytes: Buffer, expected: Header): Table {
     }
     start += length + 1;
   }
+  if (text.includes('\0'))
+    throw unreadable('not_text', 'the file is binary, or UTF-16 without a byte order mark', SAVE_AS_CSV);
   throw unreadable(
     'no_header',
     text.trim() === '' ? 'the file is empty' : `the file has no header in its first ${MAX_TITLE_LINES} lines`,
@@ -78,9 +80,8 @@ function decode(bytes: Buffer): string {
   // ZIP (xlsx, ods), xls, PDF and gzip.
   if (/^(504b0304|d0cf11e0|25504446|1f8b)/.test(bytes.toString('hex', 0, 4)))
     throw unreadable('not_text', 'the file is a workbook, an archive or a PDF, not text', SAVE_AS_CSV);
-  const encoding = encodingOf(bytes.subarray(0, 1024));
-  const isLegacy = encoding === 'utf-8' && !isUtf8(bytes) && bytes.toString('hex', 0, 3) !== 'efbbbf';
-  return new TextDecoder(isLegacy ? 'windows-1252' : encoding).decode(bytes);
+  // Excel's plain CSV is Windows-1252.
+  return decodeText(bytes, isUtf8(bytes) ? 'utf-8' : 'windows-1252');
 }
 
 const optionsOf = (delimiter: string): Options => ({

@@ -1,6 +1,7 @@
 /** Turns the bytes of a log file into lines: decompresses, unpacks, decodes, and joins what a container runtime split. */
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { markedEncoding } from '../../base/decode-text.ts';
 import { readEntries } from '../tar-entries.ts';
 import { parse } from './envelopes.ts';
 
@@ -17,6 +18,7 @@ const OTHER_COMPRESSIONS = { zstd: '28b52ffd', zip: '504b0304', xz: 'fd377a585a0
 export async function* textFilesIn(name: string, source: Bytes): AsyncGenerator<{ name: string; body: Bytes }> {
   const { head, body } = await peek(source);
   const hex = head.toString('hex', 0, 8);
+  const encoding = markedEncoding(head) ?? 'utf-8';
   const other = Object.entries(OTHER_COMPRESSIONS).find(([, magic]) => hex.startsWith(magic));
   if (other) throw new Error(`it is compressed with ${other[0]}. Decompress it first; only gzip is read`);
   if (hex.startsWith('1f8b')) {
@@ -27,9 +29,9 @@ export async function* textFilesIn(name: string, source: Bytes): AsyncGenerator<
     );
   } else if (head.toString('latin1', 257, 262) === 'ustar') {
     for await (const entry of readEntries(body)) yield* textFilesIn(`${name}/${entry.path}`, entry.body);
-  } else if (hex.startsWith('fffe') || hex.startsWith('feff')) {
+  } else if (encoding !== 'utf-8') {
     // Windows PowerShell redirects output as UTF-16.
-    yield { name, body: transcoded(body, hex.startsWith('fffe') ? 'utf-16le' : 'utf-16be') };
+    yield { name, body: transcoded(body, encoding) };
   } else yield { name, body };
 }
 

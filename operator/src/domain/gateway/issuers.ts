@@ -2,7 +2,7 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { type TokenRules, tokenRulesOf } from '@quorum-operator/common/api/token-rules.ts';
 import { audience, objectNames } from '@quorum-operator/common/base/names.ts';
-import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
+import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ReadClient, ReadDeps } from '../deps.ts';
 import { type FetchOutcome, storedIssuers } from './issuers-secret.ts';
@@ -92,5 +92,5 @@ export async function readConfigMapText(
 ): Promise<string | undefined> {
   const configMap = await client.get(CONFIGMAPS, { namespace, name });
   const binary = configMap?.binaryData?.[key];
-  return configMap?.data?.[key] ?? (binary && asciiText(Buffer.from(binary, 'base64')));
+  return configMap?.data?.[key] ?? (binary && decodeTrimmed(Buffer.from(binary, 'base64')));
 }

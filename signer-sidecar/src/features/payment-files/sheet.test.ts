@@ -28,7 +28,7 @@ test.each([
   ['a byte order mark', `\ufeff${CLEAN}`],
   ['Windows-1252 and semicolons', Buffer.from(GERMAN.replace('–', '\x96'), 'latin1')],
   ['UTF-16 and tabs', utf16(`\ufeff${CLEAN.replaceAll(',', '\t')}`)],
-  ['UTF-16 without a byte order mark', utf16(CLEAN).swap16()],
+  ['big-endian UTF-16', utf16(`\ufeff${CLEAN}`).swap16()],
   ['carriage returns only', CLEAN.replaceAll('\n', '\r')],
   ['sep=', `sep=|\n${CLEAN.replaceAll(',', '|')}`],
   ['a title', `"Payment run; December\nAccount,${A}\n,,\n${CLEAN}`],
@@ -118,6 +118,11 @@ test.each([
     Buffer.concat([Buffer.from(CLEAN), Buffer.from(`${A},1,Jürgen`, 'latin1')]),
     '3 reference damaged_reference',
   ],
+  [
+    'Windows-1252 after the byte order mark of UTF-8',
+    Buffer.concat([Buffer.from('\ufeff'), Buffer.from(`${HEADER}${A},1,Jürgen`, 'latin1')]),
+    '2 reference damaged_reference',
+  ],
   ['an export', `recipient,amount,reference,amount_decimal\n${A},1000000,a,1.00`, '1 base_units'],
   ['a column that says wei', `recipient,amount,unit,reference\n${A},1,wei,a`, '1 base_units'],
   ['a unit in the header', `recipient,amount (wei),reference\n${A},1,a`, '1 amount invalid_header'],
@@ -125,10 +130,23 @@ test.each([
   ['no header', `${A},1,a`, 'no_header'],
   ['a million cells', `${HEADER}${','.repeat(1e6)}x`, 'too_large'],
   ['a workbook', 'PK\x03\x04', 'not_text'],
+  ['UTF-16 without a byte order mark', utf16(CLEAN), 'not_text'],
   ['10,001 rows', withAmounts(Array(10_001).fill(1)), 'too_many_rows'],
 ])('refuses %s', (_, file, error) => {
   expect(errorsOf(file)).toEqual([error]);
 });
+
+// A statistical detector can take such short text for another encoding, and a changed reference is paid again.
+test.each(['Señor Peña', 'Åse Ødegård', 'João', '£ 5', 'Café'])(
+  'reads the reference %s alike in UTF-8 and Windows-1252, after any number of ASCII rows',
+  (reference) => {
+    for (const rows of [0, 2_000]) {
+      const text = `${HEADER}${`${A},1,Invoice\n`.repeat(rows)}${A},1,${reference}`;
+      const references = [text, Buffer.from(text, 'latin1')].map((file) => read(file).rows.at(-1)?.reference);
+      expect(references).toEqual([reference, reference]);
+    }
+  },
+);
 
 test('warns of a wrong total, and keeps any other amount without a recipient as a row', () => {
   expect(read(`${CLEAN}Total,1400,`).warnings).toMatchObject([{ line: 4, reason: 'wrong_total' }]);

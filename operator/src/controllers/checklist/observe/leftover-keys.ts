@@ -1,6 +1,6 @@
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
-import { asciiText } from '@quorum-operator/common/formats/key-file.ts';
+import { decodeTrimmed } from '@quorum-operator/common/formats/secret-file.ts';
 import type { ConfigMap, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Reading } from '../../../domain/backup/destination-checks.ts';
@@ -72,5 +72,5 @@ function textsOf(object: Secret | ConfigMap): string[] {
     object.kind === 'Secret'
       ? decode(object.data, 'base64')
       : [...decode(object.data, 'utf8'), ...decode(object.binaryData, 'base64')];
-  return files.flatMap((file) => [file.toString('latin1'), ...(file.includes(0) ? [asciiText(file)] : [])]);
+  return files.flatMap((file) => [file.toString('latin1'), ...(file.includes(0) ? [decodeTrimmed(file)] : [])]);
 }
