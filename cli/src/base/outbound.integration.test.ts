@@ -151,7 +151,7 @@ test.each([
   expect(ways()).toEqual([]);
 });
 
-test('connects directly to a gateway that the proxy refuses, as earlier versions did', async () => {
+test('connects directly to a gateway that the proxy refuses', async () => {
   vi.stubEnv('HTTPS_PROXY', proxy.url.replace('p%40ss', 'wrong'));
   expect([await callGateway('gateway.test'), ways()]).toEqual(['ok', ['direct gateway.test']]);
 });

@@ -47,7 +47,7 @@ test('prints one line per control, failures first, and each remedy once', () => 
 test.each([
   ['current', 55, soon],
   ['stale', 55, late],
-  ['from a newer operator', 256, late],
+  ['with the most controls allowed', 256, late],
 ])('limits the output to 90 lines when everything fails in a large network: report %s', (_, controls, now) => {
   const broken = reportOf(
     times(controls, (control) =>

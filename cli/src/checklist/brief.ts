@@ -5,7 +5,7 @@ import { type ChecklistView, type ControlView, type Row, subject } from './view.
 
 /** Output limit per Consortium. */
 const MAX_LINES = 90;
-/** Lines reserved for remedies if a newer operator reports more controls than fit. */
+/** Lines reserved for remedies if a report has more controls than fit. */
 const MIN_REMEDIES = 10;
 /** Fixed lines: the table header, "Remedies:", the note on omissions, the last line and two blank lines. */
 const FRAME_LINES = 6;

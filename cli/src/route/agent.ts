@@ -120,8 +120,8 @@ export async function connectDirectly(
 }
 
 /**
- * Returns a function that connects through HTTPS_PROXY, if it applies, and otherwise directly. Earlier versions ignored the
- * variable here, so a gateway that the proxy cannot reach is tried directly too. The way that worked is tried first.
+ * Returns a function that connects through HTTPS_PROXY, if it applies, and otherwise directly. A gateway that the proxy
+ * cannot reach is tried directly too, because NO_PROXY often lacks internal hosts. The way that worked is tried first.
  */
 export function urlConnector(address: Address): (ca: TrustedCas) => Promise<TLSSocket> {
   const target = new URL(address.url);

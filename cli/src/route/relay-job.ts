@@ -11,7 +11,7 @@ export const LEASE_SECONDS = 90;
 export const RELAY_PORT = 8443;
 
 /**
- * Source of the relay, passed as text because it must run in the sidecar image of any release. Arguments: the gateway's
+ * Source of the relay, passed as text so that it needs only Node.js from the sidecar image. Arguments: the gateway's
  * host and port, and the listen port. The relay starts each connection with one line, `OK` or a connect error code, and
  * then passes bytes unchanged.
  *

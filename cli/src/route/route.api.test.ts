@@ -219,7 +219,7 @@ function redirectServices(port: number): string[] {
 test.each([
   ['a pod', '127.0.0.1'],
   ['a host with a tunnel', undefined],
-])('%s that reaches the Service needs only the CA, as in 0.1.0', async (_, inPod) => {
+])('%s that reaches the Service needs only the CA', async (_, inPod) => {
   vi.stubEnv('KUBERNETES_SERVICE_HOST', inPod);
   redirectServices(node.gatewayPort);
   writeFileSync(join(folder, 'ca.crt'), (await renewCa()).ca);

@@ -1,4 +1,4 @@
-/** Second JSON-RPC path (HTTP POST and WebSocket), in geth's format (ADR 0038). Version 0.1.0 returns 404. */
+/** Second JSON-RPC path (HTTP POST and WebSocket), in geth's format (ADR 0038). */
 export const GETH_PATH = '/geth';
 
 /** Path of the payments page, at the gateway and below the proxy's URL. It is also the OIDC redirect URI. */

@@ -190,7 +190,7 @@ describe.skipIf(findHelm() === undefined)('chart, with helm', () => {
     expect(podAffinityTerm.topologyKey).toBe('kubernetes.io/hostname');
   });
 
-  test('passes trustSpreadSeconds to the operator, with a default for reused values of an older release', async () => {
+  test('passes trustSpreadSeconds to the operator, with a default for reused values that lack it', async () => {
     const declared = async (...args: string[]) => {
       const [{ env }] = named(await render({ args }), 'Deployment').spec.template.spec.containers;
       return env.find(({ name }: Manifest) => name === 'TRUST_SPREAD_SECONDS')?.value;

@@ -97,7 +97,7 @@ describe.skipIf(findHelm() === undefined)('pod settings of the chart, with helm'
     expect(CronJob.spec).toMatchObject({ nodeSelector: { pool: 'ledger' }, imagePullSecrets });
   });
 
-  test("renders with the previous release's values, which lack the new keys", async () => {
+  test('renders with reused values that lack optional keys', async () => {
     const { Deployment } = await templates({ podDefaults: null, openshift: null, clusterDomain: null });
     expect(JSON.stringify(Deployment)).not.toMatch(/POD_DEFAULTS|OPENSHIFT|CLUSTER_DOMAIN|OMIT_ZERO_BUDGETS/);
   });

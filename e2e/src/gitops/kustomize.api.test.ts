@@ -142,7 +142,7 @@ test('a missed image stops the operator of a first installation, and is refused 
   expect(await apply(await build({ images: [sidecar] }, manifests), /PodTemplate/)).toMatchObject({ code: 0 });
 }, 120_000);
 
-test('the variables of earlier releases are accepted', () => {
+test('an installation with only the namespace, service account and sidecar image is accepted', () => {
   expect(
     installationProblems({ OPERATOR_NAMESPACE: 'ledger', OPERATOR_SERVICE_ACCOUNT: 'own', SIDECAR_IMAGE: 'sidecar:1' }),
   ).toEqual([]);

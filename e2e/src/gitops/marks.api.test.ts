@@ -46,7 +46,7 @@ const organization = (name: string, annotations?: object): Manifest => ({
 });
 const inGit = [organization('bravo', { [ARGO_SYNC_OPTIONS]: 'Validate=false' }), organization('charlie')];
 
-/** Objects without no-prune annotations, as left by an earlier release, a restore or the user. */
+/** Objects without no-prune annotations, as left by a restore or the user. */
 const unmarked: [ResourceType, Manifest][] = [
   [SECRETS, secret('retired-nodekey', managedLabels('retired'))],
   [SECRETS, secret('reader-nodekey')],
@@ -187,7 +187,7 @@ describe.skipIf(findHelm() === undefined)('no-prune marks, with helm', () => {
     expect(await versions()).toEqual(before);
   });
 
-  test("lets a team's Helm chart upgrade its Namespaces, also one that an earlier release labelled", async () => {
+  test("lets a team's Helm chart upgrade its Namespaces, also one that is labelled as managed by the operator", async () => {
     const chart = `${server.kubeconfig}.chart`;
     const names = ['team-alpha', 'team-bravo'];
     const identity = (name: string): Record<string, string> => ({

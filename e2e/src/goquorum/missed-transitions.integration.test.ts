@@ -207,7 +207,7 @@ describe.skipIf(!binary || !process.env.QUORUM_NIGHTLY)('a missed transition (GO
       const { network, validator, newMember } = await Network.create();
       const missed = fork(4, 3);
       const declared = [...earlier, missed];
-      // Without records a pod runs plain `geth init`, as the pods of 0.4.0 do.
+      // Without records a pod runs plain `geth init`.
       await network.restart(validator, earlier);
       await reaches(validator, 7);
       const sealed = await header(validator, 7);

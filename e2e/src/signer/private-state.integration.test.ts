@@ -141,7 +141,7 @@ for (const [name, program] of [
       expect(await read()).toMatchObject({ receipt: { status: 'reverted' } });
     });
 
-    /** Stores the wrong outcome that a gateway of the previous release got from a validator. */
+    /** Stores the outcome that a validator reports, which is wrong for a private transaction. */
     const storeWrongOutcome = () =>
       organization.store.query('UPDATE transactions SET receipt_status = 1, private_status = NULL WHERE hash = $1', [
         failed,

@@ -146,7 +146,7 @@ describe('the current step of an account rotation', () => {
       { id: 'verify', detail: /node-0/ },
     ],
     [
-      'reports a new key that cannot sign after an earlier release retired the old key',
+      'reports a new key that cannot sign although the old key is already retired',
       {
         ...retiring,
         retired: ['default'],
@@ -273,7 +273,7 @@ describe('imported keys', () => {
 describe('succession', () => {
   const unlinked = { ...retiring, keys: [{ name: 'new' }, { name: 'default', retired: true }] };
 
-  it('declares the successor of a rotation that an earlier release completed', () => {
+  it('declares the successor of a completed rotation that lacks one', () => {
     expect(currentStep(unlinked)?.patch).toEqual({ spec: { keys: retiring.keys } });
   });
 

@@ -177,7 +177,7 @@ function verified(signer: HsmSigner, { to }: Rotation): StepResult {
   };
 }
 
-/** The policies keep the old name: a gateway of an earlier release signs with the old key until it restarts. */
+/** The policies keep the old name, because a gateway holds the old key until it restarts. */
 function retired(signer: HsmSigner, { from, to }: Rotation): StepResult {
   const { spec } = signer;
   const lasting = spec.policies.filter((policy) => !isMovePolicy(policy, from));

@@ -149,7 +149,7 @@ describe.skipIf(weed === undefined)('a bucket of a real server (SeaweedFS)', () 
     expect(await bucket({ endpoint, folder: 'pages' }).folders()).toEqual(['a', 'b']);
   });
 
-  it('resolves dot segments of a prefix as release 0.1.0 did', async () => {
+  it('resolves dot segments of a prefix as in a URL', async () => {
     await bucket({ folder: './dots/a/../b' }).putText('c/x', 'x');
     expect(await bucket({ folder: 'dots/b' }).getText('c/x')).toBe('x');
   });

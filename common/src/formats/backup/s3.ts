@@ -135,7 +135,7 @@ export class S3Destination implements Destination {
   }
 
   #object(path: string): { Bucket: string; Key: string } {
-    // A prefix may have "." and ".." segments, which 0.1.0 resolved as in a URL.
+    // A prefix may have "." and ".." segments. Stored backups are at the key that a URL resolves them to.
     return { Bucket: this.#options.bucket, Key: posix.join('/', this.#options.folder, path).slice(1) };
   }
 
