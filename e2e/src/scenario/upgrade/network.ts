@@ -100,10 +100,17 @@ function changed(manifest: Manifest): Manifest {
 export async function applyNetwork(cluster: Cluster, images: Images, example: string): Promise<Map<string, Issuer>> {
   const documents = parseAllDocuments(await readFile(example, 'utf8'));
   const manifests = documents.flatMap((document): Manifest | [] => document.toJS() ?? []).map(changed);
-  const issuers = await applyExample(cluster, [tenantNamespace, ...manifests, tenantSigner]);
+  const tesseras = manifests.filter(({ kind }) => kind === 'TesseraNode');
+  const others = manifests.filter((manifest) => !tesseras.includes(manifest));
+  const issuers = await applyExample(cluster, [tenantNamespace, ...others, tenantSigner]);
   const tenant = await createIssuer(CONSORTIUM, TENANT, await createLoginKey());
   await applyManifests(cluster, [jwksConfigMap(tenant)]);
   await startDatabases(cluster, images);
+  // The released operator can start a Tessera without its key if the sealing key appears during a reconcile.
+  const hasSealingKey = '--for=jsonpath={.status.service.sealingKey}';
+  for (const { organization } of PLACEMENTS)
+    await kubectlWithin(cluster, 300, ['wait', ...signerTarget(organization), hasSealingKey]);
+  await applyManifests(cluster, tesseras);
   return issuers.set(TENANT, tenant);
 }
 
