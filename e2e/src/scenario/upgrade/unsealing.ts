@@ -11,6 +11,7 @@ import {
   organizationNamespace,
 } from '@quorum-operator/tools/demo/network.ts';
 import type { Unsealing, UnsealSettings } from '../../../fixtures/client/unseal.ts';
+import { BREAK_GLASS, declareEmergency, endEmergency } from '../break-glass.ts';
 import { startClient } from './client-job.ts';
 import { signerOf, TESSERA_KEY } from './network.ts';
 
@@ -37,7 +38,10 @@ export async function startUnsealing(
     ...(await filesOf(`${tessera}-${TESSERA_KEY}-sealed`)),
     'ca.crt': await organizationCa(cluster, organization),
   };
-  await applyManifests(cluster, [admitToOpsPort(namespace, name)]);
+  // Only an emergency permits a further NetworkPolicy in an organization's namespace.
+  const namespaces = await declareEmergency(cluster, 'admit a client that unseals');
+  await applyManifests(cluster, [admitToOpsPort(namespace, name)], BREAK_GLASS);
+  await endEmergency(cluster, namespaces);
   return startClient(cluster, images, { name, args: ['unseal'], env: { SETTINGS: JSON.stringify(settings) }, files });
 }
 
