@@ -5260,6 +5260,21 @@ spec:
                         - Missing
                         - Loading
                         - Comparing
+                    minWriter:
+                      description: The migration that a gateway must have to write to the database, and so to sign.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 9999
+                    outdatedPods:
+                      description: The pods whose gateways lack that migration. They only serve reads.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
                     movedFrom:
                       description: Where the signer's data is, if the spec names another place.
                       type: string

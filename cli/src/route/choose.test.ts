@@ -107,3 +107,18 @@ test.each<Case<RegExp>>([
 ])('explains the failure for %s', (_, resources, request, message) => {
   expect(() => routes(resources, request)).toThrow(message);
 });
+
+test('prefers a gateway that can sign to an outdated one', () => {
+  const nodes = [validator('x'), member('x')];
+  const pods = nodes.map((node) => gatewayPod(node, true));
+  const first = (outdatedPods: string[]) => {
+    const organization = {
+      namespace: 'org',
+      signers: [{ ...signer, status: { database: { outdatedPods } } }],
+      nodes,
+      pods,
+    };
+    return chooseTarget(organization as unknown as Organization, { needs: 'signer' }).gateways[0]!.pod;
+  };
+  expect([first([]), first([pods[1]!.metadata.name])]).toEqual([pods[1], pods[0]]);
+});

@@ -58,7 +58,7 @@ const isReady = ({ pod }: Gateway): boolean =>
   pod.metadata.deletionTimestamp === undefined &&
   (pod.status?.conditions ?? []).some(({ type, status }) => type === 'Ready' && status === 'True');
 
-/** Ranks gateways: ready first, then members to spare validators, then nodes with Tessera for its private state. */
+/** Ranks gateways: ready first, then those that can sign, then members to spare validators, then nodes with Tessera for its private state. */
 function gatewaysOf({ signers, nodes, pods }: Organization): Gateway[] {
   const gateways = pods.flatMap((pod): Gateway[] => {
     const kind = labelOf(pod, labels.component) === 'node' ? 'QuorumNode' : 'HsmSigner';
@@ -67,9 +67,11 @@ function gatewaysOf({ signers, nodes, pods }: Organization): Gateway[] {
     );
     return owner === undefined ? [] : [{ pod, owner, kind }];
   });
+  const outdated = new Set(signers.flatMap(({ status }) => status?.database?.outdatedPods ?? []));
   const rank = (gateway: Gateway): number => {
     const { role, tesseraRef } = gateway.owner.spec as Partial<QuorumNode['spec']>;
-    return (isReady(gateway) ? 0 : 4) + (role === 'Validator' ? 2 : 0) + (tesseraRef ? 0 : 1);
+    const state = (isReady(gateway) ? 0 : 8) + (outdated.has(nameOf(gateway.pod)) ? 4 : 0);
+    return state + (role === 'Validator' ? 2 : 0) + (tesseraRef ? 0 : 1);
   };
   return gateways.sort((a, b) => rank(a) - rank(b) || nameOf(a.pod).localeCompare(nameOf(b.pod)));
 }

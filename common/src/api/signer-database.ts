@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { GROUP } from '../base/names.ts';
-import { image, integer, postgres, rules, text } from './common.ts';
+import { image, integer, listAtomic, postgres, rules, text } from './common.ts';
 import { databaseRestore } from './database-restore.ts';
 import { storage } from './storage.ts';
 
@@ -60,6 +60,12 @@ export const signerDatabaseStatus = z
       .describe(
         "What the gateways find: the signer's database (Serving or Closed), another or an empty one (Missing), an empty one that waits for `spec.database.restore` (Loading), or a restored one that waits for a comparison with the chain (Comparing).",
       ),
+    minWriter: integer(0, 9999)
+      .optional()
+      .describe('The migration that a gateway must have to write to the database, and so to sign.'),
+    outdatedPods: listAtomic(z.array(text(253)).max(16))
+      .optional()
+      .describe('The pods whose gateways lack that migration. They only serve reads.'),
     movedFrom: text(512).optional().describe("Where the signer's data is, if the spec names another place."),
   })
   .optional()

@@ -17,6 +17,8 @@ export const labels = {
   component: `${GROUP}/component`,
   role: `${GROUP}/role`,
   signer: `${GROUP}/signer`,
+  /** Set on a running pod whose gateway may write to a database with this minimum version. */
+  minWriter: `${GROUP}/min-writer`,
 } as const;
 
 export const MANAGED_BY = 'quorum-operator';

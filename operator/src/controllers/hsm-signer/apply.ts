@@ -15,6 +15,7 @@ import { canCreatePods } from './deployment/decide.ts';
 import type { DeploymentObservation, MissingCa, SignerObservation } from './observation.ts';
 import { parentOf, signerLabels } from './parent.ts';
 import { applyDeletionPolicy, embeddedDatabaseNodes, recordKeys, volumesOf } from './retention.ts';
+import { labelWriters } from './signing-pods.ts';
 import { tokenStatus } from './status.ts';
 
 export type SignerDeps = ControllerDeps & { readonly rejections: Rejections };
@@ -45,10 +46,11 @@ export async function applyChildren(
   const { signer } = observation;
   // Before the status shows the token, which changes what a missing record means.
   if (!isBlocked(findings, 'token')) await rejections.attempt(() => recordDatabase(deps, observation));
+  const writers = await labelWriters(deps, observation);
   // First, so that a new pod finds its certificate.
-  const exposure = await applyExposure(deps, signer, signerLabels(parentOf(signer), 'signer'));
+  const exposure = await applyExposure(deps, signer, signerLabels(parentOf(signer), 'signer'), writers);
   const [, database, pods] = await Promise.all([
-    rejections.attempt(() => takeTokenStep(deps, observation, step)),
+    rejections.attempt(() => takeTokenStep(deps, observation, step, writers)),
     rejections.attempt(() => withCertificates(findings, 'database', () => applyDatabase(deps, observation))),
     rejections.attempt(() => applyPods(deps, observation, findings)),
   ]);
@@ -63,8 +65,13 @@ export async function applyChildren(
   return applied;
 }
 
-async function takeTokenStep(deps: ControllerDeps, observation: SignerObservation, step: TokenStep): Promise<void> {
-  await applyBaseObjects(deps, observation);
+async function takeTokenStep(
+  deps: ControllerDeps,
+  observation: SignerObservation,
+  step: TokenStep,
+  writers: Record<string, string>,
+): Promise<void> {
+  await applyBaseObjects(deps, observation, writers);
   const { job } = observation;
   if (step.kind === 'make') await createTokenJob(deps, observation);
   if (step.kind === 'retry' && step.afterSeconds === 0 && job) await deleteJob(deps.client, job);

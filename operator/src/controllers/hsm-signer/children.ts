@@ -56,9 +56,14 @@ type ChildDeps = Pick<
   'client' | 'applier' | 'informers' | 'events' | 'now' | 'config' | 'preconditions' | 'log'
 >;
 
-export async function applyBaseObjects(deps: ChildDeps, observation: SignerObservation): Promise<void> {
+/** @param writers see `labelWriters` */
+export async function applyBaseObjects(
+  deps: ChildDeps,
+  observation: SignerObservation,
+  writers: Record<string, string>,
+): Promise<void> {
   const parent = parentOf(observation.signer);
-  await applyChild(deps, SERVICES, signerService(parent, signingPods(observation.signer)));
+  await applyChild(deps, SERVICES, signerService(parent, { ...signingPods(observation.signer), ...writers }));
   await applyChild(deps, SERVICES, signerOpsService(parent, signingPods(observation.signer)));
   // Keep the last valid policies. Gateways reject invalid ones, so a restarted gateway would have none.
   const live = deps.informers

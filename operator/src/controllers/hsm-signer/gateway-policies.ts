@@ -62,6 +62,14 @@ export class GatewayPolicyWatch {
     const dns = { pod: metadata.name, dns: reading.status?.dns };
     const error = reading.error && (crashOf(pod)?.summary ?? reading.error);
     const signing = reading.status?.signer;
-    return { node, policies: signing?.policies, signing, dns, error, nodeError: reading.status?.upstreamError };
+    return {
+      node,
+      pod: metadata.name,
+      policies: signing?.policies,
+      signing,
+      dns,
+      error,
+      nodeError: reading.status?.upstreamError,
+    };
   }
 }

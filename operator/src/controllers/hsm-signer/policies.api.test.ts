@@ -2,7 +2,7 @@ import type { PolicyToken } from '@quorum-operator/common/api/policy-tokens.ts';
 import { CONSORTIUMS, HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import { GROUP, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, PODS, SERVICES } from '@quorum-operator/common/kube/resources.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
@@ -26,6 +26,8 @@ import { hsmSignerController } from './controller.ts';
 const consortium = `pol${Date.now().toString(36)}`;
 const namespace = `${consortium}-alpha`;
 const gateways = new Map<string, { hash?: string; error?: string }>();
+/** Further fields of a gateway's report. */
+const reports = new Map<string, object>();
 let api: ApiClient;
 let client: KubeClient;
 let operator: TestOperator;
@@ -36,7 +38,7 @@ function startOperator(): Promise<TestOperator> {
   const status = async ({ servername }: GatewayTarget) => {
     const policies = gateways.get(servername.split('.')[0]!);
     if (policies === undefined) throw new GatewayError('unreachable', `${servername} cannot be reached`);
-    return { signer: { policies: { count: 0, ...policies } } };
+    return { signer: { policies: { count: 0, ...policies }, ...reports.get(servername.split('.')[0]!) } };
   };
   const environment = {
     OPERATOR_NAMESPACE: 'operator',
@@ -211,5 +213,36 @@ test("delivers the Consortium's minimum gas price beside the policies", async ()
       minGasPrice,
     );
     expect(await refreshedFor('priced')).not.toBe(before);
+  });
+});
+
+test("the signer's Service leaves out an outdated pod until it is replaced, and the ops Service keeps it", async () => {
+  const selected = async (name: string) => {
+    const { selector } = (await client.get(SERVICES, { namespace, name }))!.spec;
+    const labelSelector = Object.entries(selector!)
+      .map((pair) => pair.join('='))
+      .join();
+    return (await client.list(PODS, { namespace, labelSelector })).items
+      .map(({ metadata }) => metadata.name)
+      .filter((pod) => both.includes(pod));
+  };
+  const both = ['alpha-one-0', 'alpha-two-0'];
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  for (const name of both) await client.patch(PODS, { namespace, name }, { status }, { subresource: 'status' });
+  const database = { kind: 'postgres', host: 'db', port: 5432, name: 'signer' };
+  const serving = { accounts: [], database, identity: { state: 'serving', id: 'one' } };
+  const current = { ...serving, fence: { version: 45, minWriter: 45 } };
+  for (const node of ['alpha-one', 'alpha-two']) gateways.set(node, {});
+  reports.set('alpha-one', serving).set('alpha-two', current);
+  await eventually(async () => {
+    expect((await signer()).status?.database).toMatchObject({ minWriter: 45, outdatedPods: ['alpha-one-0'] });
+    expect(await selected('alpha-signer')).toEqual(['alpha-two-0']);
+  });
+  expect(await selected('alpha-signer-ops')).toEqual(both);
+
+  reports.set('alpha-one', current);
+  await eventually(async () => {
+    expect((await signer()).status?.database).not.toHaveProperty('outdatedPods');
+    expect(await selected('alpha-signer')).toEqual(both);
   });
 });

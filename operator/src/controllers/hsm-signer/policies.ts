@@ -19,11 +19,14 @@ import type { DnsReport } from '../../domain/workload/networking/dns.ts';
 export interface GatewayPolicies {
   /** Name of the node, or of the pod with placement Deployment. */
   readonly node: string;
+  readonly pod?: string;
   /** Absent if the gateway is unreachable or reports no policies. */
   readonly policies?: SignerStatus['policies'] | undefined;
   readonly signing?:
     | (Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys' | 'controls' | 'quorum'> &
-        Partial<Pick<SignerStatus, 'policies' | 'database' | 'databaseReady' | 'identity' | 'uncompared' | 'stuck'>>)
+        Partial<
+          Pick<SignerStatus, 'policies' | 'database' | 'databaseReady' | 'identity' | 'uncompared' | 'stuck' | 'fence'>
+        >)
     | undefined;
   readonly dns?: DnsReport;
   /** Reason why the gateway is unreachable. */

@@ -23,6 +23,7 @@ import { type NewCondition, readyFrom, removeCondition, setCondition, type Verdi
 import { headline } from '../../runtime/finding.ts';
 import { accountsVerdict, withSigning } from './account-signing.ts';
 import { decideDatabase } from './database/decide.ts';
+import { fenceVerdict } from './database/fence.ts';
 import { CHANGES_CONFIRMED, quorumCondition } from './database/quorum.ts';
 import { databaseStatus, identityVerdict } from './database/status.ts';
 import type { TokenStep } from './decide.ts';
@@ -50,6 +51,7 @@ export function verdict(observation: SignerObservation, findings: readonly Findi
     databaseVerdict(observation) ??
     nodesVerdict(observation) ??
     identityVerdict(observation) ??
+    fenceVerdict(observation) ??
     blameDns(crashVerdict(observation) ?? podsVerdict(observation), dnsOf(observation)) ??
     accountsVerdict(tokenStatus(observation, findings).accounts) ??
     usable(observation)

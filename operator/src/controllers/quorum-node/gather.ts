@@ -36,7 +36,7 @@ import { readTenants } from './tenants.ts';
 import { tesseraIn } from './tessera-connection.ts';
 
 type NodeKeyReading = Pick<NodeObservation, 'identity' | 'keySecret' | 'keyProblem' | 'keyNeedsCleaning'>;
-type GatherDeps = ReadDeps<'config'>;
+type GatherDeps = ReadDeps<'config' | 'now'>;
 
 /**
  * Reads from the caches, except for user-owned objects such as JWK Set ConfigMaps.

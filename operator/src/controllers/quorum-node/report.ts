@@ -124,7 +124,8 @@ function outcomeOf({ observation, findings, decision, serves, vote }: Progress, 
   if (observation.heldFor) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.starting };
   if (vote && (vote.kind !== 'stalled' || decision.kind === 'none'))
     return { kind: 'requeue', afterSeconds: voteRequeueSeconds(vote) };
-  if (decision.kind === 'restart' && decision.copy) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.stopping };
+  if ((decision.kind === 'restart' && decision.copy) || (decision.kind === 'wait' && decision.isUrgent))
+    return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.stopping };
   if (vote || ['wait', 'drain', 'failed'].includes(decision.kind))
     return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.turn };
   if (findings.some(({ reason }) => reason === reasons.JwksNotFound || reason === reasons.JwksInvalid)) {

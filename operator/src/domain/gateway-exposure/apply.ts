@@ -13,8 +13,9 @@ export async function applyExposure(
   deps: ExposureDeps,
   owner: GatewayOwner,
   labels: Record<string, string>,
+  only?: ExposureParent['only'],
 ): Promise<ExposureReport> {
-  const parent: ExposureParent = { owner, namespace: owner.metadata.namespace, labels };
+  const parent: ExposureParent = { owner, namespace: owner.metadata.namespace, labels, only };
   const [listener] = externalListeners(owner);
   if (!listener) return removeExposure(deps, parent).catch(reportRejection);
   const certificate = await applyCertificate(deps, parent, listener).catch(reportRejection);

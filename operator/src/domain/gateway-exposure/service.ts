@@ -14,6 +14,8 @@ export interface ExposureParent {
   readonly owner: GatewayOwner;
   readonly namespace: string;
   readonly labels: Record<string, string>;
+  /** Further labels that the Service's pods must have. */
+  readonly only?: Record<string, string> | undefined;
 }
 
 /** Selects the same pods as the resource's Service in the cluster. */
@@ -40,7 +42,7 @@ export function externalGatewayService(parent: ExposureParent, listener: Externa
         loadBalancerSourceRanges: isBalanced ? normalizeCidrs([...sourceRanges, ...(proxy?.cidrs ?? [])]) : undefined,
         // While geth is down, a node's gateway forwards to the organization's other nodes.
         publishNotReadyAddresses: listener.kind === 'QuorumNode' || undefined,
-        selector: gatewaySelector(parent.owner),
+        selector: { ...gatewaySelector(parent.owner), ...parent.only },
         ports: [
           {
             name: 'https',

@@ -22,11 +22,12 @@ function isDue(
   const set = statefulSet('one');
   const annotated = { ...set, metadata: { ...set.metadata, annotations: { [IMAGES_ANNOTATION]: present } } };
   const of = ({ kind }: ResourceType) => ({
+    list: () => [],
     byIndex: () => [quorumNode(), node, ...others],
     get: (): KubeObject => (kind === CONSORTIUMS.kind ? demoConsortium() : kind === 'Pod' ? pod() : annotated),
   });
   const informers = { of } as unknown as ControllerDeps['informers'];
-  return otherNodes({ informers }, quorumNode(), operator)[0]!.due;
+  return otherNodes({ informers, now: () => new Date() }, quorumNode(), operator)[0]!.due;
 }
 
 const serving = { status: 'True', reason: 'Serving' };
@@ -53,11 +54,12 @@ it.each<[string, boolean, Parameters<typeof isDue>]>([
 it('identifies a node that never responded by its lower-case address', () => {
   const other = { ...quorumNode({}, { name: 'new', uid: 'uid-new' }), status: { address: '0xAB' } };
   const of = (type: ResourceType) => ({
+    list: () => [],
     byIndex: () => [other],
     get: () => (type === CONSORTIUMS ? demoConsortium() : undefined),
   });
   const informers = { of } as unknown as ControllerDeps['informers'];
-  expect(otherNodes({ informers }, quorumNode(), operator)[0]).toMatchObject({
+  expect(otherNodes({ informers, now: () => new Date() }, quorumNode(), operator)[0]).toMatchObject({
     address: '0xab',
     inValidatorSet: undefined,
   });
@@ -65,9 +67,12 @@ it('identifies a node that never responded by its lower-case address', () => {
 
 it('reports which nodes have a failed rollout', () => {
   const of = (type: ResourceType) => ({
+    list: () => [],
     byIndex: () => [failed, quorumNode({}, { name: 'new', uid: 'uid-new' })],
     get: () => (type === CONSORTIUMS ? demoConsortium() : undefined),
   });
   const informers = { of } as unknown as ControllerDeps['informers'];
-  expect(otherNodes({ informers }, quorumNode(), operator).map((one) => one.rolloutFailed)).toEqual([true, false]);
+  expect(
+    otherNodes({ informers, now: () => new Date() }, quorumNode(), operator).map((one) => one.rolloutFailed),
+  ).toEqual([true, false]);
 });

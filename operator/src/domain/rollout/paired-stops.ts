@@ -9,6 +9,7 @@ import { isRestarting, podsOf } from '../tessera/pod-state.ts';
 import { isMaintained } from '../voting/voters.ts';
 import { podIsReady, podName, readySince } from '../workload/pod-status/pod.ts';
 import { gethLastAttemptAt, nodesOf } from './other-nodes.ts';
+import { readSupersession } from './superseded.ts';
 import { TesseraOutages } from './tessera-outages.ts';
 
 /** Time for the caches to show a pod's deletion and then its successor. */
@@ -32,13 +33,14 @@ export class PairedStops {
     this.outages = new TesseraOutages(deps);
   }
 
-  /** Returns the name of a restarting node that uses the Tessera, or that shares a signer with such a node. */
+  /** Returns the name of a node that is restarting or must go first, and that uses the Tessera or shares a signer with such a node. */
   restartingNode(tessera: TesseraNode): string | undefined {
     const tesseraRef = keyOf(tessera) as TesseraRef;
     return nodesOf(this.#deps.informers, tessera.spec.consortiumRef.name)
       .filter((node) => isMaintained(node) && isSameTessera(tesseraOf(node), tesseraRef))
       .flatMap((node) => [node, ...this.#sharingSigner(node)])
-      .find((node) => this.#isNodeRestarting(node))?.metadata.name;
+      .find((node) => this.#isNodeRestarting(node) || readSupersession(this.#deps, this.#podOf(node)) === 'first')
+      ?.metadata.name;
   }
 
   /** Returns the name of the node's restarting Tessera, or of one whose restart stops another gateway of the node's signer. */
@@ -66,8 +68,12 @@ export class PairedStops {
       .filter((other) => isMaintained(other) && other.spec.signerRef?.name === spec.signerRef?.name);
   }
 
+  #podOf(node: QuorumNode): Pod | undefined {
+    return this.#deps.informers.of(PODS).get({ ...keyOf(node), name: podName(node.metadata.name) });
+  }
+
   #isNodeRestarting(node: QuorumNode): boolean {
-    const pod = this.#deps.informers.of(PODS).get({ ...keyOf(node), name: podName(node.metadata.name) });
+    const pod = this.#podOf(node);
     return this.#isRestarting(keyOf(node), pod ? [pod] : []);
   }
 

@@ -132,6 +132,28 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
   ],
   ['restarts a validator while all others seal', validator, 'restart'],
   [
+    'restarts a superseded validator before outdated members',
+    { ...validator, isSuperseded: true, ...one('m', 'Member', { due: true, goesFirst: true }) },
+    'restart',
+  ],
+  [
+    'holds a superseded validator while another is silent',
+    { ...validator, isSuperseded: true, seals: { ...seals, silent: ['0xd'] } },
+    'wait',
+    '0xd',
+  ],
+  [
+    'holds a member for a node that goes first',
+    { ...member, ...one('b', 'Validator', { goesFirst: true }) },
+    'wait',
+    'node b',
+  ],
+  [
+    'drains a member although another node goes first',
+    { ...member, pod: current, cordoned: 'worker', ...one('b', 'Validator', { goesFirst: true }) },
+    'drain',
+  ],
+  [
     'restarts a validator whose geth is not running, regardless of other nodes',
     {
       ...validator,

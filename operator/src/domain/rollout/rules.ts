@@ -77,6 +77,8 @@ export interface RolloutInput {
   readonly lockedBy?: string | undefined;
   /** Name of a restarting Tessera that this node or another gateway of its signer needs. */
   readonly restartingTessera?: string | undefined;
+  /** A newer gateway of the node's signer is running, so this node's gateway may be unable to sign. */
+  readonly isSuperseded?: boolean | undefined;
   readonly allowHalt: boolean;
 }
 
@@ -111,6 +113,8 @@ export type Rollout =
       readonly kind: 'wait';
       readonly message: string;
       readonly paused?: boolean | undefined;
+      /** The node is next, and its clients may be unable to sign until it restarts. */
+      readonly isUrgent?: boolean | undefined;
       /** The pod is up to date, and the wait concerns a drain. */ readonly drain?: boolean | undefined;
     }
   /** The node fails to start with its newest configuration. */
@@ -125,6 +129,7 @@ const wait = (message: string): Rollout => ({ kind: 'wait', message });
  * - A pod whose geth is not running may be replaced at any time, unless the new images failed on another node.
  * - A running pod stops only under the consortium's lock.
  * - Members restart first, so that a bad image does not stop a validator.
+ * - Once one gateway of a signer has a new image, the signer's other nodes are next, even if they are validators.
  * - A sealing validator stops only if every validator, in any cluster, proposed one of the latest blocks.
  * - With fewer than four validators any stop may halt the chain, so the user must allow it.
  * - With validators in other clusters, it also waits for its turn, because two operators may see the same blocks.
@@ -155,8 +160,12 @@ function decideStop(input: RolloutInput): Rollout {
   if (suspect) return wait(failedImagesMessage(suspect));
   if (!pod.running) return stopBecause('geth is not running, so stopping the pod is safe');
   if (input.restartingTessera) return wait(tesseraRestartingMessage(input.restartingTessera));
-  if (input.lockedBy)
-    return wait(`${input.lockedBy} is being restarted, and the nodes of a consortium restart one at a time.`);
+  if (input.lockedBy) {
+    const message = `${input.lockedBy} is being restarted, and the nodes of a consortium restart one at a time.`;
+    return { kind: 'wait', message, ...(input.isSuperseded && { isUrgent: true }) };
+  }
+  const first = pod.revision === 'outdated' && !input.isSuperseded && input.others.find(({ goesFirst }) => goesFirst);
+  if (first) return wait(`node ${first.name} restarts first, because another gateway of its signer has been upgraded.`);
   const isValidator = input.inValidatorSet ?? input.role === 'Validator';
   return isValidator ? validatorRollout(input, stopBecause) : memberRollout(input, stopBecause);
 }
@@ -190,7 +199,8 @@ function validatorRollout(input: RolloutInput, stopBecause: (why: string) => Rol
       ? stopBecause('the node has no recent block')
       : wait('the node has only just stopped receiving blocks, and the other nodes may be affected too.');
   }
-  const members = pod?.revision === 'outdated' && others.find((other) => other.role === 'Member' && other.due);
+  const members =
+    pod?.revision === 'outdated' && !input.isSuperseded && others.find((other) => other.role === 'Member' && other.due);
   if (members) return wait(`member ${members.name} is also outdated, and members restart before validators.`);
   const isRepair = input.onlyGatewayCrashes && pod?.revision === 'outdated';
   if (!seals) {
@@ -389,6 +399,8 @@ export interface OtherNode {
   readonly onlyGatewayCrashes?: boolean | undefined;
   /** The node has a newer template and waits only for its turn to restart. */
   readonly due: boolean;
+  /** The node is due, and a newer gateway of its signer has just started. */
+  readonly goesFirst?: boolean | undefined;
   readonly rolloutFailed?: boolean | undefined;
   /** Images that the node failed to start with and that its spec still requests. */
   readonly failedImages?: string | undefined;

@@ -200,7 +200,6 @@ describe('a move', () => {
       { annotations, database, gateways: [gateway(onA, serving('one')), waiting] },
       'Missing',
     ],
-    ['a gateway of an earlier release signs', { annotations, database, gateways: [gateway(onA), waiting] }, 'Missing'],
     [
       'the target has data',
       { annotations, database, gateways: [gateway(provisioned, { state: 'foreign' })] },

@@ -93,11 +93,9 @@ function nextRecord(known: DatabaseRecord, reports: readonly Report[], abandoned
   return current.length > 0 && isAbandoned(known.id) ? { create: true } : known;
 }
 
-/** Whether a gateway can still write to the recorded database. A gateway without `identity` is of an earlier release. */
+/** Whether a gateway can still write to the recorded database. */
 function signsElsewhere({ gateways = [] }: SignerObservation, { id }: DatabaseRecord): boolean {
-  return gateways.some(({ signing }) =>
-    signing?.identity ? signing.identity.state === 'serving' && signing.identity.id === id : signing?.databaseReady,
-  );
+  return gateways.some(({ signing }) => signing?.identity?.state === 'serving' && signing.identity.id === id);
 }
 
 function stateOf({ signer, nodes = [] }: SignerObservation, { id }: DatabaseRecord, reports: readonly Report[]): State {

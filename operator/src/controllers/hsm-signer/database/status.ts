@@ -6,6 +6,7 @@ import { podIsReady } from '../../../domain/workload/pod-status/pod.ts';
 import { getCondition, type Verdict } from '../../../runtime/conditions.ts';
 import type { SignerObservation } from '../observation.ts';
 import { type DatabaseDecision, decideDatabase, UNKNOWN_ID } from './decide.ts';
+import { fenceStatus } from './fence.ts';
 import { describePlace } from './record.ts';
 
 const MOVE = 'docs/database.md#move-the-database';
@@ -19,6 +20,7 @@ export function databaseStatus(observation: SignerObservation): HsmSignerStatus[
     ...(postgres && { ready: postgres.pod !== undefined && podIsReady(postgres.pod) }),
     ...(record.id && { id: record.id }),
     ...(state && { state }),
+    ...fenceStatus(observation),
     ...(movedFrom && { movedFrom: describePlace(movedFrom) }),
   };
 }

@@ -58,6 +58,8 @@ export interface DeploymentPlan {
   readonly sidecarImage: string;
   /** Any replica may be disrupted. They share accounts, nonces and the audit log through the database. */
   readonly replicas?: number | undefined;
+  /** Set while some pods can sign and others are outdated. The outdated ones are then replaced all at once. */
+  readonly hasOutdatedPods?: boolean | undefined;
   /** Configuration without a Tessera. Private payloads go through the gateways of nodes that have one. */
   readonly gateway: GatewayPlan;
   readonly external?: readonly ExternalListener[] | undefined;
@@ -117,13 +119,15 @@ export function signerDeployment(
   gatewaySecret: string,
 ): Deployment {
   const podLabels = { ...signerLabels(parent, 'signer'), [labels.signer]: parent.name };
+  const replicas = plan.replicas ?? DEFAULT_REPLICAS;
+  const maxUnavailable = plan.hasOutdatedPods ? Math.max(1, replicas - 1) : 1;
   return manifest(head(parent, 'Deployment'), {
     spec: {
-      replicas: plan.replicas ?? DEFAULT_REPLICAS,
+      replicas,
       revisionHistoryLimit: 1,
-      minReadySeconds: 5,
+      minReadySeconds: plan.hasOutdatedPods ? 1 : 5,
       // No surge pod: few Kubernetes nodes may be eligible to run the signer.
-      strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } },
+      strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable, maxSurge: 0 } },
       selector: { matchLabels: signerSelector(parent, 'signer') },
       template: { metadata: { labels: podLabels }, spec: podSpec(parent, plan, gatewaySecret) },
     },

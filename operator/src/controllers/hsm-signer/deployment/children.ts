@@ -17,6 +17,7 @@ import { serviceNames } from '../../../domain/workload/networking/service-names.
 import { refreshConfigMap } from '../../../domain/workload/pod-status/annotate-pod.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import { SIGNER_SCRAPE_NAME } from '../../../domain/workload/pod-template/scrape.ts';
+import { decideFence, excludesOutdated } from '../database/fence.ts';
 import type { DeploymentObservation, SignerObservation } from '../observation.ts';
 import { parentOf, type SignerParent, signerLabels } from '../parent.ts';
 import {
@@ -69,7 +70,11 @@ export async function applyDeployment(
     ),
   ]);
   const desired = withPodSettings(
-    signerDeployment(parent, plan, secret.metadata.name),
+    signerDeployment(
+      parent,
+      { ...plan, hasOutdatedPods: excludesOutdated(decideFence(observation)) },
+      secret.metadata.name,
+    ),
     deps.config.podDefaults,
     observation.signer.spec.pod,
   );

@@ -6,6 +6,7 @@ import type { ControllerDeps } from '../../../domain/deps.ts';
 import { reasons } from '../../../domain/reasons/quorum-node.ts';
 import { gethStartedAt, nodesOf, onlyGatewayCrashes } from '../../../domain/rollout/other-nodes.ts';
 import type { OtherNode } from '../../../domain/rollout/rules.ts';
+import { readSupersession } from '../../../domain/rollout/superseded.ts';
 import { podIsReady, podName, podRevision } from '../../../domain/workload/pod-status/pod.ts';
 import { getCondition, isTrue } from '../../../runtime/conditions.ts';
 import { APPLIED } from '../../../runtime/rejected-status.ts';
@@ -14,7 +15,7 @@ import { reportsTerminatingClaim } from '../retention.ts';
 import { imagesApplied, imagesIn, imagesOf } from './roll-back.ts';
 
 export function otherNodes(
-  deps: Pick<ControllerDeps, 'informers'>,
+  deps: Pick<ControllerDeps, 'informers' | 'now'>,
   node: QuorumNode,
   operator: NodeObservation['operator'],
 ): OtherNode[] {
@@ -27,7 +28,8 @@ export function otherNodes(
       const pod = deps.informers.of(PODS).get({ namespace, name: podName(name) });
       const statefulSet = deps.informers.of(STATEFULSETS).get({ namespace, name });
       const images = imagesOf({ node: other, operator });
-      return otherNode(other, pod, statefulSet, failed.has(images) ? undefined : images);
+      const state = otherNode(other, pod, statefulSet, failed.has(images) ? undefined : images);
+      return { ...state, goesFirst: state.due && readSupersession(deps, pod) === 'first' };
     });
 }
 

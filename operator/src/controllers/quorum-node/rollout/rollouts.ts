@@ -17,6 +17,7 @@ import {
   rollout,
   tesseraRestartingMessage,
 } from '../../../domain/rollout/rules.ts';
+import { readSupersession } from '../../../domain/rollout/superseded.ts';
 import { podIsReady, podName, podRevision } from '../../../domain/workload/pod-status/pod.ts';
 import { disruptionBudget } from '../build/disruption-budget.ts';
 import { isFresh } from '../health.ts';
@@ -355,6 +356,7 @@ export class Rollouts {
       keptFor: kept?.failed,
       lockedBy: blocking,
       restartingTessera: stops ? this.#paired.restartingTessera(node) : undefined,
+      isSuperseded: revision === 'outdated' && readSupersession(this.#deps, pod) !== undefined,
       allowHalt: node.metadata.annotations?.[ALLOW_HALT_ANNOTATION] === 'true',
     };
   }

@@ -10,17 +10,27 @@ function imagesOf({ spec }: Pod): (string | undefined)[] {
 }
 
 /**
- * Annotates a running pod, unless admission would change its images with that write. A registry rewrite that is newer
- * than the pod does, and the kubelet would then restart its containers outside any rollout.
+ * Changes a running pod's metadata, unless admission would change its images with that write. A registry rewrite that
+ * is newer than the pod does, and the kubelet would then restart its containers outside any rollout.
+ * @returns whether the pod was changed
  */
+export async function patchPod(
+  client: Pick<KubeClient, 'patch'>,
+  pod: Pod,
+  metadata: Partial<Record<'labels' | 'annotations', Readonly<Record<string, string>>>>,
+): Promise<boolean> {
+  const admitted = await client.patch(PODS, keyOf(pod), { metadata }, { dryRun: true });
+  if (!isDeepStrictEqual(imagesOf(admitted), imagesOf(pod))) return false;
+  await client.patch(PODS, keyOf(pod), { metadata });
+  return true;
+}
+
 export async function annotatePod(
   client: Pick<KubeClient, 'patch'>,
   pod: Pod,
   annotations: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const patch = { metadata: { annotations } };
-  const admitted = await client.patch(PODS, keyOf(pod), patch, { dryRun: true });
-  if (isDeepStrictEqual(imagesOf(admitted), imagesOf(pod))) await client.patch(PODS, keyOf(pod), patch);
+  await patchPod(client, pod, { annotations });
 }
 
 /** The kubelet refreshes mounted ConfigMaps once a minute, but immediately when the pod changes. */
