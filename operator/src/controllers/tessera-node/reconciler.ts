@@ -40,6 +40,7 @@ import { tesseraService } from './build/service.ts';
 import { surgeSince, tesseraStatefulSet, withSurge } from './build/stateful-set.ts';
 import { createSecrets } from './create-secrets.ts';
 import { decide } from './decide.ts';
+import { needsGenerating } from './decide-keys.ts';
 import { remnantProblem } from './decide-remnants.ts';
 import { applyExternalService } from './external-service.ts';
 import type { Finding } from './finding.ts';
@@ -190,7 +191,12 @@ export class TesseraNodeReconciler {
     // Keep the earlier Service: an address assigned since then is not in the certificate yet.
     const { externalService } = before;
     const observation = { ...gathered, externalService, certificates };
-    return { ...(await this.#applyWorkload(observation, decide(observation), rejections)), renewSeconds };
+    const findings = decide(observation);
+    // A signer that can seal only since the first round has yet to seal its key, without which Tessera must not start.
+    const lacksKey = observation.keys.some((key) => needsGenerating(observation, key));
+    if (isStale && lacksKey && !findings.some(({ blocks }) => blocks === 'template'))
+      return this.#converge(observation, findings, rejections);
+    return { ...(await this.#applyWorkload(observation, findings, rejections)), renewSeconds };
   }
 
   async #applyBaseObjects(observation: TesseraObservation): Promise<void> {

@@ -2,15 +2,25 @@
 
 import { constants, generateKeyPairSync, privateDecrypt } from 'node:crypto';
 import { CONSORTIUMS, HSMSIGNERS, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { OAEP_HASH, openKey, type SealedKey } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
-import { EVENTS, NETWORKPOLICIES, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import {
+  CONFIGMAPS,
+  EVENTS,
+  NETWORKPOLICIES,
+  PODS,
+  SECRETS,
+  STATEFULSETS,
+} from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { untilCached } from '../../../test/kube/cached.ts';
 import { objectsIn } from '../../../test/kube/objects.ts';
+import { duringRequest } from '../../../test/kube/preconditions.ts';
 import { applyDefaultAccount, claimNamespace } from '../../../test/workload/namespace-setup.ts';
 import {
   podOf,
@@ -166,6 +176,36 @@ describe('rotation of a sealed key', () => {
     await client.create(SECRETS, { ...secret, metadata: { name, namespace, ...(kept ? { labels: kept } : {}) } });
     await exists(SECRETS, 'vault-default-sealed-g4');
   });
+});
+
+it('starts with its key if the signer can seal from the middle of a reconcile', async () => {
+  const signer = { namespace, name: 'late-signer' };
+  await client.create(HSMSIGNERS, testMember(consortium, 'HsmSigner', signer.name, { database: { provision: {} } }));
+  await untilCached(operator, HSMSIGNERS, signer);
+  const keys = [{ name: 'default', hsmSealed: { signerRef: { name: signer.name } } }];
+  await client.create(
+    TESSERANODES,
+    testMember(consortium, 'TesseraNode', 'late', { keys, database: { embedded: {} } }),
+  );
+  await exists(SECRETS, 'late-database');
+  const members = { namespace, name: objectNames.members(consortium) };
+  await until(() => JSON.stringify(operator.deps.informers.of(CONFIGMAPS).get(members)?.data).includes('//late.'));
+  const { service } = (await get(HSMSIGNERS, 'alpha-signer'))!.status!;
+  const changed = duringRequest(
+    operator.deps.client,
+    ({ method, body }) => method === 'POST' && (body as Secret).metadata?.name === 'late-database',
+    async () => {
+      await client.patch(HSMSIGNERS, signer, { status: { service } }, { subresource: 'status' });
+      await until(() => operator.deps.informers.of(HSMSIGNERS).get(signer)?.status?.service !== undefined);
+    },
+  );
+  // Creating this Secret again makes the reconcile gather a second time.
+  await client.delete(SECRETS, { namespace, name: 'late-database' });
+  await changed;
+  await exists(STATEFULSETS, 'late');
+  const { items } = await client.list(SECRETS, { namespace });
+  const configurations = items.filter(({ metadata, data }) => metadata.name.startsWith('late-') && data?.['keys.json']);
+  expect(configurations.map((secret) => JSON.parse(secretText(secret, 'keys.json')!).keys.length)).toEqual([1]);
 });
 
 async function configName(): Promise<string> {
