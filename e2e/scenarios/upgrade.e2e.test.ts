@@ -20,7 +20,7 @@ import {
 import { ORGANIZATIONS, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { findParts, type Parts } from '@quorum-operator/tools/demo/parts.ts';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Unsealing } from '../fixtures/client/unseal.ts';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
 import { closingCheck, EXAMPLE_NETWORK, type FirstPayment } from '../src/scenario/closing-check.ts';
@@ -124,8 +124,9 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
       unsealings[name] = await startUnsealing(cluster, images, name);
     }
     await Promise.all(Object.values(loads).map((load) => load.untilFive('signed')));
-    for (const attempts of Object.values(unsealings)) await expect.poll(attempts, SOON).not.toEqual([]);
-    await expect.poll(() => JSON.stringify(feed.events()), SOON).toContain(waiting[TENANT]!.ids.file);
+    for (const attempts of Object.values(unsealings))
+      await vi.waitFor(async () => expect(await attempts()).not.toEqual([]), SOON);
+    await vi.waitFor(() => expect(JSON.stringify(feed.events())).toContain(waiting[TENANT]!.ids.file), SOON);
     before = { identities: [await identities(), await auditKey()], block: await head() };
   }, 3_000_000);
 
@@ -226,7 +227,7 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
       await direct.untilFive('signed');
       await pauseOtherNodes(cluster, MEMBER, true);
       await setSidecarImage(cluster, release.sidecar.image);
-      await expect.poll(oldPods, ROLLOUT).toContain(`${MEMBER}-0`);
+      await vi.waitFor(async () => expect(await oldPods()).toContain(`${MEMBER}-0`), ROLLOUT);
     }, 1_200_000);
 
     test.each(PLACEMENTS)(
