@@ -209,8 +209,10 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
   });
 
   test("a reader of the tenant's feed has printed each event once and in order", async () => {
-    const paid = () => feed.events().flatMap(({ type, data }) => (type === 'payment.paid' ? data.reference : []));
-    await expect.poll(() => paid().sort(), SOON).toEqual(['Invoice-1', 'Order-1', 'Order-2', 'Order-3']);
+    const paid = () =>
+      feed.events().flatMap(({ type, data }) => (type === 'payment.paid' ? (data.reference ?? '') : []));
+    // The call is a mint, which counts as a payment without a reference.
+    await expect.poll(() => paid().sort(), SOON).toEqual(['', 'Invoice-1', 'Order-1', 'Order-2', 'Order-3']);
     const stored = followEvents(signers[TENANT]!.administrators, PROGRAM);
     onTestFinished(stored.stop);
     const ids = ({ events }: EventReader) => events().map(({ id }) => id);

@@ -13,7 +13,7 @@ import {
 } from '@quorum-operator/tools/demo/network.ts';
 import { createIssuer, createLoginKey, type Issuer } from '@quorum-operator/tools/demo/users.ts';
 import { parseAllDocuments } from 'yaml';
-import { addDatabase, labelledSpec, startPayloadDatabase, trustClients } from '../payload-database.ts';
+import { addDatabase, labelledSpec, resizeDatabase, startPayloadDatabase, trustClients } from '../payload-database.ts';
 
 /** The organizations whose signers have two gateways and an external Postgres. Each also has a sealed Tessera key. */
 export const PLACEMENTS = [
@@ -118,6 +118,8 @@ export async function applyNetwork(cluster: Cluster, images: Images, example: st
 async function startDatabases(cluster: Cluster, images: Images): Promise<void> {
   const beside = PLACEMENTS.map(({ organization }) => organizationNamespace(organization));
   await startPayloadDatabase(cluster, { image: imageOf(images, 'fixture-postgres'), beside });
+  // An external server has its own cores. With its small default request, it would starve while pods start.
+  await resizeDatabase(cluster, '250m');
   for (const { organization } of PLACEMENTS) {
     const ca = ['configmap/organization-ca', '-n', organizationNamespace(organization)];
     await kubectlWithin(cluster, 120, ['wait', ...ca, '--for=create']);
