@@ -16,7 +16,7 @@ test('aligns a table by its escaped cells', () => {
 });
 
 test('escapes the name that a peer reports, and the subject that signed a report', () => {
-  const range = { question: 'nodes', organization: 'alpha', block: null } as const;
+  const range = { question: 'nodes', organization: 'alpha', block: null, missing: [] as [] } as const;
   expect(renderResult({ ...range, rows: [{ name: TEXT }], more: false })).toContain(`\n${ESCAPED}\n`);
   const signed = { statement: { requestedBy: { subject: TEXT } } } as VerifiedReport['signed'];
   expect(renderVerified({ ok: true, faults: [], signed, trustedKey: true })).toContain(`request of ${ESCAPED} `);

@@ -11,6 +11,7 @@ test('renders results as a table with the time range and the last observed block
     organization: 'alpha',
     since: '2026-01-31T00:00:00Z',
     block: 7,
+    missing: [] as [],
     rows,
     more: true,
   } as const;

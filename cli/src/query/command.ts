@@ -77,7 +77,7 @@ export function renderResult({
   since,
   until,
   block,
-  missing = [],
+  missing,
   rows,
   more,
 }: LedgerQueryResult): string {

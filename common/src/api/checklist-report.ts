@@ -157,7 +157,7 @@ export const checklistStatus = z
   .object({
     passing: summary('Controls that pass for this resource.'),
     failing: summary('Controls with verdict Fail for this resource, including the unknown and relaxed ones.'),
-    // Optional because a status from an older operator lacks it, and other controllers write that status again before
+    // Optional because a stored status can lack it, and other controllers write that status again before
     // the checklist is updated.
     relaxed: summary('Failing controls that Development does not require.').optional(),
     unknown: summary(UNKNOWN).optional(),

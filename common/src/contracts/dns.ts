@@ -1,9 +1,12 @@
-export interface DnsStatus {
+import { z } from 'zod';
+
+export const dnsStatusSchema = z.object({
   /** Whether at least one server responded to a query. */
-  readonly reachable: boolean;
+  reachable: z.boolean(),
   /** The name servers of the pod's resolv.conf. */
-  readonly servers: readonly string[];
-}
+  servers: z.array(z.string()).readonly(),
+});
+export type DnsStatus = z.output<typeof dnsStatusSchema>;
 
 const UNREACHABLE = 'gets no answer from DNS';
 

@@ -21,16 +21,14 @@ export const trustedIssuer = z.strictObject({
   ...tokenRuleFields,
 });
 
-export const issuersFileSchema = z.strictObject({
-  issuers: z.array(
-    trustedIssuer.extend({
-      /** Whether the operator fetches this issuer's keys, so that an unknown key may arrive within seconds. */
-      fetched: z.boolean().optional(),
-    }),
-  ),
+const issuersFileEntrySchema = trustedIssuer.extend({
+  /** Whether the operator fetches this issuer's keys, so that an unknown key may arrive within seconds. */
+  fetched: z.boolean().optional(),
 });
 
-export type IssuersFileEntry = z.output<typeof issuersFileSchema>['issuers'][number];
+export const issuersFileSchema = z.strictObject({ issuers: z.array(issuersFileEntrySchema) });
+
+export type IssuersFileEntry = z.output<typeof issuersFileEntrySchema>;
 
 /** File beside the issuers file, which says where each issuer and its keys come from. */
 export const ISSUER_ORIGINS_FILE = 'origins.json';
@@ -51,11 +49,12 @@ export type LoadedIssuer = IssuersFileEntry & IssuerOrigin;
 export const issuersVersion = (text: string): string => hash('sha256', text).slice(0, 16);
 
 /** `GET /issuers` on the ops port. */
-export interface IssuersStatus {
+export const issuersStatusSchema = z.object({
   /** `issuersVersion` of the file that was read last. Absent until the file exists. */
-  version?: string | undefined;
+  version: z.string().optional(),
   /** Issuers with an unknown `kid` in a recent token. */
-  wanted: string[];
+  wanted: z.array(z.string()),
   /** The issuers in force, if the administrator quorum has not confirmed those of the file. */
-  enforced?: readonly IssuersFileEntry[] | undefined;
-}
+  enforced: z.array(issuersFileEntrySchema.strip()).readonly().optional(),
+});
+export type IssuersStatus = z.output<typeof issuersStatusSchema>;

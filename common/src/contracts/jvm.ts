@@ -1,31 +1,34 @@
 /** Derives a JVM's dump settings from its command line and /proc, without attaching to the process. */
+import { z } from 'zod';
 import type { ProcessEvidence } from './evidence.ts';
 
 /**
  * `unsaid` means that the arguments do not set the flag. No other source exists, because Tessera's start command clears
  * the JVM's option variables.
  */
-export type FlagState = 'on' | 'off' | 'unsaid';
+const flagStateSchema = z.enum(['on', 'off', 'unsaid']);
+export type FlagState = z.output<typeof flagStateSchema>;
 
 /** `runtime: 'other'` means that the process is not a JVM (a stand-in), so nothing is known about heap dumps. */
-export interface JvmFacts {
-  readonly runtime: 'java' | 'other' | 'absent';
-  readonly pid?: number;
-  readonly heapDumpOnOutOfMemory: FlagState;
-  readonly coreDumpOnCrash: FlagState;
+export const jvmFactsSchema = z.object({
+  runtime: z.enum(['java', 'other', 'absent']),
+  pid: z.number().optional(),
+  heapDumpOnOutOfMemory: flagStateSchema,
+  coreDumpOnCrash: flagStateSchema,
   /** `-XX:±DisableAttachMechanism`: blocks jcmd and jmap, which dump the heap on demand. */
-  readonly attachDisabled: FlagState;
+  attachDisabled: flagStateSchema,
   /** `-XX:±UsePerfData`: writes process statistics to a file in /tmp. */
-  readonly perfData: FlagState;
+  perfData: flagStateSchema,
   /** `-XX:ErrorFile=`: where a crash would write registers and stacks. */
-  readonly errorFile?: string;
+  errorFile: z.string().optional(),
   /** See heapOpenings. Absent if the process is not a JVM. */
-  readonly heapOpenedBy?: readonly string[];
+  heapOpenedBy: z.array(z.string()).readonly().optional(),
   /** Whether the soft and hard core file limits are 0. Absent if they cannot be read. */
-  readonly coreLimitZero?: boolean;
+  coreLimitZero: z.boolean().optional(),
   /** Whether `coredump_filter` is 0. Absent if it cannot be read. */
-  readonly coreFilterZero?: boolean;
-}
+  coreFilterZero: z.boolean().optional(),
+});
+export type JvmFacts = z.output<typeof jvmFactsSchema>;
 
 const UNSET_FLAGS = {
   heapDumpOnOutOfMemory: 'unsaid',

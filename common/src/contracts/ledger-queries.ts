@@ -22,8 +22,8 @@ export interface LedgerQueryResult {
   until?: string;
   /** Last block that the ledger had observed at query time. */
   block: number | null;
-  /** Missing blocks that may lie in the time range. Absent in the answers of older gateways. */
-  missing?: MissingBlocks[];
+  /** Missing blocks that may lie in the time range. */
+  missing: MissingBlocks[];
   rows: Record<string, unknown>[];
   /** Whether rows beyond the limit exist. */
   more: boolean;

@@ -1,50 +1,57 @@
-import type { DnsStatus } from './dns.ts';
-import type { JvmFacts } from './jvm.ts';
+import { z } from 'zod';
+import { dnsStatusSchema } from './dns.ts';
+import { jvmFactsSchema } from './jvm.ts';
 
-export type DatabaseState =
-  | { readonly state: 'reachable' }
-  | { readonly state: 'unreachable'; readonly message: string }
+const databaseStateSchema = z.discriminatedUnion('state', [
+  z.object({ state: z.literal('reachable') }),
+  z.object({ state: z.literal('unreachable'), message: z.string() }),
   /** The database can be read but not written, usually because its disk is full. */
-  | { readonly state: 'readOnly'; readonly message: string }
+  z.object({ state: z.literal('readOnly'), message: z.string() }),
   /** Tessera did not respond, or its response was not recognized. */
-  | { readonly state: 'unknown'; readonly message: string };
+  z.object({ state: z.literal('unknown'), message: z.string() }),
+]);
+export type DatabaseState = z.output<typeof databaseStateSchema>;
 
-export interface CertificateFacts {
+const certificateFactsSchema = z.object({
   /** RFC 3339. */
-  readonly notAfter: string;
+  notAfter: z.string(),
   /** SHA-256 of the DER encoding, hex. */
-  readonly sha256: string;
-}
+  sha256: z.string(),
+});
+export type CertificateFacts = z.output<typeof certificateFactsSchema>;
 
-export interface NamedPeer {
-  readonly name: string;
-  readonly url: string;
-}
+const namedPeerSchema = z.object({
+  name: z.string(),
+  url: z.string(),
+});
+export type NamedPeer = z.output<typeof namedPeerSchema>;
 
 /** State of a peer Tessera. `reachable` means that it responded over mutual TLS that both sides accepted. */
-export interface PeerStatus extends NamedPeer {
-  readonly reachable: boolean;
-  readonly error?: string;
+const peerStatusSchema = namedPeerSchema.extend({
+  reachable: z.boolean(),
+  error: z.string().optional(),
   /** Expiry of the peer's certificate, RFC 3339. */
-  readonly certificateExpiresAt?: string;
-}
+  certificateExpiresAt: z.string().optional(),
+});
+export type PeerStatus = z.output<typeof peerStatusSchema>;
 
 /** Response of the Tessera sidecar's `GET /status`. */
-export interface TesseraStatus {
+export const tesseraStatusSchema = z.object({
   /** RFC 3339. */
-  readonly time: string;
-  readonly reachable: boolean;
-  readonly version?: string;
+  time: z.string(),
+  reachable: z.boolean(),
+  version: z.string().optional(),
   /** Base64 public keys that this Tessera serves. */
-  readonly publicKeys?: readonly string[];
+  publicKeys: z.array(z.string()).readonly().optional(),
   /** Whether Tessera responds, has its keys, has been given its peers, and reaches its database. */
-  readonly ready: boolean;
-  readonly missingKeys: readonly string[];
-  readonly database: DatabaseState;
-  readonly peers: readonly PeerStatus[];
+  ready: z.boolean(),
+  missingKeys: z.array(z.string()).readonly(),
+  database: databaseStateSchema,
+  peers: z.array(peerStatusSchema).readonly(),
   /** `served` is the certificate that the P2P server presents. `file` is the one it would present after a restart. */
-  readonly certificate: { readonly file: CertificateFacts; readonly served?: CertificateFacts };
-  readonly jvm: JvmFacts;
-  /** Absent before the first check, and from an older sidecar. */
-  readonly dns?: DnsStatus;
-}
+  certificate: z.object({ file: certificateFactsSchema, served: certificateFactsSchema.optional() }),
+  jvm: jvmFactsSchema,
+  /** Absent before the first check. */
+  dns: dnsStatusSchema.optional(),
+});
+export type TesseraStatus = z.output<typeof tesseraStatusSchema>;

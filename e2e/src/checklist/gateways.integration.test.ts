@@ -8,7 +8,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { Evidence } from '@quorum-operator/common/contracts/evidence.ts';
+import { type Evidence, evidenceSchema } from '@quorum-operator/common/contracts/evidence.ts';
 import type { GatewayConfigInput } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { ChainedLog } from '@quorum-operator/common/formats/logs/chain.ts';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
@@ -96,7 +96,7 @@ async function evidenceOf(gateway: RunningGateway): Promise<Evidence> {
   const client = await pki.issue(pki.operator, OPERATOR_URI);
   const reply = await post(gateway.ports.ops, pki, undefined, { method: 'GET', path: '/evidence', client });
   if (reply.status !== 200) throw new Error(`/evidence answered ${reply.status}`);
-  return reply.body as Evidence;
+  return evidenceSchema.parse(reply.body);
 }
 
 const spec = { rpc: { cors: [ORIGIN], clients: [], issuers: [], limits: LIMITS } };

@@ -79,7 +79,7 @@ function observe(...processes: readonly ChildProcess[]) {
   for (const { pid } of processes) symlinkSync(`/proc/${pid}`, join(proc, `${pid}`));
   const containers = [{ container: 'geth', uid: UID, command: 'sleep' }];
   return () => {
-    const evidence = readEvidence(containers, { proc, root: '/', now: () => new Date() });
+    const evidence = { ...readEvidence(containers, { proc, root: '/', now: () => new Date() }), listeners: [] };
     return observations({ nodes: [node({ evidence: reading(evidence), pod: reading(pod()) })] });
   };
 }
@@ -168,7 +168,9 @@ test('host.rpc-firewall fails while an undeclared port is open in the pod', asyn
     return own().filter(({ port }) => typeof address === 'object' && port === address?.port);
   };
   const observePorts = () =>
-    observations({ nodes: [node({ evidence: reading({ ...readEvidence([]), listening: mine() }), ingressProbe })] });
+    observations({
+      nodes: [node({ evidence: reading({ ...readEvidence([]), listeners: [], listening: mine() }), ingressProbe })],
+    });
   await waitForVerdict('host.rpc-firewall', observePorts, 'Pass');
   await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve));
   await waitForVerdict('host.rpc-firewall', observePorts, 'Fail', /undeclared/);

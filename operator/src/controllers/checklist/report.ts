@@ -276,7 +276,6 @@ export function hasSameVerdicts(a: ChecklistReportContent | undefined, b: Checkl
 
 function verdictsKey({ controls, summary, causes }: ChecklistReportContent): string {
   return JSON.stringify([
-    // Absent in the report of an older operator.
     summary.faults,
     causes?.map(({ message, initial, controls: hidden }) => [message, initial, hidden]),
     [...(controls ?? [])]

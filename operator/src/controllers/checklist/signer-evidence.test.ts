@@ -45,7 +45,7 @@ it('a key that can do more than sign passes with a hint to rotate it', () => {
     evidence: expect.stringContaining('signOnly false'),
   });
   expect(check(true)).toMatchObject(plain);
-  expect(check(undefined), 'an older sidecar does not tell').toMatchObject(plain);
+  expect(check(undefined), 'the module does not tell').toMatchObject(plain);
 });
 
 it('a retired key may be missing or do more than sign, but must not be extractable', () => {

@@ -151,7 +151,7 @@ describe('nodes that disagree', () => {
     expect(events(changed([`nodes.1.${SETTINGS}.isMPS`, 'false']))).toEqual([]);
   });
 
-  it("compares geth's running settings, and the configuration hash only with an older sidecar", () => {
+  it("compares geth's running settings, and the configuration hash only if a node reports none", () => {
     const otherHash: Change = ['nodes.1.status.configHash', '"other"'];
     expect(events(changed(otherHash))).toEqual([]);
     expect(events(changed(otherHash, [`nodes.2.${SETTINGS}`, 'absent']))).toEqual(BFT);

@@ -28,7 +28,7 @@ test.each<[string, HsmSigner, GatewayPolicies[], boolean | undefined, string | u
   ['a gateway is unreachable', known, [{ node: 'alpha-member', error: 'refused' }], undefined, undefined],
   ['another account has signed', known, [gateway({ address: '0x01', verified: true })], undefined, undefined],
   ['one of two gateways fails', verifiedBefore, [signs, fails], undefined, 'SIGNATURE_WRONG'],
-  ['an older gateway lacks the key', known, [gateway({ ready: false })], undefined, 'KEY_NOT_FOUND'],
+  ['the key has another address', known, [gateway({ ready: false })], undefined, 'KEY_NOT_FOUND'],
 ])('reports whether an account can sign when %s', (_, declared, gateways, verified, code) => {
   const found = status(
     observation({ signer: declared, token: createdToken, pin: pins, postgres: undefined, gateways }),

@@ -29,7 +29,7 @@ function reportOf({ node, signing }: GatewayPolicies, account: Account, exportab
   if (signing === undefined || reported === undefined) return { kind: 'untested' };
   const fails = (problem: string): Report => ({ kind: 'fails', problem: `gateway ${node} reports ${problem}` });
   if (reported.problem !== undefined) return fails(reported.problem);
-  // An older gateway sets no `problem` for a missing key.
+  // A key with the account's id but another address passes its test signature, and so has no `problem`.
   if (signing.hsmReady && !reported.ready) return fails('KEY_NOT_FOUND: The token has no key with this address.');
   const key = signing.keys?.find(isAccount);
   if (account.imported && key !== undefined && !isProtected(key.attributes, exportable)) {

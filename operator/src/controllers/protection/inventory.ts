@@ -54,7 +54,7 @@ export function dataClaims({ nodes, signers, tesseras, backups, claims }: Namesp
 
 /**
  * Whether a signer's Secrets may be annotated, which changes their resourceVersion. Before the token Job has succeeded,
- * that would fail the Job's own write, or count as a corrected PIN for the Job of an earlier release.
+ * that would fail the Job's own write.
  */
 function isTokenSettled({ metadata, status }: HsmSigner, jobs: readonly Job[]): boolean {
   const present = getCondition(status?.conditions, 'TokenPresent')?.status === 'True';

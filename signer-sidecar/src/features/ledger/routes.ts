@@ -47,7 +47,6 @@ const reportSchema = z
           }),
         }),
       )
-      .exactOptional()
       .meta({ description: 'Blocks that may lie in the time range, but that the ledger does not hold.' }),
     rows: z.array(z.record(z.string(), z.unknown())).meta({ description: 'The columns depend on the report.' }),
     more: z.boolean().meta({ description: 'Whether rows were omitted because of `limit`.' }),

@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { createServer as createTls } from 'node:tls';
 import { Worker } from 'node:worker_threads';
-import type { Evidence, SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
+import { type Evidence, evidenceSchema, type SelfTests } from '@quorum-operator/common/contracts/evidence.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -87,7 +87,7 @@ async function evidence(): Promise<Evidence> {
   const client = await pki.issue(pki.operator, OPERATOR_URI);
   const reply = await post(gateway.ports.ops, pki, undefined, { method: 'GET', path: '/evidence', client });
   expect(reply.status).toBe(200);
-  return reply.body as Evidence;
+  return evidenceSchema.parse(reply.body);
 }
 
 describe('gateway evidence', () => {

@@ -83,10 +83,10 @@ function tokenOf({ tokenLabel, tokenSerial }: SignerConfig['hsm']): TokenEvidenc
 }
 
 /** GoQuorum reports the chain configuration per protocol, and the protocols depend on the consensus. */
-function configurationOf(nodeInfo: unknown): object | undefined {
+function configurationOf(nodeInfo: unknown): Record<string, unknown> | undefined {
   const { protocols } = (nodeInfo ?? {}) as { protocols?: Record<string, { config?: unknown } | undefined> };
   const config = protocols?.istanbul?.config ?? protocols?.eth?.config;
-  return typeof config === 'object' && config !== null ? config : undefined;
+  return typeof config === 'object' && config !== null ? { ...config } : undefined;
 }
 
 /** Exceeds the rate limit for unauthenticated clients, while a second client sends one request. */

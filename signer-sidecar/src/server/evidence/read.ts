@@ -26,7 +26,10 @@ const system: EvidenceSources = { proc: '/proc', root: '/', now: () => new Date(
  * Reads evidence about this container and the pod's other processes from /proc, without privileges or exec. The pod
  * must share its process namespace. A container without a matching process is listed as missing.
  */
-export function readEvidence(selectors: readonly ProcessSelector[], sources: EvidenceSources = system): Evidence {
+export function readEvidence(
+  selectors: readonly ProcessSelector[],
+  sources: EvidenceSources = system,
+): Omit<Evidence, 'listeners'> {
   const pids = readdirSync(sources.proc).filter((name) => /^\d+$/.test(name));
   const processes: ProcessEvidence[] = [];
   const others: OtherProcess[] = [];

@@ -4,10 +4,12 @@ import { createServer as createHttpsServer, type Server as HttpsServer, request 
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { evidenceSchema } from '@quorum-operator/common/contracts/evidence.ts';
 import {
   readTesseraSidecarConfig,
   tesseraSidecarConfigSchema,
 } from '@quorum-operator/common/contracts/tessera-sidecar-config.ts';
+import { tesseraStatusSchema } from '@quorum-operator/common/contracts/tessera-status.ts';
 import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -151,7 +153,7 @@ describe('Tessera sidecar listeners', () => {
     const client = await leaf(operator, OPERATOR);
     const status = await get('/status', client);
     const { notAfter, sha256 } = JSON.parse(status.body).certificate.file;
-    expect(JSON.parse(status.body)).toMatchObject({
+    expect(tesseraStatusSchema.parse(JSON.parse(status.body))).toMatchObject({
       reachable: true,
       ready: true,
       version: '24.4.1',
@@ -167,7 +169,7 @@ describe('Tessera sidecar listeners', () => {
       'quorum_tessera_up{consortium="demo",organization="alpha",tessera="alpha-tessera"} 1',
     );
     expect(metrics.body).toMatch(/request_count_total\{.*\} 3/);
-    const evidence = JSON.parse((await get('/evidence', client)).body);
+    const evidence = evidenceSchema.parse(JSON.parse((await get('/evidence', client)).body));
     expect(evidence).toMatchObject({ processes: [], missing: ['tessera'], own: { uid: process.getuid!() } });
     expect(evidence.unixSockets).toEqual([{ name: 'ThirdParty', path: join(folder, 'tessera.sock'), answers: true }]);
     expect((await get('/other', client)).status).toBe(404);

@@ -71,7 +71,7 @@ export function readGatewayEvidence(node: GatewayObservation) {
   if (gateway === undefined) {
     return {
       known: false as const,
-      verdict: fail('the gateway does not run its self-test calls', 'Update the sidecar.', '', evidence.at),
+      verdict: fail('the gateway does not run its self-test calls', CHECK_POD_REMEDY, '', evidence.at),
     };
   }
   return { known: true as const, at: evidence.at, value: gateway };

@@ -1,5 +1,5 @@
 import { GATEWAY } from '@quorum-operator/common/base/names.ts';
-import { type Control, fail, MAX_AGE, read, type Verdict } from '../control.ts';
+import { type Control, MAX_AGE, read, type Verdict } from '../control.ts';
 import type { NodeObservation, Observations, SignerObservation } from '../observations.ts';
 import { allOf } from './all-of.ts';
 import { declaredListeners, verifyExternalCertificates } from './gateway-exposure.ts';
@@ -23,8 +23,6 @@ function verify(subject: NodeObservation | SignerObservation, observed: Observat
     const evidence = read(gateway.evidence, 'the TLS handshake', CHECK_POD_REMEDY);
     if (!evidence.known) return evidence.verdict;
     const { listeners } = evidence.value;
-    if (listeners === undefined)
-      return fail('the sidecar does not report TLS handshakes', 'Update the sidecar.', '', evidence.at);
     const external = verifyExternalCertificates(declaredListeners(subject, observed), gateway, now);
     return allOf(listenersVerdict(listeners, [GATEWAY, 'ops'], now, evidence.at), ...external);
   });

@@ -142,8 +142,8 @@ function verify(observed: Observations): Verdict {
 type Reached = readonly { readonly of: NodeObservation; readonly value: NodeStatus }[];
 
 /**
- * Lists the consensus settings that differ between the running geths. Older sidecars do not query geth, so their
- * configuration hashes are compared instead.
+ * Lists the consensus settings that differ between the running geths. If a node's evidence lacks them, the gateways'
+ * configuration hashes are compared too.
  */
 function differentSettings(reached: Reached): string[] {
   const reported = reached.flatMap(({ of: { name, evidence } }) => {

@@ -42,7 +42,7 @@ function verifyPod(replica: ReplicaObservation, declared: Limits, now: Date): Ve
   if (!evidence.known) return evidence.verdict;
   const { door: gateway, burst } = evidence.value;
   const times = [pod.at, evidence.at];
-  if (gateway === undefined) return fail('the gateway does not report its limits', 'Update the sidecar.', '', ...times);
+  if (gateway === undefined) return fail('the gateway does not report its limits', CHECK_POD_REMEDY, '', ...times);
   const limits = Object.entries(gateway.limits)
     .map(([name, value]) => `${name} ${value}`)
     .join(', ');

@@ -67,8 +67,6 @@ function unexpectedProcesses({ evidence }: ReplicaObservation): Verdict | undefi
   const observed = read(evidence, 'the processes in the pod', CHECK_POD_REMEDY);
   if (!observed.known) return observed.verdict;
   const { others, missing } = observed.value;
-  if (others === undefined)
-    return fail('the other processes in the pod are not reported', 'Update the sidecar.', '', observed.at);
   // While a program is missing, the other processes may be its init containers.
   if (others.length === 0 || missing.length > 0) return undefined;
   const evidenceText = listed(others.map(({ program, uid, pid }) => `${program} (uid ${uid}, pid ${pid})`));

@@ -2,6 +2,7 @@ import { finalSerial } from '@quorum-operator/common/contracts/token-file.ts';
 import { type Control, fail, MAX_AGE, pass, type Verdict } from '../control.ts';
 import type { SignerObservation } from '../observations.ts';
 import { readAll } from './lookups.ts';
+import { CHECK_POD_REMEDY } from './processes.ts';
 import { readSignerStatuses, tokensOf } from './signers.ts';
 
 export const hsmTokenLookup: Control = {
@@ -33,7 +34,7 @@ function verify(signer: SignerObservation): Verdict {
   const tokens = [...tokenByGateway.values()].flatMap((token) => token ?? []);
   const [first] = tokens;
   if (first === undefined || tokens.length < tokenByGateway.size)
-    return fail('a gateway does not report its token', 'Update the sidecar.', evidence, ...at);
+    return fail('a gateway does not report its token', CHECK_POD_REMEDY, evidence, ...at);
   if (tokens.some(({ serial }) => serial === ''))
     return fail(
       'a gateway finds the token by its label alone',

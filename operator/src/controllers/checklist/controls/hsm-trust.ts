@@ -34,7 +34,7 @@ function verify(signer: SignerObservation, observed: Observations): Verdict {
   });
 }
 
-/** Every signing pod mounts the service PIN. An older gateway does not test what that PIN can sign. */
+/** Every signing pod mounts the service PIN. */
 function serviceLoginProblem({ status }: GatewayObservation): Verdict | undefined {
   if (status === undefined || !('value' in status)) return undefined;
   const separation = status.value.signer?.separation;
@@ -55,8 +55,6 @@ function refusesForeignToken(observed: GatewayObservation): Verdict {
   const gateway = readGatewayEvidence(observed);
   if (!gateway.known) return gateway.verdict;
   const { foreignToken } = gateway.value;
-  if (foreignToken === undefined)
-    return fail('no gateway has been tested with a foreign token', 'Update the sidecar.', '', gateway.at);
   const evidence = formatCall(foreignToken);
   if (!hasResponse(foreignToken)) return noResponse(evidence, gateway.at);
   const remedy = 'Check spec.issuers and the configuration of the gateway.';

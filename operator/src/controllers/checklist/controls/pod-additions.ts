@@ -2,7 +2,7 @@ import { GATEWAY, HSM_DAEMON, TESSERA_SIDECAR } from '@quorum-operator/common/ba
 import type { PodObservation } from '../observations.ts';
 import type { WithPods } from '../transient.ts';
 
-/** The containers that the operator gives each kind of pod, in this and earlier releases. */
+/** The containers that the operator gives each kind of pod. */
 const DECLARED: Record<WithPods['kind'], Record<'running' | 'init', readonly string[]>> = {
   QuorumNode: { running: ['geth', GATEWAY], init: ['hsm-module', 'data-copy', 'genesis-init'] },
   TesseraNode: { running: ['tessera', TESSERA_SIDECAR], init: ['driver', 'keys'] },

@@ -125,7 +125,7 @@ export function readOpenPorts(
   const evidence = read(pod.evidence, 'the open ports of the pod', CHECK_POD_REMEDY);
   if (!evidence.known) return evidence.verdict;
   const { listening } = evidence.value;
-  if (!listening) return fail('the open ports of the pod cannot be read', 'Update the sidecar.', '', evidence.at);
+  if (!listening) return fail('the open ports of the pod cannot be read', CHECK_POD_REMEDY, '', evidence.at);
   const sockets = listening.map(({ address, port }) => `${address}:${port}`);
   return { listening, sockets: listed(sockets, 16), at: evidence.at };
 }

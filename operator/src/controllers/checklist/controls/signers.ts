@@ -44,7 +44,7 @@ export function accountAddresses({ gateways }: SignerObservation): string[] {
   return [...new Set(accounts.map(({ address }) => address.toLowerCase()))];
 }
 
-/** Empty if the gateway was not observed. Older sidecars do not report all tokens. */
+/** Empty if the gateway was not observed. */
 export function tokensOf({ evidence }: GatewayObservation): Pick<GatewayEvidence, 'token' | 'serviceToken'> {
   return (evidence !== undefined && 'value' in evidence ? evidence.value.door : undefined) ?? {};
 }

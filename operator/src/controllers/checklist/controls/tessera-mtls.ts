@@ -53,8 +53,6 @@ function mutual(pod: TesseraPodObservation, tessera: TesseraObservation, now: Da
   if (!evidence.known) return evidence.verdict;
   if (isDown(pod)) return unknown('Tessera does not respond', CHECK_POD_REMEDY, '', evidence.at);
   const { listeners } = evidence.value;
-  if (listeners === undefined)
-    return fail('the sidecar does not report TLS handshakes', 'Update the sidecar.', '', evidence.at);
   const verdict = listenersVerdict(listeners, ['P2P', 'Q2T', 'ops'], now, evidence.at);
   if (verdict.verdict !== 'Pass') return verdict;
   const thirdParty = verifyThirdPartySocket(evidence.value, evidence.at);
@@ -80,7 +78,7 @@ function isDown({ evidence, status }: TesseraPodObservation): boolean {
 function verifyThirdPartySocket({ unixSockets, listening }: Evidence, at: Date): Verdict {
   const socket = unixSockets?.find(({ name }) => name === 'ThirdParty');
   if (socket === undefined || listening === undefined)
-    return fail('the sidecar does not report the socket of the ThirdParty API', 'Update the sidecar.', '', at);
+    return fail('the sidecar does not report the socket of the ThirdParty API', CHECK_POD_REMEDY, '', at);
   const sockets = listed(listening.map(({ address, port }) => `${address}:${port}`));
   const remedy = 'Delete the pod. It is recreated from the spec.';
   if (undeclaredSockets(listening).length > 0)

@@ -51,7 +51,7 @@ function verify(observed: Observations): Verdict {
       silent.flatMap(({ gateways }) => gateways),
       pending(
         'a gateway does not report its token',
-        'Check why its sidecar returns no evidence. An older sidecar must be updated.',
+        'Check why its sidecar returns no evidence.',
         listed(silent.map(({ name }) => name)),
         status.at,
       ),

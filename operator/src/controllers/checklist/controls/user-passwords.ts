@@ -46,7 +46,7 @@ function selfTestOf(observed: GatewayObservation, now: Date, name: TestName, pas
     return fail(reason, remedy, selfTests.time, gateway.at);
   }
   const test = selfTests[name];
-  if (test === undefined) return fail('a gateway does not run this self-test', 'Update the sidecar.', '', gateway.at);
+  if (test === undefined) return fail('a gateway does not run this self-test', remedy, '', gateway.at);
   if (!test.ok) return fail('the self-test of a gateway failed', remedy, test.shown, gateway.at);
   return pass(passReason, test.shown, gateway.at);
 }
