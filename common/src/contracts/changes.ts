@@ -78,13 +78,14 @@ export const changeList = z.strictObject({
 export type ChangeList = z.output<typeof changeList>;
 
 /** A gateway's report to the operator. */
-export interface QuorumObservation {
-  readonly required: number;
+export const quorumObservationSchema = z.object({
+  required: z.number(),
   /** False while nothing is signed, because the quorum has not accepted the database. */
-  readonly accepted: boolean;
+  accepted: z.boolean(),
   /** Absent for a database that is not accepted, or has never had a quorum. */
-  readonly record?: QuorumRecord | undefined;
+  record: quorumRecord.optional(),
   /** Set unless the account token's PIN is random. Says who knows the PIN. */
-  readonly knownPin?: string | undefined;
-  readonly waiting: readonly Pick<ChangeView, 'id' | 'kind' | 'dueAt'>[];
-}
+  knownPin: z.string().optional(),
+  waiting: z.array(change.pick({ id: true, kind: true, dueAt: true }).strip()).readonly(),
+});
+export type QuorumObservation = z.output<typeof quorumObservationSchema>;

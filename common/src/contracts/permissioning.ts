@@ -15,15 +15,17 @@ export type GatewayPermissioning = z.output<typeof gatewayPermissioningSchema>;
  * - `open`: geth has loaded the contracts, but they are not initialized or `qip714Block` is still ahead.
  * - `enforced`: geth refuses accounts and peers that the contracts do not permit.
  */
-export type PermissioningState = 'absent' | 'loading' | 'open' | 'enforced';
+const permissioningStateSchema = z.enum(['absent', 'loading', 'open', 'enforced']);
+export type PermissioningState = z.output<typeof permissioningStateSchema>;
 
-export interface PermissioningStatus {
-  state: PermissioningState;
+export const permissioningStatusSchema = z.object({
+  state: permissioningStateSchema,
   /** The connected peers that the contracts approve, as in `peerIds`. Present only in state `enforced`. */
-  approvedPeers?: string[] | undefined;
+  approvedPeers: z.array(z.string()).optional(),
   /**
    * Whether the v2 contracts admit this node from any IP address, at its latest block. Present only while the node has
    * no peers and its chain contains the contracts.
    */
-  admitsAnyAddress?: boolean | undefined;
-}
+  admitsAnyAddress: z.boolean().optional(),
+});
+export type PermissioningStatus = z.output<typeof permissioningStatusSchema>;

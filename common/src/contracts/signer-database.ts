@@ -21,24 +21,27 @@ export const expectedDatabaseSchema = z.object({
 export type ExpectedDatabase = z.output<typeof expectedDatabaseSchema>;
 
 /** The database that a gateway is connected to. The gateway signs only in state `serving`. */
-export type DatabaseIdentity =
+export const databaseIdentitySchema = z.discriminatedUnion('state', [
   /** The database has no schema, and the gateway may not create one. It accepts a dump. */
-  | { readonly state: 'empty' }
+  z.object({ state: z.literal('empty') }),
   /** The database is not the expected one. `id` is absent if it has no identity. */
-  | { readonly state: 'foreign'; readonly id?: string }
-  | {
-      readonly state: 'serving' | 'closed';
-      readonly id: string;
-      /** Set on a database that was loaded from a dump: the id that was expected when a gateway accepted it. */
-      readonly replaces?: string;
-    };
+  z.object({ state: z.literal('foreign'), id: z.string().optional() }),
+  z.object({
+    state: z.enum(['serving', 'closed']),
+    id: z.string(),
+    /** Set on a database that was loaded from a dump: the id that was expected when a gateway accepted it. */
+    replaces: z.string().optional(),
+  }),
+]);
+export type DatabaseIdentity = z.output<typeof databaseIdentitySchema>;
 
 /** The gateway may write to its database unless `version` is below `minWriter`. Both are numbers of migrations. */
-export interface Fence {
-  readonly version: number;
+export const fenceSchema = z.object({
+  version: z.number(),
   /** Absent until the gateway uses the signer's database. */
-  readonly minWriter?: number | undefined;
-}
+  minWriter: z.number().optional(),
+});
+export type Fence = z.output<typeof fenceSchema>;
 
 /** Ops port route. A PUT loads the dump in its body into an empty database. Only a backup certificate may call it. */
 export const LOAD_DATABASE_PATH = '/database';

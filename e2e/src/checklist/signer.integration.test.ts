@@ -1,7 +1,10 @@
 /** The HSM is a stand-in for a network HSM. The gateways and the database are real. */
+
 import { existsSync } from 'node:fs';
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { evidenceSchema } from '@quorum-operator/common/contracts/evidence.ts';
+import { nodeStatusSchema } from '@quorum-operator/common/contracts/status.ts';
 import { findProgram } from '@quorum-operator/common/test/programs/process.ts';
 import type { GatewayObservation } from '@quorum-operator/operator/controllers/checklist/observations.ts';
 import { parseMetrics } from '@quorum-operator/operator/controllers/checklist/observe/metrics-text.ts';
@@ -124,9 +127,9 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
           get(gateway, '/evidence'),
         ]);
         const observed = {
-          status: reading(status.body),
+          status: reading(nodeStatusSchema.parse(status.body)),
           metrics: reading(parseMetrics(metrics.text)),
-          evidence: reading(evidence.body),
+          evidence: reading(evidenceSchema.parse(evidence.body)),
         };
         return { name: `door-${at}`, ...observed };
       }),

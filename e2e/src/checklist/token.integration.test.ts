@@ -43,7 +43,15 @@ describe.skipIf(!existsSync(SOFTHSM_MODULE))('a token (SoftHSM)', () => {
     let tokenKeys = token.record.keys;
     const observe = () => {
       const accounts = tokenKeys.map(({ id, name, address }) => ({ name, address, keyId: id, ready: true }));
-      const status = { ready: true, hsmReady: true, databaseReady: true, loggedIn: true, accounts };
+      const status = {
+        ready: true,
+        hsmReady: true,
+        databaseReady: true,
+        loggedIn: true,
+        accounts,
+        quorum: null,
+        controls: {},
+      };
       const signerStatus = withObserved(status, { hsm: hsm!, database: { kind: 'embedded', directory: '' } });
       // SoftHSM stands in for the fixture's hardware module.
       const { declared } = passingObservations().signers[0]!;

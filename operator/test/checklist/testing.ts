@@ -217,7 +217,9 @@ function status(organization: (typeof organizations)[number]): NodeStatus {
       databaseReady: true,
       accounts: [{ name: 'first', address: '0x1', keyId: '01', ready: true }],
       keys: [{ id: '01', address: '0x1', attributes }],
-      database: { kind: 'postgres', host: 'db.example' },
+      database: { kind: 'postgres', host: 'db.example', port: 5432, name: 'signer' },
+      quorum: null,
+      controls: {},
       replication: { time: NOW.toISOString(), connected: 1, following: 1, lagBytes: 0 },
     },
   };

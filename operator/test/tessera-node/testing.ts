@@ -1,4 +1,5 @@
 import { type TesseraNode, tesseraNodeSpec } from '@quorum-operator/common/api/tessera-node.ts';
+import type { DatabaseState, TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { PostgresReading, TesseraObservation } from '../../src/controllers/tessera-node/observation.ts';
 import type { KeyInUse } from '../../src/domain/tessera/gather-keys.ts';
 import { demoConsortium, directory } from '../quorum-node/testing.ts';
@@ -100,5 +101,25 @@ export function observe(change: Partial<TesseraObservation> = {}): TesseraObserv
     database: { kind: 'embedded', hasPassword: true },
     tesseras: ['demo-alpha/alpha-tessera', 'demo-bravo/bravo-tessera'],
     ...change,
+  };
+}
+
+export function tesseraSidecarStatus(database: DatabaseState): TesseraStatus {
+  return {
+    time: new Date().toISOString(),
+    reachable: true,
+    ready: true,
+    missingKeys: [],
+    database,
+    peers: [],
+    certificate: { file: { notAfter: '2100-01-01T00:00:00Z', sha256: 'ab' } },
+    jvm: {
+      runtime: 'other',
+      heapDumpOnOutOfMemory: 'unsaid',
+      coreDumpOnCrash: 'unsaid',
+      attachDisabled: 'unsaid',
+      perfData: 'unsaid',
+      heapOpenedBy: [],
+    },
   };
 }

@@ -1,6 +1,6 @@
 /** Connects a signing gateway's policies, accounts and issuers to the record of changes and the administrator quorum. */
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
-import type { PolicyFileStatus, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { PolicyFileStatus, SignerState, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { Logger } from 'pino';
 import type { Queries } from '../adapters/store/store.ts';
 import { policiesNotLoaded, throwDatabaseError } from '../base/errors.ts';
@@ -98,7 +98,7 @@ export class GatewayConfiguration {
   }
 
   /** A signer without its current policies signs nothing, so it is not ready. */
-  addTo(signer: SignerStatus): SignerStatus {
+  addTo(signer: SignerState): SignerState & Pick<SignerStatus, 'quorum'> {
     const status = { ...signer, quorum: this.#watch?.latest() ?? null };
     if (this.#file === undefined) return status;
     const policies = this.#policyStatus(this.#file);

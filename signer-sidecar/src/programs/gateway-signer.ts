@@ -290,7 +290,7 @@ function statusReader(
   const replication = database.kind === 'postgres' ? new ReplicationWatch(store, overrides.replicationMs) : undefined;
   return () =>
     withObserved(
-      configuration.addTo({ ...signer.status(), controls: controls.latest(), fence: signerDatabase?.fence() }),
+      { ...configuration.addTo(signer.status()), controls: controls.latest(), fence: signerDatabase?.fence() },
       {
         hsm,
         database,

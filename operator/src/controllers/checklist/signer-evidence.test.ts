@@ -62,20 +62,6 @@ it('a retired key may be missing or do more than sign, but must not be extractab
   expect(check({ extractable: true })).toMatchObject([{ reason: expect.stringMatching(/key old.*exported/) }, plain]);
 });
 
-it('hsm.keys-in-hsm fails when a gateway does not report its keys', () => {
-  expect(verdictOf(withSignerStatus({ keys: undefined as never }), 'hsm.keys-in-hsm')).toMatchObject({
-    verdict: 'Fail',
-    remedy: expect.stringContaining('sidecar'),
-  });
-});
-
-it('hsm.redundancy accepts the replicas of an older sidecar that does not report its database', () => {
-  expect(verdictOf(withSignerStatus({ database: undefined as never }), 'hsm.redundancy')).toMatchObject({
-    verdict: 'Pass',
-    evidence: expect.stringMatching(/database.*reported/),
-  });
-});
-
 it('a database without visible replicas needs an attestation that names it', () => {
   const time = passingObservations().now.toISOString();
   for (const replication of [undefined, { time, connected: 0, following: 0 }, { time, connected: 2, following: 0 }]) {

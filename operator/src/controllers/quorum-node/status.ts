@@ -82,10 +82,12 @@ export function verdict(observation: NodeObservation, findings: readonly Finding
   // geth needs DNS only to reach Tessera.
   const pod = podVerdict(observation);
   const needsDns = observation.node.spec.tesseraRef !== undefined && pod?.kind === 'failing';
+  const restart = rolloutVerdict(rollout, isRestartRequested(observation.node, observation.pod));
   return (
     (needsDns ? blameDns(pod, dnsOf(observation)) : pod) ??
+    unreadableVerdict(observation, restart) ??
     gatewayVerdict(observation) ??
-    rolloutVerdict(rollout, isRestartRequested(observation.node, observation.pod)) ??
+    restart ??
     serving(observation)
   );
 }
@@ -119,6 +121,15 @@ function podVerdict({ node, pod, gateway }: NodeObservation): Verdict | undefine
   }
   if (fault) return failing(reasons.ContainerFailing, `Pod ${pod.metadata.name}, ${fault.message}`);
   return crash && progressing(reasons.PodStarting, `Pod ${pod.metadata.name}, ${crash.message}`);
+}
+
+/** Only a new pod ends this state, so the message includes what its restart waits for. */
+function unreadableVerdict({ gateway }: NodeObservation, restart: Verdict | undefined): Verdict | undefined {
+  if (!gateway?.unreadable) return undefined;
+  const problem = `${gateway.error}.`;
+  return restart
+    ? progressing(reasons.StatusUnreadable, `${restart.message} ${problem}`)
+    : failing(reasons.StatusUnreadable, problem);
 }
 
 function gatewayVerdict(observation: NodeObservation): Verdict | undefined {
@@ -331,10 +342,14 @@ function domainConditions(observation: NodeObservation): Domain[] {
   const conditions: Domain[] = [];
   const known = (type: string) =>
     (observation.node.status?.conditions ?? []).some((condition) => condition.type === type);
+  // The rollout of other nodes reads this reason from condition Sealing.
+  const isUnreadable = observation.gateway?.unreadable === true;
+  const unobserved: [Reason, string] = isUnreadable
+    ? [reasons.StatusUnreadable, "The operator cannot read the gateway's status."]
+    : [reasons.NotObserved, 'The node is not responding.'];
   const add = (type: string, holds: boolean | undefined, yes: [Reason, string], no: [Reason, string]) => {
-    if (holds === undefined && !known(type)) return;
-    const [reason, message] =
-      holds === undefined ? ([reasons.NotObserved, 'The node is not responding.'] as const) : holds ? yes : no;
+    if (holds === undefined && !known(type) && !isUnreadable) return;
+    const [reason, message] = holds === undefined ? unobserved : holds ? yes : no;
     conditions.push({ type, status: holds === undefined ? 'Unknown' : holds ? 'True' : 'False', reason, message });
   };
   const expected = expectedPeers(observation).length;

@@ -41,7 +41,7 @@ function noResponseMessage({ pods, tesseraSidecars }: TesseraObservation): strin
   const [crash] = pods.flatMap((pod) => crashOf(pod) ?? []);
   if (crash) return `The pod is not responding: ${crash.summary}.`;
   const error = tesseraSidecars?.find((reading) => reading?.error)?.error;
-  return error ? `The Tessera sidecar is not responding: ${error}.` : 'The Tessera sidecar has not been queried yet.';
+  return error ? `The Tessera sidecar is not observed: ${error}.` : 'The Tessera sidecar has not been queried yet.';
 }
 
 /** KeysAvailable is true when all keys exist and the running pods have loaded them. */

@@ -1,5 +1,5 @@
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
-import type { DatabaseState, TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
+import type { DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { EVENTS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
@@ -7,6 +7,7 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
+import { tesseraSidecarStatus } from '../../../test/tessera-node/testing.ts';
 import { applyDefaultAccount, claimNamespace } from '../../../test/workload/namespace-setup.ts';
 import {
   podOf,
@@ -47,30 +48,12 @@ async function startPod(revision: string): Promise<void> {
   await setStatus(PODS, 'box-0', { phase: 'Running', podIP: '127.0.0.1', conditions });
 }
 
-const sidecarStatus = (): TesseraStatus => ({
-  time: new Date().toISOString(),
-  reachable: true,
-  ready: true,
-  missingKeys: [],
-  database,
-  peers: [],
-  certificate: { file: { notAfter: '2100-01-01T00:00:00Z', sha256: 'ab' } },
-  jvm: {
-    runtime: 'other',
-    heapDumpOnOutOfMemory: 'unsaid',
-    coreDumpOnCrash: 'unsaid',
-    attachDisabled: 'unsaid',
-    perfData: 'unsaid',
-    heapOpenedBy: [],
-  },
-});
-
 shortenRequeues();
 
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   const gateways = new GatewayClient({ credentials: () => undefined });
-  vi.spyOn(gateways, 'tesseraStatus').mockImplementation(async () => sidecarStatus());
+  vi.spyOn(gateways, 'tesseraStatus').mockImplementation(async () => tesseraSidecarStatus(database));
   const now = (): Date => new Date(Date.now() + aheadSeconds * 1000);
   let paired: PairedStops;
   operator = await startOperator(

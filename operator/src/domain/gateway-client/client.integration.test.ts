@@ -46,7 +46,7 @@ beforeAll(async () => {
       for await (const chunk of request) body += chunk;
       const serial = (request.socket as TLSSocket).getPeerCertificate().serialNumber;
       requests.push({ serial, socket: request.socket.remotePort, body, url: request.url });
-      if (request.url === '/status') return response.end('{"reachable":true,"blockNumber":7}');
+      if (request.url === '/status') return response.end('{"time":"t","reachable":true,"blockNumber":7}');
       if (request.url === '/metrics') return response.end('chain_head_block 7\n');
       if (request.url === '/evidence') return response.writeHead(403).end();
       const { method } = JSON.parse(body) as { method: string };
@@ -69,7 +69,7 @@ afterAll(() => {
 describe('the ops port client', () => {
   it('reads status, metrics and RPC results, and reuses connections', async () => {
     const gateways = client(() => credentials);
-    expect(await gateways.status(target)).toEqual({ reachable: true, blockNumber: 7 });
+    expect(await gateways.status(target)).toEqual({ time: 't', reachable: true, blockNumber: 7 });
     expect(await gateways.metrics(target)).toBe('chain_head_block 7\n');
     expect(await gateways.consensus(target, 'net_peerCount')).toBe('0x3');
     for (let call = 0; call < 5; call++) await gateways.status(target);
@@ -105,6 +105,8 @@ describe('the ops port client', () => {
       (gateways: GatewayClient) => gateways.consensus(target, 'istanbul_propose', ['0x1', true]),
       'rpc',
     ],
+    ['a status of another shape', (gateways: GatewayClient) => gateways.tesseraStatus(target), 'answer'],
+    ['evidence of another shape', (gateways: GatewayClient) => gateways.reach(target, []), 'answer'],
     [
       'a response that is not JSON',
       (gateways: GatewayClient) => gateways.consensus(target, 'istanbul_candidates'),

@@ -1,11 +1,24 @@
 import { createHash } from 'node:crypto';
 import { isIPv6 } from 'node:net';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
-import type { Evidence, ReachEvidence, ReachRequest } from '@quorum-operator/common/contracts/evidence.ts';
-import type { IssuersStatus } from '@quorum-operator/common/contracts/issuers-file.ts';
-import type { ConsensusMethod, ConsensusResponse, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
-import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
+import {
+  type Evidence,
+  evidenceSchema,
+  type ReachEvidence,
+  type ReachRequest,
+  reachEvidenceSchema,
+} from '@quorum-operator/common/contracts/evidence.ts';
+import { type IssuersStatus, issuersStatusSchema } from '@quorum-operator/common/contracts/issuers-file.ts';
+import {
+  type ConsensusMethod,
+  consensusResponseSchema,
+  type NodeStatus,
+  nodeStatusSchema,
+} from '@quorum-operator/common/contracts/status.ts';
+import { type TesseraStatus, tesseraStatusSchema } from '@quorum-operator/common/contracts/tessera-status.ts';
 import { Agent, request } from 'undici';
+import type { z } from 'zod';
 import { GatewayError } from './errors.ts';
 
 /** Timeout for evidence requests. The gateway's self-tests take seconds on a busy host. */
@@ -57,34 +70,34 @@ export class GatewayClient {
   }
 
   async status(target: GatewayTarget): Promise<NodeStatus> {
-    return this.#json<NodeStatus>(target, 'GET', '/status');
+    return this.#json(nodeStatusSchema, target, 'GET', '/status');
   }
 
   async issuers(target: GatewayTarget): Promise<IssuersStatus> {
-    return this.#json<IssuersStatus>(target, 'GET', '/issuers');
+    return this.#json(issuersStatusSchema, target, 'GET', '/issuers');
   }
 
   async tesseraStatus(target: GatewayTarget): Promise<TesseraStatus> {
-    return this.#json<TesseraStatus>(target, 'GET', '/status');
+    return this.#json(tesseraStatusSchema, target, 'GET', '/status');
   }
 
   async evidence(target: GatewayTarget): Promise<Evidence> {
-    return this.#json<Evidence>(target, 'GET', '/evidence', undefined, EVIDENCE_MS);
+    return this.#json(evidenceSchema, target, 'GET', '/evidence', undefined, EVIDENCE_MS);
   }
 
   /** Probes connections from the pod. Takes as long as a dropped connection needs to time out. */
   async reach(target: GatewayTarget, targets: ReachRequest['targets']): Promise<readonly ReachEvidence[]> {
-    return this.#json<readonly ReachEvidence[]>(target, 'POST', '/reach', { targets }, EVIDENCE_MS);
+    return this.#json(reachEvidenceSchema.array(), target, 'POST', '/reach', { targets }, EVIDENCE_MS);
   }
 
   /** Prometheus text format. */
   async metrics(target: GatewayTarget): Promise<string> {
-    return this.#call(target, 'GET', '/metrics');
+    return this.send(target, 'GET', '/metrics');
   }
 
   /** Returns the JSON-RPC result. An error from the node becomes a GatewayError of kind `rpc`. */
   async consensus(target: GatewayTarget, method: ConsensusMethod, params: readonly unknown[] = []): Promise<unknown> {
-    const response = await this.#json<ConsensusResponse>(target, 'POST', '/consensus', { method, params });
+    const response = await this.#json(consensusResponseSchema, target, 'POST', '/consensus', { method, params });
     if ('error' in response) {
       throw new GatewayError(
         'rpc',
@@ -100,22 +113,28 @@ export class GatewayClient {
     await Promise.all(pools.map((pool) => pool.agent.close()));
   }
 
+  /** The one place that copes with a sidecar of another release: its response either fits the schema or is refused. */
   async #json<T>(
+    schema: z.ZodType<T>,
     target: GatewayTarget,
     method: 'GET' | 'POST',
     path: string,
     body?: unknown,
     deadlineMs?: number,
   ): Promise<T> {
-    const text = await this.#call(target, method, path, body, deadlineMs);
-    try {
-      return JSON.parse(text) as T;
-    } catch (error) {
-      throw new GatewayError('answer', `${target.servername}${path} did not return JSON`, { cause: error });
-    }
+    const text = await this.send(target, method, path, body, deadlineMs);
+    const parsed = schema.safeParse(parseJson(text));
+    if (parsed.success) return parsed.data;
+    // Values are left out: they change with each response, and would rewrite the conditions that quote the message.
+    const field = parsed.error.issues[0]?.path.join('.').slice(0, 100);
+    throw new GatewayError(
+      'answer',
+      `${target.servername}${path} returned a response that the operator cannot read${field ? ` (field ${field})` : ''}. The pod needs the sidecar image of the operator's release, which the Helm value images.sidecar sets`,
+    );
   }
 
-  async #call(
+  /** Returns the body of a 2xx response. */
+  protected async send(
     target: GatewayTarget,
     method: 'GET' | 'POST',
     path: string,

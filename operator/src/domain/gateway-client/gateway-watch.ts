@@ -40,7 +40,7 @@ export class GatewayWatch {
       return { at: this.#now(), status };
     } catch (error) {
       if (!(error instanceof GatewayError)) throw error;
-      return { at: this.#now(), error: error.message };
+      return { at: this.#now(), error: error.message, unreadable: error.kind === 'answer' };
     }
   }
 }
@@ -49,4 +49,6 @@ export interface GatewayReading {
   readonly at: Date;
   readonly status?: NodeStatus | undefined;
   readonly error?: string | undefined;
+  /** Whether the gateway responded, but not with a status that the operator can parse. */
+  readonly unreadable?: boolean | undefined;
 }

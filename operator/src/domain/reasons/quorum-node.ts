@@ -70,6 +70,8 @@ export const reasons = {
   TransactionManagerLost: 'TransactionManagerLost',
   /** The pod is running, but its gateway does not respond. */
   DoorUnreachable: 'DoorUnreachable',
+  /** The gateway responds, but the operator cannot parse its status. */
+  StatusUnreadable: 'StatusUnreadable',
   NodeUnreachable: 'NodeUnreachable',
   NoPeers: 'NoPeers',
   /** The chain is at block 0, and too few validators of its genesis are still declared to seal block 1. */

@@ -65,8 +65,41 @@ const alone: RolloutInput = { ...crashing, seals: undefined, others: [], isOnlyN
 const unreadyB = (onlyGatewayCrashes: boolean) =>
   one('b', 'Validator', { address: '0xb', serving: false, restarting: true, onlyGatewayCrashes });
 
+const unreadable: RolloutInput = {
+  ...validator,
+  fresh: undefined,
+  unreadable: true,
+  ...one('b', 'Validator', { address: '0xb', serving: false, unreadable: true }),
+};
+const unreadableAndHalted: RolloutInput = { ...unreadable, seals: { ...seals, isStale: true } };
+
 const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 'wait', string?][] = [
   ['does nothing without a pod', { ...validator, pod: undefined }, 'none'],
+  ['replaces an unreadable validator while another unreadable one proposes', unreadable, 'restart'],
+  [
+    'keeps an unreadable validator while another is silent',
+    { ...unreadable, seals: disagreement },
+    'wait',
+    'validator b',
+  ],
+  ['keeps an unreadable validator in a halted chain', unreadableAndHalted, 'wait', 'allow-halt'],
+  [
+    'replaces an unreadable validator in a halted chain with allow-halt',
+    { ...unreadableAndHalted, allowHalt: true },
+    'restart',
+  ],
+  [
+    'keeps the only node if its status is merely unreadable',
+    { ...unreadable, seals: undefined, others: [], isOnlyNode: true },
+    'wait',
+    'allow-halt',
+  ],
+  [
+    'keeps a readable validator while another is unreadable',
+    { ...validator, others: unreadable.others },
+    'wait',
+    'validator b',
+  ],
   ['restarts the only node if its gateway crashes', alone, 'restart'],
   [
     'keeps the only node if its gateway is merely unreachable',

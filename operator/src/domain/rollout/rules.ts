@@ -16,6 +16,8 @@ export interface SealsObservation {
   readonly silent: readonly string[];
   /** Number of blocks in the window. */
   readonly window: number;
+  /** The latest block is not recent, so the proposers may have stopped since. */
+  readonly isStale?: boolean | undefined;
   /** This node proposed no block in the window, and the chain is long enough to fill the window. */
   readonly ownSilent: boolean;
   /**
@@ -70,6 +72,8 @@ export interface RolloutInput {
   /** The network has no other node, in any cluster. */
   readonly isOnlyNode?: boolean | undefined;
   readonly onlyGatewayCrashes?: boolean | undefined;
+  /** The operator cannot parse the status of the node's gateway. */
+  readonly unreadable?: boolean | undefined;
   readonly images?: string | undefined;
   /** Another node that failed with the desired images. While set, this node keeps its last working template. */
   readonly keptFor?: string | undefined;
@@ -202,9 +206,9 @@ function validatorRollout(input: RolloutInput, stopBecause: (why: string) => Rol
   const members =
     pod?.revision === 'outdated' && !input.isSuperseded && others.find((other) => other.role === 'Member' && other.due);
   if (members) return wait(`member ${members.name} is also outdated, and members restart before validators.`);
-  const isRepair = input.onlyGatewayCrashes && pod?.revision === 'outdated';
+  const isRepair = (input.onlyGatewayCrashes || input.unreadable) && pod?.revision === 'outdated';
   if (!seals) {
-    if (isRepair && input.isOnlyNode)
+    if (isRepair && input.onlyGatewayCrashes && input.isOnlyNode)
       return stopBecause('the gateway of the only node keeps crashing, so no client can use the chain');
     return input.allowHalt
       ? stopBecause(
@@ -222,14 +226,22 @@ function validatorRollout(input: RolloutInput, stopBecause: (why: string) => Rol
           `a validator set of ${seals.validators.length} tolerates no failure, so a restart may halt the chain. To restart anyway, set annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
         );
   }
+  if (input.unreadable && seals.isStale && !input.allowHalt) {
+    return wait(
+      `the chain has no recent block, and without this node's status it is unknown whether a quorum runs. To restart anyway, set annotation ${ALLOW_HALT_ANNOTATION}: "true" on this QuorumNode.`,
+    );
+  }
   // A silent validator may still vote, so no other validator may be down when it stops. Two silent validators do not
   // wait for each other.
   const silent = seals.silenceCounts && seals.ownSilent;
   const inTurn = (why: string) => (input.allowHalt ? stopBecause(why) : goInTurn(seals.turn, stopBecause(why)));
   const counted = otherValidators(others, seals);
-  // Validators whose gateways crash would wait for each other forever. Their proposals show that they are up.
-  const proposes = ({ onlyGatewayCrashes, address = '' }: OtherNode): boolean =>
-    onlyGatewayCrashes === true && seals.validators.includes(address) && !seals.silent.includes(address);
+  // Validators whose gateways crash or cannot be read would wait for each other forever. Their proposals show that
+  // they are up.
+  const proposes = ({ onlyGatewayCrashes, unreadable, address = '' }: OtherNode): boolean =>
+    (onlyGatewayCrashes === true || unreadable === true) &&
+    seals.validators.includes(address) &&
+    !seals.silent.includes(address);
   const down = counted
     .filter((other) => !(isRepair && proposes(other)))
     .find((other) => other.restarting || !(other.serving || (other.silent && (silent || !seals.silenceCounts))));
@@ -397,6 +409,8 @@ export interface OtherNode {
   readonly terminating: boolean;
   /** geth runs, but the pod is not Ready because its gateway is in a crash loop. */
   readonly onlyGatewayCrashes?: boolean | undefined;
+  /** The pod is Ready, but the operator cannot parse the status of its gateway. */
+  readonly unreadable?: boolean | undefined;
   /** The node has a newer template and waits only for its turn to restart. */
   readonly due: boolean;
   /** The node is due, and a newer gateway of its signer has just started. */

@@ -4,7 +4,7 @@ import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { ReplicationWatch } from '../../features/database/replication.ts';
 
 /** Returns the keys that the token last listed. Empty before the first login. */
-export function reportedKeys(hsm: Pick<HsmClient, 'keys' | 'observedKeys'>): NonNullable<SignerStatus['keys']> {
+export function reportedKeys(hsm: Pick<HsmClient, 'keys' | 'observedKeys'>): SignerStatus['keys'] {
   return (hsm.observedKeys?.() ?? hsm.keys()).map(({ id, address, attributes }) => ({
     id,
     address: address.toLowerCase(),
@@ -27,7 +27,7 @@ export interface Observed {
 }
 
 export function withObserved(
-  status: SignerStatus,
+  status: Omit<SignerStatus, 'keys' | 'database'>,
   { hsm, database, identity, isUncompared, replication, separation }: Observed,
 ): SignerStatus {
   const replicationStatus = replication?.latest();

@@ -1,5 +1,5 @@
 import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
-import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { SignerState } from '@quorum-operator/common/contracts/status.ts';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
@@ -279,7 +279,7 @@ export class Signer {
       throw hsmUnavailable(hsm.lastError()?.code ?? 'HSM_UNAVAILABLE', true, hsm.lastError());
   }
 
-  status(): SignerStatus {
+  status(): SignerState {
     const { hsm, store } = this.#parts;
     const keys = new Map(hsm.keys().map((key) => [key.id.toLowerCase(), key.address.toLowerCase()]));
     const loggedIn = hsm.ready();

@@ -80,10 +80,7 @@ function verifyToken(signer: SignerObservation, restored: Set<string>): Verdict 
   const { exportable, replaced } = allowancesOf(signer);
   const gateways = readSignerStatuses(signer);
   if (!gateways.known) return gateways.verdict;
-  const old = gateways.value.find(({ keys }) => keys === undefined);
-  if (old !== undefined)
-    return fail('a gateway does not report the keys that it found', 'Update the sidecar.', old.node, gateways.at);
-  const found = gateways.value.filter(({ keys = [] }) => keys.length > 0);
+  const found = gateways.value.filter(({ keys }) => keys.length > 0);
   // Without a login, the keys can be neither read nor used.
   if (found.length === 0)
     return {
@@ -92,7 +89,7 @@ function verifyToken(signer: SignerObservation, restored: Set<string>): Verdict 
     };
   const evidence: string[] = [];
   const multiPurpose = new Set<string>();
-  for (const { node, keys = [], ...gateway } of found) {
+  for (const { node, keys, ...gateway } of found) {
     for (const { name, address, keyId, isRetired } of accountsOf(gateway)) {
       const key = keys.find(({ id }) => sameText(id, keyId));
       const missingKeyReason = `the token no longer has key ${name}`;

@@ -25,11 +25,11 @@ function verify(signer: SignerObservation, observed: Observations): Verdict {
   const gateways = readSignerStatuses(signer);
   if (!gateways.known) return gateways.verdict;
   const { postgres } = signer.declared.spec.database;
-  const databases = [...new Set(gateways.value.flatMap(({ database }) => (database ? hostOrKind(database) : [])))];
+  const databases = [...new Set(gateways.value.map(({ database }) => hostOrKind(database)))];
   const down = gateways.value.filter(({ databaseReady }) => !databaseReady).map(({ node }) => node);
   const replication = bestReplication(gateways.value.flatMap((gateway) => gateway.replication ?? []));
   const follows = replication !== undefined && replication.following > 0;
-  const evidence = `database ${databases.join(' and ') || 'not reported'}, ${formatReplication(replication)}`;
+  const evidence = `database ${databases.join(' and ')}, ${formatReplication(replication)}`;
   if (down.length > 0)
     return fail(
       'a gateway does not reach the database',

@@ -25,7 +25,6 @@ export async function queryGateway(
   return { name, evidence, status, metrics };
 }
 
-/** A Tessera sidecar's status has a different shape from a gateway's. */
 export async function queryTesseraSidecar(
   gateways: GatewayClient,
   readings: Readings,
@@ -33,7 +32,7 @@ export async function queryTesseraSidecar(
 ): Promise<{ evidence: Reading<Evidence>; status: Reading<TesseraStatusObservation> }> {
   const [evidence, status] = await Promise.all([
     readings.read(`evidence ${pod}`, () => gateways.evidence(target)),
-    readings.read(`status ${pod}`, async () => (await gateways.status(target)) as unknown as TesseraStatusObservation),
+    readings.read(`status ${pod}`, () => gateways.tesseraStatus(target)),
   ]);
   return { evidence, status };
 }

@@ -1,9 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
-import { labels } from '@quorum-operator/common/base/names.ts';
 import { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
-import { CONTROLLERREVISIONS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { PODS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { delayByDefault } from '@quorum-operator/common/test/delays.ts';
@@ -11,17 +9,16 @@ import { FaultProxy, type RecordedRequest } from '@quorum-operator/common/test/f
 import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shortenRequeues } from '../../../../test/kube/requeues.ts';
+import { Kubelet } from '../../../../test/rollout/kubelet.ts';
 import { SealingGateways } from '../../../../test/rollout/sealing-gateways-fixture.ts';
 import { applyDefaultAccount } from '../../../../test/workload/namespace-setup.ts';
 import {
-  podOf,
   prepareCluster,
   startOperator,
   type TestOperator,
   testConsortium,
   testMember,
 } from '../../../../test/workload/operator-testing.ts';
-import { shortHash } from '../../../domain/workload/children/hash.ts';
 import { getCondition } from '../../../runtime/conditions.ts';
 import { quorumNodeController } from '../controller.ts';
 
@@ -36,15 +33,9 @@ const gateways = new SealingGateways();
 
 let client: KubeClient;
 let proxy: FaultProxy;
-/** UIDs of each node's pods, in creation order. */
-const createdPods = new Map<string, string[]>(names.map((name) => [name, []]));
-let maxNodesDown = 0;
-let simulating = true;
-let kubelet: Promise<void>;
+let kubelet: Kubelet;
 
 const get = <T extends KubeObject>(type: ResourceType<T>, name: string) => client.get(type, { namespace, name });
-const status = (type: ResourceType, name: string, body: object) =>
-  client.patch(type, { namespace, name }, { status: body }, { subresource: 'status' });
 const startProxiedOperator = () =>
   startOperator(
     new KubeClient({ current: async () => ({ server: proxy.url, headers: {}, tls: {} }) }),
@@ -53,63 +44,6 @@ const startProxiedOperator = () =>
     gateways,
   );
 
-/** Stands in for the StatefulSet controller and the kubelet. */
-async function simulateKubelet(): Promise<void> {
-  while (simulating) {
-    // Read all pods first, because a pod created below may be back before the next one is deleted.
-    const pods = await Promise.all(names.map((name) => get(PODS, `${name}-0`)));
-    maxNodesDown = Math.max(
-      maxNodesDown,
-      names.filter((name, index) => !pods[index] && createdPods.get(name)!.length > 0).length,
-    );
-    for (const name of names) {
-      const statefulSet = await get(STATEFULSETS, name);
-      if (!statefulSet) continue;
-      const updateRevision = `${name}-${shortHash(JSON.stringify(statefulSet.spec.template))}`;
-      const { generation } = statefulSet.metadata;
-      if (
-        statefulSet.status?.updateRevision !== updateRevision ||
-        statefulSet.status?.observedGeneration !== generation
-      ) {
-        await storeRevision(name, updateRevision, statefulSet);
-        await status(STATEFULSETS, name, { observedGeneration: generation, updateRevision, replicas: 1 });
-      }
-      if (!(await get(PODS, `${name}-0`))) await createPod(name, statefulSet, updateRevision);
-    }
-    await sleep(100);
-  }
-}
-
-/** Stores the template as a ControllerRevision, from which the operator reads a node's previous template. */
-async function storeRevision(name: string, revision: string, { spec }: StatefulSet): Promise<void> {
-  if (await client.get(CONTROLLERREVISIONS, { namespace, name: revision })) return;
-  await client.create(CONTROLLERREVISIONS, {
-    apiVersion: 'apps/v1',
-    kind: 'ControllerRevision',
-    metadata: { namespace, name: revision, labels: { [labels.instance]: name } },
-    data: { spec: { template: { $patch: 'replace', ...spec.template } } },
-    revision: 1,
-  });
-}
-
-async function createPod(name: string, statefulSet: StatefulSet, updateRevision: string): Promise<void> {
-  // Simulate the time that a real pod takes to be recreated.
-  await sleep(300);
-  const pod = podOf(statefulSet);
-  pod.metadata.labels = { ...pod.metadata.labels, 'controller-revision-hash': updateRevision };
-  pod.spec.terminationGracePeriodSeconds = 0;
-  const { metadata } = await client.create(PODS, pod);
-  createdPods.get(name)!.push(metadata.uid!);
-  const started = { running: { startedAt: '2026-01-01T00:00:00Z' } };
-  await status(PODS, `${name}-0`, {
-    phase: 'Running',
-    podIP: '192.0.2.1',
-    conditions: [{ type: 'Ready', status: 'True' }],
-    initContainerStatuses: [{ name: 'door', ready: true, restartCount: 0, image: '', imageID: '', state: started }],
-    containerStatuses: [{ name: 'geth', ready: true, restartCount: 0, image: '', imageID: '', state: started }],
-  });
-}
-
 async function setImages(image: string): Promise<void> {
   for (const name of names) await client.patch(QUORUMNODES, { namespace, name }, { spec: { image } });
 }
@@ -117,8 +51,8 @@ async function setImages(image: string): Promise<void> {
 /** Waits until both nodes serve with the image, then checks that each restarted once and never both at once. */
 async function complete(image: string, before: ReadonlyMap<string, number>): Promise<void> {
   await until(() => isComplete(image), `both nodes run ${image}`, 90_000);
-  expect(maxNodesDown, 'nodes without a pod at once').toBeLessThanOrEqual(1);
-  for (const name of names) expect(createdPods.get(name)!.length - before.get(name)!, `restarts of ${name}`).toBe(1);
+  expect(kubelet.maxDown, 'nodes without a pod at once').toBeLessThanOrEqual(1);
+  for (const name of names) expect(kubelet.podsOf(name) - before.get(name)!, `restarts of ${name}`).toBe(1);
 }
 
 async function isComplete(image: string): Promise<boolean> {
@@ -132,7 +66,7 @@ async function isComplete(image: string): Promise<boolean> {
   return true;
 }
 
-const restarts = () => new Map(names.map((name) => [name, createdPods.get(name)!.length]));
+const restarts = () => new Map(names.map((name) => [name, kubelet.podsOf(name)]));
 
 delayByDefault();
 shortenRequeues();
@@ -150,7 +84,7 @@ beforeAll(async () => {
       testMember(consortium, 'QuorumNode', name, { role, image: 'test.local/quorum:1' }),
     );
   }
-  kubelet = simulateKubelet();
+  kubelet = new Kubelet(client, namespace, names);
   const address = await until(
     async () => (await client.get(QUORUMNODES, { namespace, name: 'alpha-validator' }))?.status?.address as string,
     'the validator has an address',
@@ -161,8 +95,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  simulating = false;
-  await kubelet;
+  await kubelet.stop();
   await proxy.stop();
   await client.close();
 });
@@ -211,7 +144,7 @@ describe('a rollout', () => {
       const operator = await startProxiedOperator();
       await setImages('test.local/quorum:away');
       await until(
-        async () => names.some((name) => createdPods.get(name)!.length > before.get(name)!),
+        async () => names.some((name) => kubelet.podsOf(name) > before.get(name)!),
         'the first node is being restarted',
         60_000,
       );
@@ -219,7 +152,7 @@ describe('a rollout', () => {
       proxy.cutWatches();
       await sleep(60_000);
       expect(
-        names.every((name) => createdPods.get(name)!.length > before.get(name)!),
+        names.every((name) => kubelet.podsOf(name) > before.get(name)!),
         'the other one waits',
       ).toBe(false);
       proxy.fault = () => undefined;

@@ -57,8 +57,13 @@ function otherNode(
   const { status, reason } = getCondition(conditions, 'Ready') ?? {};
   // A rejected write makes a serving node not Ready. It keeps its place, so that new images still reach a member before any validator.
   const isRejected = ready && getCondition(conditions, APPLIED)?.status === 'False';
+  const unreadable = ready && !terminating && getCondition(conditions, 'Sealing')?.reason === reasons.StatusUnreadable;
   const hasTurn =
-    isRejected || status === 'True' || reason === reasons.RolloutWaiting || reason === reasons.RolloutPaused;
+    isRejected ||
+    unreadable ||
+    status === 'True' ||
+    reason === reasons.RolloutWaiting ||
+    reason === reasons.RolloutPaused;
   const sound = ready && node.status?.lastStop?.headVerified !== false;
   return {
     name: node.metadata.name,
@@ -71,6 +76,7 @@ function otherNode(
     restarting: pod !== undefined && (terminating || !ready),
     terminating,
     onlyGatewayCrashes: onlyGatewayCrashes(pod) && node.status?.lastStop?.headVerified !== false,
+    unreadable,
     due: (outdated || (changes && hasTurn)) && !terminating && !isHeld(node, conditions),
     rolloutFailed: node.status?.rollout?.failed !== undefined,
     failedImages: failedImages(node, statefulSet),

@@ -1,6 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { faultTolerance } from '@quorum-operator/common/ethereum/quorum.ts';
+import { freshBlockLimit } from '../../../domain/consensus/block-age.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { restartNeedsBlocks } from '../../../domain/rollout/contract-changes.ts';
@@ -38,6 +39,7 @@ export async function readProposers(
       silent,
       silenceCounts: silent.length === 0 || (await silenceCounts(gateways, target, seals).catch(() => true)),
       window,
+      isStale: consortium && deps.now().getTime() / 1000 - seals.headTime > freshBlockLimit(consortium, seals.head),
       ownSilent: window >= sealWindow(seals.validators.length) && silent.includes(address),
       startedRecently: others.find(
         ({ role, startedAt }) =>
