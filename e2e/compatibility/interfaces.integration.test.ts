@@ -25,7 +25,7 @@ import { describe, expect, test } from 'vitest';
 import { cli, metricsOf, missing, RELEASES, released, sidecar } from './release-fixture.ts';
 
 /** Reasons whose cause can no longer occur. The changelog names each. */
-const RETIRED_REASONS = ['CpuDefaultsMissing'];
+const RETIRED_REASONS = ['CpuDefaultsMissing', 'DatabasePasswordNotSupported'];
 
 /** Cached across releases because each help text spawns a process. */
 const helpTexts = new Map<string, string>();

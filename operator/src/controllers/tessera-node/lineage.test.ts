@@ -152,13 +152,6 @@ describe('the keys in use', () => {
     expect(use([podWith('gone')])[0]).toBe('default-g2 second');
   });
 
-  it('fall back to the status for a pod without a key annotation', () => {
-    const tessera = rotating([]).tessera;
-    const recorded = { name: 'default', publicKey: 'default', source: 'hsmSealed', current: true } as const;
-    tessera.status = { keys: [recorded] };
-    expect(use([pod()], { tessera })[0]).toBe('default');
-  });
-
   it('start with the new sender at once with an embedded database, but publish it only after the restart', () => {
     const database = { kind: 'embedded', hasPassword: true } as const;
     expect(use([podWith('default', 'second')], { database })).toEqual([

@@ -32,10 +32,8 @@ function byAge({ tessera, keys }: Pick<TesseraObservation, 'tessera' | 'keys'>):
  * since a pod serves only with all its keys. So a pod that fails for another reason causes no delay.
  */
 export function keysInUse({ tessera, keys, pods }: Pick<TesseraObservation, 'tessera' | 'keys' | 'pods'>): KeysByUse {
-  // A pod that predates the key annotation has the keys that the status marks as current.
-  const before = tessera.status?.keys?.filter(({ current }) => current).map(({ publicKey }) => publicKey);
   const held = pods.flatMap((pod) => {
-    const has = payloadAccess(pod)?.keys ?? before;
+    const has = payloadAccess(pod)?.keys;
     return has ? [new Set(has)] : [];
   });
   const ok = keys.filter(isOk);

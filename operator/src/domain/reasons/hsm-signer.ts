@@ -34,8 +34,6 @@ export const reasons = {
   ImageMissing: 'ImageMissing',
   /** The Secret of `passwordSecretRef` or its key is missing. */
   DatabaseCredentialsNotFound: 'DatabaseCredentialsNotFound',
-  /** Reported only by release 0.1.0. */
-  DatabasePasswordNotSupported: 'DatabasePasswordNotSupported',
 
   PinSecretNotFound: 'PinSecretNotFound',
   PinSecretInvalid: 'PinSecretInvalid',

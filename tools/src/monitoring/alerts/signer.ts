@@ -296,7 +296,6 @@ export const signerAlerts: readonly Alert[] = [
       '|---|---|',
       '| A token of `spec.statements.tokens` is mistyped, not deployed, or private without `recordPrivateTransfers`. | Correct the HsmSigner. |',
       '| No gateway leads. | See [QuorumLedgerNotObserved](QuorumLedgerNotObserved.md). |',
-      '| The leader is an older gateway. | Finish the upgrade. |',
       '| No node answers, or for a private token, no node of its party. | Check the QuorumNodes and their Tesseras. |',
     ].join('\n'),
   },

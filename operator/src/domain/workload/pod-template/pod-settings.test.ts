@@ -191,7 +191,7 @@ test("backup Jobs inherit their node's scheduling and the pull Secrets for the r
 });
 
 describe('a Job', () => {
-  const released: Job = {
+  const bare: Job = {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: { name: 'job', uid: 'job' },
@@ -213,17 +213,12 @@ describe('a Job', () => {
     ['whose pod is not in the cache yet', { active: 1 }, [], false],
     ['that has finished', { conditions: [{ type: 'Failed', status: 'True' }] }, [], false],
   ])('%s is replaced for new settings only if it is stuck', (_, status, pods, stuck) => {
-    const job = { ...withPodSettings(released, before), status };
+    const job = { ...withPodSettings(bare, before), status };
     expect(isStuckWithOldSettings(job, pods, { priorityClassName: 'after' })).toBe(stuck);
     expect(isStuckWithOldSettings(job, pods, before)).toBe(false);
   });
 
-  test('created by the previous release counts as having empty settings', () => {
-    expect(isStuckWithOldSettings(released, [], {})).toBe(false);
-    expect(isStuckWithOldSettings(released, [], before)).toBe(true);
-  });
-
   test('reports why its pod does not start', () => {
-    expect(jobProblem(released, [podOf(tainted, 'other'), podOf(notPulled)])).toBe('container a: ImagePullBackOff');
+    expect(jobProblem(bare, [podOf(tainted, 'other'), podOf(notPulled)])).toBe('container a: ImagePullBackOff');
   });
 });

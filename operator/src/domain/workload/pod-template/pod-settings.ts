@@ -102,7 +102,6 @@ function settingsHash(layers: readonly (PodSettings | undefined)[]): string {
   return shortHash(stableJson(mergePodSettings(...layers)));
 }
 
-/** A Job without the annotation was created without settings. */
 export function hasOtherSettings(job: KubeObject, ...layers: readonly (PodSettings | undefined)[]): boolean {
-  return (job.metadata.annotations?.[SETTINGS_ANNOTATION] ?? settingsHash([])) !== settingsHash(layers);
+  return job.metadata.annotations?.[SETTINGS_ANNOTATION] !== settingsHash(layers);
 }
