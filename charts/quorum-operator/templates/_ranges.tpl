@@ -1,5 +1,5 @@
 {{/*
-A CIDR range without host bits and leading zeros, which Kubernetes 1.36 refuses. It is the range that earlier versions read from the text.
+A CIDR range without host bits and leading zeros, which Kubernetes 1.36 refuses. It is the range that Kubernetes 1.35 reads from the text.
 An IPv6 range that needs no change keeps its spelling.
 */}}
 {{- define "quorum-operator.cidr" -}}

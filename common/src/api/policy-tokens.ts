@@ -42,7 +42,7 @@ const mint = z.strictObject({
   approval: approval.optional().describe('Makes large mints wait for the approval of other users.'),
 });
 
-// A default for a new field would change the hash of existing policies, and older gateways could not load them.
+// A default for a new field would change the hash of stored policies, which administrators have confirmed.
 const token = z.strictObject({
   address: address.describe('Address of the ERC-20 contract.'),
   recipients: recipients

@@ -1,7 +1,6 @@
 /**
  * Rules that map an issuer's tokens to a user with scopes and roles. The CRDs and the gateway's configuration share
- * these fields. None has a schema default, so an issuer that sets none renders a configuration that older gateways
- * accept.
+ * these fields. None has a schema default, which would change the issuers that an administrator quorum has confirmed.
  */
 import { z } from 'zod';
 import { listAtomic, listSet, rules, text } from './common.ts';

@@ -189,7 +189,7 @@ export const gatewayConfigSchema = z.strictObject({
   /** Ignored by a gateway that is given an issuers file. */
   issuers: z.array(trustedIssuer).default([]),
   cors: z.strictObject({ origins: z.array(z.string()).default([]) }).prefault({}),
-  /** Turns on the payments page. Release 0.4.0 and earlier refuse this field. */
+  /** Turns on the payments page. */
   page: pageSignIn.optional(),
   limits: z
     .strictObject({
@@ -209,7 +209,7 @@ export const gatewayConfigSchema = z.strictObject({
   /** Observation of the chain and peers. A gateway with a database contributes to the organization's ledger. */
   ledger: z
     .strictObject({
-      /** If false, no blocks or transactions are indexed. Release 0.5.0 and earlier refuse this field. */
+      /** If false, no blocks or transactions are indexed. */
       enabled: z.boolean().optional(),
       /** The member directory, reloaded on change. */
       membersFile: path.optional(),

@@ -10,7 +10,7 @@ export const PLACEHOLDER_SIDECAR_IMAGE = 'registry.example/quorum-operator/signe
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Compares the pod with what the chart rendered. Earlier manifests lack these variables, and are not compared. */
+/** Compares the pod with what the chart rendered. A variable that is not set is not compared. */
 export function installationProblems(env: Environment): string[] {
   const differs = (variable: string, expected: string | undefined): boolean =>
     env[variable] !== undefined && env[variable] !== expected;

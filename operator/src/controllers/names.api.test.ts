@@ -84,7 +84,7 @@ it.each([
   expect(await get(SECRETS, `${name}-${key}`)).toBeUndefined();
 });
 
-it('returns a Service to its node after an earlier release gave it to a signer', async () => {
+it('returns a Service that a signer owns to its node', async () => {
   await create('QuorumNode', 'e');
   await expect.poll(() => ownerOf(STATEFULSETS, 'e')).toBe('QuorumNode');
   const { spec } = (await get(SERVICES, 'e'))!;
@@ -151,8 +151,8 @@ it.each([
 it.each([
   ['QuorumNode', 'node', ['', '-p2p']],
   ['TesseraNode', 'tessera', ['']],
-] as const)("a %s's Services with the released selector are updated in place", async (kind, component, suffixes) => {
-  const name = `released-${component}`;
+] as const)("a %s's Services with a shorter selector are updated in place", async (kind, component, suffixes) => {
+  const name = `shorter-${component}`;
   const value = { 'app.kubernetes.io/instance': name, 'quorum-operator.io/component': component };
   await create(kind, name);
   // A StatefulSet with another selector would have to be recreated.

@@ -122,7 +122,7 @@ it('gives rejected resources no checklist row', async () => {
   await expect.poll(checkedResources, WAIT).toEqual(['QuorumNode/member', 'TesseraNode/tessera']);
 });
 
-it('removes the checklist results that an earlier release wrote to a rejected resource', async () => {
+it('removes the stored checklist results of a rejected resource', async () => {
   const signer = () => cached(HSMSIGNERS, 'stray-signer')!;
   const results = { passing: 1, failing: 0, attested: 0, notApplicable: 0, failingIds: [] };
   await expect

@@ -238,7 +238,7 @@ describe.each([
     expect(await get(SECRETS, password)).toBeUndefined();
   });
 
-  it('is KeyLost beside the claim of an earlier release, and starts afresh once the claim is deleted', async () => {
+  it('is KeyLost beside a claim without a record of its keys, and starts afresh once the claim is deleted', async () => {
     const { name, key, password, claim } = await running('old');
     await remove(type, name, () =>
       Promise.all([destroy(SECRETS, key), destroy(SECRETS, password), setRecord(CLAIMS, claim, null)]),
@@ -325,7 +325,7 @@ describe.each([
       await ownersOf(claim, CLAIMS).toEqual([]);
     });
 
-  it('takes over the claim that its StatefulSet owned in an earlier release', async () => {
+  it('takes over a stored claim that its StatefulSet owns', async () => {
     const { name, statefulSet, claim } = await running('older');
     await operator.stop();
     await patch(type, name, { spec: { deletionPolicy: 'Delete' } });

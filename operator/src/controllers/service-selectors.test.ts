@@ -175,9 +175,9 @@ it("Tessera and backups reach a signer's ops port at pod addresses", () => {
 it.each([
   ['node', 'goquorum', nodeServices],
   ['tessera', 'tessera', tesseraServices],
-])('the Services of a %s select its pods of releases 0.1.0, 0.2.0 and 0.3.0', (component, program, build) => {
-  // The labels that each of these releases set, without those that a spec can change. Never add one.
-  const released = (instance: string): Record<string, string> => ({
+])('the Services of a %s select a pod that has yet to be replaced', (component, program, build) => {
+  // The labels that every running pod has, without those that a spec can change. Never add one.
+  const running = (instance: string): Record<string, string> => ({
     'app.kubernetes.io/managed-by': 'quorum-operator',
     'app.kubernetes.io/name': program,
     'app.kubernetes.io/instance': instance,
@@ -186,7 +186,7 @@ it.each([
     'quorum-operator.io/component': component,
   });
   for (const { spec } of build({ ...parent('one'), signer: 'added-since' })) {
-    expect(released('one')).toMatchObject(spec!.selector!);
-    expect(released('another')).not.toMatchObject(spec!.selector!);
+    expect(running('one')).toMatchObject(spec!.selector!);
+    expect(running('another')).not.toMatchObject(spec!.selector!);
   }
 });

@@ -31,7 +31,7 @@ beforeAll(async () => {
   await (await prepareCluster(apiServer().kubeconfig, `sw${Date.now().toString(36)}`)).close();
 });
 
-/** Creates a resource with a status as release 0.5.0 wrote it: whole, and under one field manager. */
+/** Creates a resource with a stored status that was written whole, and under one field manager. */
 async function setup(type: ResourceType<UntypedObject>, status: object) {
   const client = testClient(apiServer().kubeconfig);
   const name = await testNamespace(client);
@@ -95,7 +95,7 @@ it('three writers at once lose no change', async () => {
   expect(new Set(conditions)).toEqual(new Set([...INSECURE.conditions, ...HALTED.conditions]));
 });
 
-it('no writer sends a request for an unchanged status of an earlier release', async () => {
+it('no writer sends a request for a stored status that is unchanged', async () => {
   const conditions = [...INSECURE.conditions, condition('Ready', 'True'), ...HALTED.conditions];
   const { client, read, writer } = await setup(CONSORTIUMS, { checklist, conditions });
   const before = await countRequests(client);

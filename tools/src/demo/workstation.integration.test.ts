@@ -50,8 +50,8 @@ test('the token command refuses an unknown user, and lists the users', async () 
   await expect(shell('demo-token nobody')).rejects.toThrow('[alice|paula|bob]');
 });
 
-test('the token command reads the released login file, and refuses a user whose key it lacks', async () => {
-  const [file, key] = [join(cache, 'released.json'), login.keys.alpha];
+test('the token command reads a login file with one key, and refuses a user whose key it lacks', async () => {
+  const [file, key] = [join(cache, 'one-key.json'), login.keys.alpha];
   await writeFile(file, JSON.stringify({ consortium: 'demo', organization: 'alpha', user: 'alice', key }));
   const args = [join(import.meta.dirname, 'token-main.ts'), file];
   const { stdout } = await run(process.execPath, args);

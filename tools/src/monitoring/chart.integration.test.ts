@@ -105,7 +105,7 @@ describe.skipIf(findHelm() === undefined)('monitoring in the chart, with helm', 
     }
   });
 
-  test("renders an older release's values, which lack monitoring and logging", async () => {
+  test('renders reused values that lack monitoring and logging', async () => {
     const manifests = await render({ args: [...known, '--set-json', 'monitoring=null', '--set-json', 'logging=null'] });
     expect(manifests.length).toBeGreaterThan(5);
   });

@@ -1,4 +1,4 @@
-{{- /* Rules for the platform's Falco; the chart does not run Falco. The values may be absent after an upgrade from an older release. */ -}}
+{{- /* Rules for the platform's Falco; the chart does not run Falco. The values may be absent after an upgrade with --reuse-values. */ -}}
 {{- $rules := ((.Values.falco).rules) | default dict }}
 {{- if $rules.enabled }}
 apiVersion: v1

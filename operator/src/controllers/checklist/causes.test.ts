@@ -176,7 +176,7 @@ it('merges the events of many silent pods, and bounds the stored causes', () => 
   expect([report, storable(report), statusOf(rows)].map(({ causes }) => causes?.length)).toEqual([40, 32, 32]);
 });
 
-it('keeps unknown controls in the released counts, condition and metric, and adds their own', async () => {
+it('keeps unknown controls in the failing counts, condition and metric, and adds their own', async () => {
   const { report, rows } = check(withNewMember(FAULTS['has no pod']));
   const { unknown, fail, faults } = report.summary;
   expect(unknown).toBeGreaterThan(20);

@@ -24,7 +24,7 @@ export function renderGenesisValidators(validators: GenesisValidators | undefine
   return JSON.stringify(Object.fromEntries(Object.entries(validators).sort(([a], [b]) => (a < b ? -1 : 1))));
 }
 
-/** Returns undefined if `validators.json` is malformed or absent (stored by an older version, or not restored). */
+/** Returns undefined if `validators.json` is malformed or absent. A stored or restored genesis can lack it. */
 export function parseGenesisValidators(text: unknown): GenesisValidators | undefined {
   if (typeof text !== 'string') return undefined;
   const value = parseJson(text);

@@ -108,12 +108,17 @@ it('switches to another Tessera even if the previous one was deleted', async () 
 it.each([
   ['for a new node', undefined, undefined, FIRST],
   [
-    'after an older operator switched Tessera',
+    'once pod and template mount the first Secret for the new Tessera',
     podSpec('new', namespace, FIRST),
     podSpec('new', namespace, FIRST),
     FIRST,
   ],
-  ['while an older operator switches Tessera', podSpec('new', namespace, FIRST), podSpec('old'), FIRST],
+  [
+    'while only the template mounts the first Secret for the new Tessera',
+    podSpec('new', namespace, FIRST),
+    podSpec('old'),
+    FIRST,
+  ],
   ['for a second Tessera', podSpec('old'), podSpec('old'), NEXT],
 ])('names the certificate Secret so that no extra restart is needed %s', (_, template, running, name) => {
   const observation = {

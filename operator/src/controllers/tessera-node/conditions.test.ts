@@ -167,7 +167,7 @@ describe("the TesseraNode status, given the Tessera sidecars' reports", () => {
     ['the core size limit is not 0', { coreLimitZero: false }],
     ['the core dump filter cannot be read', { coreFilterZero: undefined as never }],
     ['the heap is accessible', { heapOpenedBy: ['DisableAttachMechanism off'] }],
-    ['an older sidecar does not report on the heap', { heapOpenedBy: undefined as never }],
+    ['the heap is not reported', { heapOpenedBy: undefined as never }],
     ['the runtime is not a JVM', { runtime: 'other' }],
   ])('does not report dumps as off when %s', (_, change) => {
     expect(statusFromReports({ jvm: { ...jvm, ...change } }).jvm?.dumpsOff).toBe(false);

@@ -9,7 +9,7 @@ import { rotationRequest } from './lineage.ts';
 import type { TesseraObservation } from './observation.ts';
 import { organizationNamespaceOf } from './organization-namespace.ts';
 
-/** Returns a key's public key as recorded in the status. A status from an older release has only `publicKeys`. */
+/** Returns a key's public key as recorded in the status. A stored status can have only `publicKeys`. */
 function recordedKey({ tessera }: Pick<TesseraObservation, 'tessera'>, key: KeyReading): string | undefined {
   const { keys, publicKeys } = tessera.status ?? {};
   if (keys) return keys.find(({ name }) => name === key.name)?.publicKey;

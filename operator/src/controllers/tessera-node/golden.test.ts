@@ -294,7 +294,7 @@ describe('the Tessera configuration schema', () => {
   });
 });
 
-it('an invalid remote Tessera URL stored by an older release does not affect the other peers', () => {
+it('a stored remote Tessera URL that is invalid does not affect the other peers', () => {
   const stored = structuredClone(withEcho);
   stored.spec.organizations.at(-1)!.remote!.tesseraUrls.unshift('https://<host>:9000/');
   expect(accessOf(observe({ consortium: stored }))).toEqual(accessOf(observe({ consortium: withEcho })));

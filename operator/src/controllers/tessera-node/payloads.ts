@@ -22,7 +22,7 @@ export function payloadAnnotations({ database, keys }: PayloadAccess): Record<st
   return { ...(database ? { [DATABASE_ANNOTATION]: database } : {}), [KEYS_ANNOTATION]: keys.join(',') };
 }
 
-/** Returns undefined if the pod or template predates the annotations. */
+/** Returns undefined if the pod or template lacks the annotations. */
 export function payloadAccess(of: Pick<PodTemplateSpec, 'metadata'> | undefined): PayloadAccess | undefined {
   const { [DATABASE_ANNOTATION]: database, [KEYS_ANNOTATION]: keys } = of?.metadata?.annotations ?? {};
   return keys === undefined ? undefined : { database, keys: keys.split(',') };

@@ -25,7 +25,7 @@ it.each<[string, Record<string, string>, string, string]>([
   ["a peer's new CA is added when it rotates", { ...members, bravo: 'bB' }, 'ab', 'abB'],
   ["a peer's old CA is dropped when it is retired", { ...members, bravo: 'B' }, 'abB', 'aB'],
   ["an organization's CA is added when it gets its first Tessera", members, 'a', 'ab'],
-  ['a Tessera from an earlier release keeps the CAs that it trusts', { ...members, delta: 'd' }, 'abc', 'abc'],
+  ["a Tessera keeps a member's CA that it trusts but does not need", { ...members, delta: 'd' }, 'abc', 'abc'],
   ["an organization's CA is dropped when it leaves", { alpha: 'a', bravo: 'b' }, 'abc', 'ab'],
   [
     'a trusted organization without Tessera is dropped when it rotates its CA',

@@ -5,8 +5,8 @@ import { ledgerSettings } from './ledger.ts';
 const GI = 2 ** 30;
 
 test.each([
-  ['the released configuration for an embedded database', {}, { retentionDays: 400 }],
-  ['the released configuration for a default volume', { database: { provision: {} } }, { retentionDays: 400 }],
+  ['only the retention for an embedded database', {}, { retentionDays: 400 }],
+  ['only the retention for a default volume', { database: { provision: {} } }, { retentionDays: 400 }],
   [
     'half of a larger volume',
     { database: { provision: { storage: { size: '20Gi' } } } },

@@ -8,7 +8,7 @@ import {
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import type { GatewaySigner } from './config.ts';
 
-/** Leaves out what the gateway assumes anyway, so that an upgrade changes no configuration and restarts no pod. */
+/** Leaves out what the gateway assumes anyway. */
 export function ledgerSettings(spec: Pick<HsmSignerSpec, 'ledger' | 'database' | 'host'>): GatewaySigner['ledger'] {
   const { ledger, database } = spec;
   const volume = bytesOf(database.provision?.storage.size) ?? DATABASE_VOLUME_BYTES;

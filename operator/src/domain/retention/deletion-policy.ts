@@ -74,7 +74,7 @@ async function takeOwnership(
 
 const uidsOf = (owners: readonly { readonly uid: string }[]): string => owners.map(({ uid }) => uid).join();
 
-/** Earlier releases let a StatefulSet own its claim, so deleting the StatefulSet alone destroyed the data. */
+/** Repairs a stored StatefulSet that owns its claim, because deleting that StatefulSet alone would destroy the data. */
 async function retainClaims({ client }: Pick<ControllerDeps, 'client'>, statefulSet: StatefulSet): Promise<void> {
   if (statefulSet.spec.persistentVolumeClaimRetentionPolicy?.whenDeleted !== 'Delete') return;
   const spec = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' } };

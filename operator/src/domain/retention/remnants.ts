@@ -65,7 +65,7 @@ export interface Comparison {
   readonly hasKey: (identity: string, name: string) => boolean;
   /** Names of the key Secrets that do not exist. */
   readonly missingSecrets: readonly string[];
-  /** Whether a remnant without a record, as earlier releases left it, can exist only if the keys existed. */
+  /** Whether a remnant without a record of its keys can exist only if the keys existed. */
   readonly provesKeys: (remnant: ObjectHead) => boolean;
 }
 

@@ -39,7 +39,7 @@ export class ConsortiumLock {
     this.#now = now;
   }
 
-  /** Makes the Consortium the owner of its present or future Lease. Earlier releases created the Lease without an owner. */
+  /** Makes the Consortium the owner of its present or future Lease. */
   async bindTo({ apiVersion, kind, metadata: { name, uid, deletionTimestamp } }: KubeObject): Promise<void> {
     if (deletionTimestamp || this.#owners.get(name)?.uid === uid) return;
     const owner = { apiVersion, kind, name, uid: uid! };

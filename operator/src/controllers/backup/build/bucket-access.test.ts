@@ -26,7 +26,7 @@ const backupTo = (s3: object) =>
     }),
   }) as QuorumBackup;
 
-it('access keys produce the same configuration as release 0.1.0, and no ServiceAccount', () => {
+it('access keys produce a configuration that names their files, and no ServiceAccount', () => {
   const { config, serviceAccountName } = destinationOf(backupTo({ credentialsSecretRef: { name: 'keys' } }));
   expect(serviceAccountName).toBeUndefined();
   expect(config).toStrictEqual({

@@ -44,7 +44,7 @@ function versionLabels(live: Namespace | undefined): Record<string, string> {
   return Object.fromEntries(names.map((name) => [name, 'latest']));
 }
 
-/** Earlier releases overwrote Helm's managed-by label, but left its annotation. */
+/** Helm's annotation identifies its namespace even if the managed-by label was overwritten. */
 function hasOtherManager({ metadata }: Namespace): boolean {
   const manager = metadata.labels?.[labels.managedBy] ?? MANAGED_BY;
   return manager !== MANAGED_BY || metadata.annotations?.['meta.helm.sh/release-name'] !== undefined;

@@ -111,7 +111,7 @@ it("the database is scheduled only in the organization's allowed regions", () =>
   ]);
 });
 
-it("the database is in directory data of its PVC, as in 0.1.0, and outside the official images' VOLUME", () => {
+it("the database is in directory data of its PVC, and outside the official images' VOLUME", () => {
   const { volumeMounts } = postgresStatefulSet(parent, database).spec.template.spec.containers[0]!;
   const claim = volumeMounts!.find(({ name }) => name === 'data')!;
   expect(claim).not.toHaveProperty('subPath');

@@ -13,7 +13,7 @@ export const postgresPaths = {
    * there, which would hide that part of the PVC.
    */
   volume: '/data',
-  /** Directory `data` of the PVC, as in release 0.1.0. */
+  /** Directory `data` of the PVC, where stored volumes have their data. */
   data: '/data/data',
   run: '/run/postgresql',
   terminationMessage: '/dev/termination-log',
@@ -57,7 +57,10 @@ timezone = 'UTC'
 log_timezone = 'UTC'
 `;
 
-/** Checks the volume, initializes it if it is empty, and starts the server. POSIX shell: the Alpine images run it with BusyBox. */
+/**
+ * Checks the volume, initializes it if it is empty, and starts the server. POSIX shell: the Alpine images run it with
+ * BusyBox. The text is hashed, so any edit, even of a comment, restarts each provisioned database and pauses its signer.
+ */
 const start = `#!/bin/sh
 set -eu
 umask 077

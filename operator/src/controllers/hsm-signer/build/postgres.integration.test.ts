@@ -123,7 +123,7 @@ describe.runIf(runnable)("the signer database, started by its pod's script", () 
       mkdirSync(localPath(path), { recursive: true });
       chownSync(localPath(path), user.uid, user.gid);
     }
-    // In a PVC from release 0.1.0, containerd leaves the root-owned mount point of the official image's VOLUME.
+    // In a stored PVC, containerd can have left the root-owned mount point of the official image's VOLUME.
     mkdirSync(localPath(postgresPaths.data));
     for (const [path, text] of Object.entries(files)) writeFileSync(localPath(path), text);
     // Like the kubelet, make the Secret's file owned by root and readable by the pod's group.

@@ -50,7 +50,7 @@ beforeAll(() => network.start(), 900_000);
 afterAll(() => network.stop());
 
 describe('budgets that omit a zero limit', { timeout: 180_000 }, () => {
-  it('replace the released budgets in place, and refuse every eviction', () => switchBudgets(true));
+  it('replace budgets with maxUnavailable 0 in place, and refuse every eviction', () => switchBudgets(true));
 
   it('close again each time that a user sets a limit', async () => {
     // The Applier alone would wait two minutes in total.
@@ -132,5 +132,5 @@ describe('budgets that omit a zero limit', { timeout: 180_000 }, () => {
     await network.replacePod(BRAVO);
   });
 
-  it('return to the released form in place', () => switchBudgets(false));
+  it('return to maxUnavailable 0 in place', () => switchBudgets(false));
 });

@@ -8,7 +8,7 @@ const keyOf = (spec: Record<string, unknown>): string =>
 const resources = { limits: { memory: '1Gi' } };
 
 // With another hash, a rolled-back node would retry the template that failed. Do not update these values.
-it('keeps the hashes that released operators wrote to status.rollout.failed', () => {
+it('keeps the hashes that are stored in status.rollout.failed', () => {
   expect({
     defaults: keyOf({}),
     image: keyOf({ image: 'quorum:2' }),

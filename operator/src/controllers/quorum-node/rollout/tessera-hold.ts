@@ -101,5 +101,5 @@ function objectionToStop(observation: NodeObservation, [finding]: readonly Findi
   if (getCondition(node.status?.conditions, APPLIED)?.status === 'False') return 'the API server rejects changes to it';
   const containers = statefulSet?.spec?.template?.spec?.initContainers ?? [];
   const waits = containers.some(({ command }) => command?.some((part) => part.includes(WAIT_FOR_TESSERA)));
-  return waits ? undefined : 'it has yet to be upgraded to this release of the operator';
+  return waits ? undefined : 'its pod template does not wait for Tessera';
 }

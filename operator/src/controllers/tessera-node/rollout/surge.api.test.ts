@@ -257,7 +257,7 @@ it('changes the pod template for a new password, but not for an upgrade or a rew
   const { resourceVersion } = (await client.create(SECRETS, secret)).metadata;
   expect(await versionAfter('created')).toBe(resourceVersion);
 
-  // Earlier releases left the resourceVersion in the template, and no record.
+  // A stored StatefulSet can have the resourceVersion in its template, and no record.
   await operator.stop();
   await client.patch(STATEFULSETS, box, { metadata: { annotations: { [PASSWORD_RECORD_ANNOTATION]: null } } });
   operator = await start();

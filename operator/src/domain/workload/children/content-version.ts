@@ -11,7 +11,7 @@ export interface ContentVersion {
 
 /**
  * Returns a version that changes only with the content. Without a key or a matching record, it is the current
- * resourceVersion, which earlier releases used.
+ * resourceVersion.
  * @param key a random secret that readers of the record do not have
  * @param previous the record that the last call returned
  */

@@ -43,8 +43,8 @@ export function selectorLabels(child: Pick<ChildIdentity, 'instance' | 'componen
 
 /**
  * Selector of a node's or Tessera's Services. It has each label that an egress rule to these pods uses, because Amazon
- * EKS allows a cluster IP only if the rule's podSelector matches the Service's selector. Pods of every release have
- * these labels.
+ * EKS allows a cluster IP only if the rule's podSelector matches the Service's selector. Add no label: a running pod
+ * would lack it, and drop out of its Services.
  */
 export function serviceSelector(
   { name, consortium, organization }: Readonly<Record<'name' | 'consortium' | 'organization', string>>,

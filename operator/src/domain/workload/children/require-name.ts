@@ -80,7 +80,7 @@ function resourcesNamed(
   );
 }
 
-/** Passes on the objects that both resources need. Releases without this rule left them with either one. */
+/** Passes on the objects that both resources need. A stored object can be owned by either one. */
 async function handOver({ client, informers }: NameDeps, resource: Resource, holder: KubeObject): Promise<void> {
   const { name, namespace, uid } = resource.metadata;
   const shared: [ResourceType, string][] = [

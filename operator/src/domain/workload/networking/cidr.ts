@@ -4,7 +4,7 @@ const MAPPED = 0xffffn;
 
 /**
  * Returns a CIDR range in the form that Kubernetes 1.36 requires: without host bits, leading zeros or an IPv4-mapped
- * address. The result is the range that earlier versions read from the text. Invalid text is returned unchanged, so
+ * address. The result is the range that Kubernetes 1.35 reads from the text. Invalid text is returned unchanged, so
  * that the API server's refusal quotes it.
  */
 export function normalizeCidr(cidr: string): string {

@@ -6,7 +6,7 @@ import type { PodTemplateSpec, StatefulSet } from '@quorum-operator/common/kube/
 /** Pod annotation with `<container>=<image>` pairs, separated by spaces. */
 const REQUESTED_IMAGES = `${GROUP}/requested-images`;
 
-/** Returns the images of a pod or template by container name. A pod of an earlier release has only those in its spec. */
+/** Returns the images of a pod or template by container name. Without the annotation, they are those in its spec. */
 export function requestedImages(pod: PodTemplateSpec | undefined): ReadonlyMap<string, string> {
   const pairs = pod?.metadata?.annotations?.[REQUESTED_IMAGES]?.split(' ') ?? [];
   const recorded = new Map(pairs.map((pair) => pair.split('=')).map(([name, image]) => [name, image]));
