@@ -69,6 +69,7 @@ export class GatewayPolicyWatch {
       signing,
       dns,
       error,
+      unreadable: reading.unreadable,
       nodeError: reading.status?.upstreamError,
     };
   }

@@ -22,15 +22,12 @@ export interface GatewayPolicies {
   readonly pod?: string;
   /** Absent if the gateway is unreachable or reports no policies. */
   readonly policies?: SignerStatus['policies'] | undefined;
-  readonly signing?:
-    | (Pick<SignerStatus, 'accounts' | 'hsmReady' | 'keys' | 'controls' | 'quorum'> &
-        Partial<
-          Pick<SignerStatus, 'policies' | 'database' | 'databaseReady' | 'identity' | 'uncompared' | 'stuck' | 'fence'>
-        >)
-    | undefined;
+  readonly signing?: (Pick<SignerStatus, 'accounts' | 'hsmReady'> & Partial<SignerStatus>) | undefined;
   readonly dns?: DnsReport;
   /** Reason why the gateway is unreachable. */
   readonly error?: string | undefined;
+  /** Whether the gateway responds with a status that the operator cannot parse. */
+  readonly unreadable?: boolean | undefined;
   /** Reason why no node responds to the gateway. */
   readonly nodeError?: string | undefined;
 }

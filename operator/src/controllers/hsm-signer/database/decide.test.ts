@@ -201,6 +201,11 @@ describe('a move', () => {
       'Missing',
     ],
     [
+      'a gateway with an unreadable status may sign',
+      { annotations, database, gateways: [{ node: 'a', unreadable: true }, waiting] },
+      'Missing',
+    ],
+    [
       'the target has data',
       { annotations, database, gateways: [gateway(provisioned, { state: 'foreign' })] },
       'Missing',

@@ -93,9 +93,11 @@ function nextRecord(known: DatabaseRecord, reports: readonly Report[], abandoned
   return current.length > 0 && isAbandoned(known.id) ? { create: true } : known;
 }
 
-/** Whether a gateway can still write to the recorded database. */
+/** Whether a gateway can still write to the recorded database. A gateway whose status is unreadable may. */
 function signsElsewhere({ gateways = [] }: SignerObservation, { id }: DatabaseRecord): boolean {
-  return gateways.some(({ signing }) => signing?.identity?.state === 'serving' && signing.identity.id === id);
+  return gateways.some(
+    ({ signing, unreadable }) => unreadable || (signing?.identity?.state === 'serving' && signing.identity.id === id),
+  );
 }
 
 function stateOf({ signer, nodes = [] }: SignerObservation, { id }: DatabaseRecord, reports: readonly Report[]): State {
