@@ -79,7 +79,7 @@ export const reasons = {
   /** At least one gateway has not loaded the policies in the spec yet. */
   PoliciesPending: 'PoliciesPending',
   PoliciesInvalid: 'PoliciesInvalid',
-  /** An older gateway shares the database and cannot enforce the token rules in the spec. */
+  /** The database refuses the writes of a gateway whose version is below its minimum. */
   GatewayOutdated: 'GatewayOutdated',
   /** A policy limits functions or tokens, but its users have another way to move tokens. */
   PolicyBypassPossible: 'PolicyBypassPossible',

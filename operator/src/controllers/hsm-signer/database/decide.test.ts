@@ -79,14 +79,14 @@ describe('a signer without a record', () => {
       { create: true },
     ],
     ['with the token of an earlier signer', { status: {} }, {}],
-    ['of an earlier release that never had a gateway', {}, { create: true }],
+    ['without a record that never had a gateway', {}, { create: true }],
     [
-      'of an earlier release, edited before its gateway was upgraded',
+      'without a record, edited before a gateway reported the database',
       { status: { ...served, database: { kind: 'Provision', ...provisioned } } },
       { place: provisioned },
     ],
     [
-      'of an earlier release with two embedded databases',
+      'without a record, with two embedded databases',
       { status: { ...served, database: { kind: 'Embedded' } }, nodes: ['a', 'b'], retained: claims('b', 'a') },
       { place: { node: 'b' } },
     ],
