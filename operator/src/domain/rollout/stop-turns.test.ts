@@ -202,6 +202,7 @@ describe('an operator that is delayed between its decision and the stop', () => 
       informers: {
         of: (type: ResourceType) => ({
           byIndex: () => [node],
+          list: () => [],
           get: () =>
             type === CONSORTIUMS
               ? demoConsortium()
