@@ -10,7 +10,7 @@ import { addPeer, getValidators, isSyncing, isValidator, removePeer } from '../.
 import { countPending, getPool } from '../../adapters/geth/pool.ts';
 import type { RpcPeer } from '../../adapters/geth/rpc-types.ts';
 import { Repeater } from '../../base/repeater.ts';
-import { type Connection, peerToReconnect, StrandedTransactions } from './stranded.ts';
+import { type Connection, peerToReconnect, ReconnectionSchedule } from './reconnections.ts';
 
 const POLL_MS = 2_000;
 /** Time for the peer to dial first. If both sides dial at once, each can close the connection that the other keeps. */
@@ -22,7 +22,7 @@ export class Announcer {
   readonly #node: ChainClient;
   readonly #log: Logger;
   readonly #reconnections: Counter;
-  readonly #stranded = new StrandedTransactions();
+  readonly #schedule = new ReconnectionSchedule();
   readonly #repeater = new Repeater();
   /** By the connection's two socket addresses. */
   #peers = new Map<string, Peer>();
@@ -54,20 +54,20 @@ export class Announcer {
     const now = performance.now();
     this.#follow(peers, now);
     // A validator mines its own pool. Its connections also carry consensus messages, which a member's never do.
-    if (pending === 0 || (await isValidator(node))) return this.#stranded.observe(new Map(), 0, now);
+    if (pending === 0 || (await isValidator(node))) return this.#schedule.observe(new Map(), 0, now);
     const head = await getHead(node);
     if (head.hash === this.#block) return;
     this.#block = head.hash;
     const [pool, gasPrice] = await Promise.all([getPool(node), getGasPrice(node)]);
-    this.#stranded.observe(pool.pending, Number(head.gasLimit) - Number(head.gasUsed), now);
-    const accounts = this.#stranded.due(gasPrice, now);
+    this.#schedule.observe(pool.pending, Number(head.gasLimit) - Number(head.gasUsed), now);
+    const accounts = this.#schedule.due(gasPrice, now);
     if (accounts.length === 0 || (await isSyncing(node))) return;
     const validators = await getValidators(node);
     const peer = peerToReconnect([...this.#peers.values()], validators, now);
     if (peer === undefined) return;
     const fields = { peer: peer.address, isValidator: validators.includes(peer.address), account: accounts[0] };
     this.#log.warn(fields, 'validators leave out pending transactions; reconnecting to a peer to offer them again');
-    this.#stranded.reconnected(now);
+    this.#schedule.reconnected(now);
     this.#reconnections.inc();
     await this.#reconnect(peer);
   }

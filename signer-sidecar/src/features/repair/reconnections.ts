@@ -18,7 +18,7 @@ interface Waiting {
 }
 
 /** Follows the next transaction of each account in a node's pool. Times are monotonic, in milliseconds. */
-export class StrandedTransactions {
+export class ReconnectionSchedule {
   #waiting = new Map<string, Waiting>();
   #reconnectedAt = Number.NEGATIVE_INFINITY;
   /** Not the latest suggestion, which rises when others outbid a valid payment. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { PooledTransaction } from '../../adapters/geth/pool.ts';
-import { peerToReconnect, StrandedTransactions } from './stranded.ts';
+import { peerToReconnect, ReconnectionSchedule } from './reconnections.ts';
 
 const PRICE = 10n;
 const payment = { nonce: 7, gas: 50_000, gasPrice: PRICE };
@@ -11,13 +11,13 @@ function reconnections(
   poolAt: (second: number) => Record<string, PooledTransaction>,
   unusedGas = 1e6,
 ) {
-  const stranded = new StrandedTransactions();
+  const schedule = new ReconnectionSchedule();
   const due = [];
   for (let second = 0; second <= seconds; second += 2) {
     const pending = new Map(Object.entries(poolAt(second)).map(([sender, next]) => [sender, [next]]));
-    stranded.observe(pending, unusedGas, second * 1000);
-    if (stranded.due(PRICE, second * 1000).length === 0) continue;
-    stranded.reconnected(second * 1000);
+    schedule.observe(pending, unusedGas, second * 1000);
+    if (schedule.due(PRICE, second * 1000).length === 0) continue;
+    schedule.reconnected(second * 1000);
     due.push(second);
   }
   return due;
@@ -39,10 +39,10 @@ test("reconnects once in ten minutes for any number of transactions below the ne
 });
 
 test('does not delay a payment that others have outbid since', () => {
-  const stranded = new StrandedTransactions();
+  const schedule = new ReconnectionSchedule();
   const due = [0, 2, 4, 6, 8, 10].map((second) => {
-    stranded.observe(new Map([['a', [payment]]]), 1e6, second * 1000);
-    return stranded.due(PRICE + BigInt(second), second * 1000);
+    schedule.observe(new Map([['a', [payment]]]), 1e6, second * 1000);
+    return schedule.due(PRICE + BigInt(second), second * 1000);
   });
   expect(due.at(-1)).toEqual(['a']);
 });
