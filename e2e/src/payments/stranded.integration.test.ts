@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { post, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import { decodeRlp, Wallet } from 'ethers';
+import { decodeRlp, toQuantity, Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { PrivateOrganization } from '../signer/private-organization.ts';
-import { crowd, DEFAULT_POOL, HostedNetwork, sends, sign } from './hosted-network.ts';
+import { BLOCK_GAS, BURNS_A_BLOCK, crowd, DEFAULT_POOL, HostedNetwork, sends, sign } from './hosted-network.ts';
 
 const { GOQUORUM_BIN, QUORUM_NIGHTLY } = process.env;
 const RECONNECTIONS = 'quorum_door_peer_reconnections_total';
@@ -39,6 +39,45 @@ describe.skipIf(!GOQUORUM_BIN || QUORUM_NIGHTLY !== '1' || !postgresBinaries())(
         await hosted.expectPaidOnce(file, 120);
       });
 
+      /** Gives each of the next blocks one transaction, and returns a check for whether all of them are mined. */
+      async function occupyBlocks(blocks: number, fields: object): Promise<() => Promise<boolean>> {
+        const wallet = Wallet.createRandom();
+        const raws = await Promise.all(Array.from({ length: blocks }, (_, nonce) => sign(wallet, nonce, fields)));
+        await hosted.sendTo(hosted.network.validators[0]!, raws);
+        await hosted.network.until('an occupied block', 60, async () => (await hosted.nonceOf(wallet.address)) > 0);
+        return async () => (await hosted.nonceOf(wallet.address)) === blocks;
+      }
+
+      const lastTransaction = async () => (await host.call('alice', '/v1/transactions?limit=1')).body.transactions[0];
+
+      test('does not call a transaction stranded while nearly empty blocks lack room for its gas limit', async () => {
+        const version = host.propose([{ name: 'any', roles: ['payer'] }]);
+        await until(async () => (await host.status(0)).policies?.hash === version, version, 60_000);
+        // Each uses 21,000 gas, but fits only into an empty block.
+        const isOver = await occupyBlocks(25, { gasLimit: BLOCK_GAS });
+        const large = { from: host.account, to: host.outsider, gas: toQuantity(BLOCK_GAS) };
+        const { result: hash } = await host.rpc('alice', 'eth_sendTransaction', [large]);
+        const sentAt = await host.chain.getBlockNumber();
+        const nextSteps = new Set<string | undefined>();
+        await hosted.network.until('the occupied blocks', 120, async () => {
+          nextSteps.add((await lastTransaction()).nextStep);
+          return isOver();
+        });
+        expect([...nextSteps]).toEqual([undefined]);
+        const receipt = await host.chain.waitForTransaction(hash);
+        expect(receipt!.blockNumber - sentAt).toBeGreaterThan(15);
+      });
+
+      test('finds room for a payment in a block that is two thirds full', async () => {
+        const file = await hosted.newFile(host, 1);
+        const gasLimit = (BLOCK_GAS * 2) / 3;
+        const isOver = await occupyBlocks(20, { ...BURNS_A_BLOCK, gasLimit });
+        await hosted.signFile(file);
+        const receipt = await host.chain.waitForTransaction((await lastTransaction()).hash);
+        expect((await receipt!.getBlock()).gasUsed).toBe(BigInt(gasLimit) + receipt!.gasUsed);
+        await hosted.network.until('the occupied blocks', 120, isOver);
+      });
+
       test('offers a file again that was sent while the validator stopped, and names the cause meanwhile', async () => {
         const file = await hosted.newFile(host, 500);
         const [validator] = hosted.network.validators;
@@ -46,15 +85,16 @@ describe.skipIf(!GOQUORUM_BIN || QUORUM_NIGHTLY !== '1' || !postgresBinaries())(
         await hosted.network.stop(validator!, 'SIGTERM');
         await hosted.signFile(file);
         await hosted.restart(validator!);
-        const waiting = async () => (await host.call('alice', '/v1/transactions?limit=1')).body.transactions[0];
-        const nextStep = await until(async () => (await waiting()).nextStep, 'a next step', 60_000, 500);
+        const nextStep = await until(async () => (await lastTransaction()).nextStep, 'a next step', 60_000, 500);
         expect(nextStep).toContain(`nonce ${await hosted.nonceOf(host.account)} `);
         const { token, rows } = file;
         expect((await host.call('alice', '/v1/payment-files', { token, rows, wait: 0 })).body.nextStep).toBe(nextStep);
         await expect.poll(() => hosted.metric('quorum_signer_stranded'), { timeout: 10_000 }).toBe(1);
         await hosted.expectPaidOnce(file, 400);
         expect(await hosted.metric(RECONNECTIONS)).toBeGreaterThan(before);
-        await expect.poll(waiting, { timeout: 10_000 }).toSatisfy((view) => view.state === 'mined' && !view.nextStep);
+        await expect
+          .poll(lastTransaction, { timeout: 10_000 })
+          .toSatisfy((view) => view.state === 'mined' && !view.nextStep);
       });
     });
 

@@ -10,9 +10,6 @@ export const KEPT_BEHIND_GAP = 64;
  */
 export const POOL_ROOM = 3_500;
 
-/** A pending transaction is stranded after this many blocks that had room for it. Normally it misses at most two. */
-export const STRANDED_BLOCKS = 4;
-
 export interface PooledTransaction {
   readonly nonce: number;
   readonly gas: number;

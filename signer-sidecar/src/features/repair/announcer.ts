@@ -10,6 +10,7 @@ import { addPeer, getValidators, isSyncing, isValidator, removePeer } from '../.
 import { countPending, getPool } from '../../adapters/geth/pool.ts';
 import type { RpcPeer } from '../../adapters/geth/rpc-types.ts';
 import { Repeater } from '../../base/repeater.ts';
+import { sealedBlock } from '../transactions/stranded.ts';
 import { type Connection, peerToReconnect, ReconnectionSchedule } from './reconnections.ts';
 
 const POLL_MS = 2_000;
@@ -54,12 +55,12 @@ export class Announcer {
     const now = performance.now();
     this.#follow(peers, now);
     // A validator mines its own pool. Its connections also carry consensus messages, which a member's never do.
-    if (pending === 0 || (await isValidator(node))) return this.#schedule.observe(new Map(), 0, now);
+    if (pending === 0 || (await isValidator(node))) return this.#schedule.clear();
     const head = await getHead(node);
     if (head.hash === this.#block) return;
     this.#block = head.hash;
     const [pool, gasPrice] = await Promise.all([getPool(node), getGasPrice(node)]);
-    this.#schedule.observe(pool.pending, Number(head.gasLimit) - Number(head.gasUsed), now);
+    this.#schedule.observe(pool.pending, sealedBlock(head), now);
     const accounts = this.#schedule.due(gasPrice, now);
     if (accounts.length === 0 || (await isSyncing(node))) return;
     const validators = await getValidators(node);

@@ -4,18 +4,19 @@ import { peerToReconnect, ReconnectionSchedule } from './reconnections.ts';
 
 const PRICE = 10n;
 const payment = { nonce: 7, gas: 50_000, gasPrice: PRICE };
+const blockAt = (second: number, unusedGas = 1e6) => ({ number: second, gasLimit: 1e6, gasUsed: 1e6 - unusedGas });
 
 /** Returns the seconds at which a reconnection is due, with a block every two seconds. */
 function reconnections(
   seconds: number,
   poolAt: (second: number) => Record<string, PooledTransaction>,
-  unusedGas = 1e6,
+  unusedGas?: number,
 ) {
   const schedule = new ReconnectionSchedule();
   const due = [];
   for (let second = 0; second <= seconds; second += 2) {
     const pending = new Map(Object.entries(poolAt(second)).map(([sender, next]) => [sender, [next]]));
-    schedule.observe(pending, unusedGas, second * 1000);
+    schedule.observe(pending, blockAt(second, unusedGas), second * 1000);
     if (schedule.due(PRICE, second * 1000).length === 0) continue;
     schedule.reconnected(second * 1000);
     due.push(second);
@@ -41,7 +42,7 @@ test("reconnects once in ten minutes for any number of transactions below the ne
 test('does not delay a payment that others have outbid since', () => {
   const schedule = new ReconnectionSchedule();
   const due = [0, 2, 4, 6, 8, 10].map((second) => {
-    schedule.observe(new Map([['a', [payment]]]), 1e6, second * 1000);
+    schedule.observe(new Map([['a', [payment]]]), blockAt(second), second * 1000);
     return schedule.due(PRICE + BigInt(second), second * 1000);
   });
   expect(due.at(-1)).toEqual(['a']);

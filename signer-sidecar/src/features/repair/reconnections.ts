@@ -1,5 +1,6 @@
 /** Decides when a node must offer its pool to a peer again, and to which peer (ADR 0077). */
-import { type PoolContent, STRANDED_BLOCKS } from '../../adapters/geth/pool.ts';
+import type { PoolContent } from '../../adapters/geth/pool.ts';
+import { isSameOffer, isStranded, nextWait, type SealedBlock, type Wait } from '../transactions/stranded.ts';
 
 /** The pause before a reconnection doubles with each one that did not help the transaction. */
 const MIN_PAUSE_MS = 10_000;
@@ -9,11 +10,9 @@ const MAX_PAUSE_MS = 600_000;
 const MIN_CONNECTION_AGE_MS = 36_000;
 
 interface Waiting {
-  readonly nonce: number;
-  readonly gasPrice: bigint;
   readonly since: number;
-  /** Blocks with room for the transaction since it was first observed, or since the last reconnection. */
-  missedBlocks: number;
+  /** Its count of missed blocks starts again at each reconnection. */
+  wait: Wait;
   reconnections: number;
 }
 
@@ -24,17 +23,21 @@ export class ReconnectionSchedule {
   /** Not the latest suggestion, which rises when others outbid a valid payment. */
   #lowestPrice: bigint | undefined;
 
-  /** Records the pool after a new block, which left `unusedGas`. */
-  observe(pending: PoolContent['pending'], unusedGas: number, now: number): void {
+  /** Records the pool after a new block. */
+  observe(pending: PoolContent['pending'], head: SealedBlock, now: number): void {
     const before = this.#waiting;
     this.#waiting = new Map();
     for (const [sender, [next]] of pending) {
-      const { nonce, gas, gasPrice } = next!;
       const known = before.get(sender);
-      const isSame = known?.nonce === nonce && known.gasPrice === gasPrice;
-      if (isSame && gas <= unusedGas) known.missedBlocks += 1;
-      this.#waiting.set(sender, isSame ? known : { nonce, gasPrice, since: now, missedBlocks: 0, reconnections: 0 });
+      const wait = nextWait(known?.wait, next!, head);
+      const isSame = known !== undefined && isSameOffer(known.wait.transaction, next!);
+      this.#waiting.set(sender, isSame ? { ...known, wait } : { since: now, wait, reconnections: 0 });
     }
+  }
+
+  /** Forgets all transactions, because none needs a reconnection. */
+  clear(): void {
+    this.#waiting.clear();
   }
 
   /**
@@ -47,8 +50,8 @@ export class ReconnectionSchedule {
     this.#lowestPrice = lowest;
     const isDue = (waiting: Waiting): boolean => {
       const doubled = Math.min(MIN_PAUSE_MS * 2 ** waiting.reconnections, MAX_PAUSE_MS);
-      const pause = waiting.gasPrice < lowest ? MAX_PAUSE_MS : doubled;
-      return waiting.missedBlocks >= STRANDED_BLOCKS && now - Math.max(waiting.since, this.#reconnectedAt) >= pause;
+      const pause = waiting.wait.transaction.gasPrice < lowest ? MAX_PAUSE_MS : doubled;
+      return isStranded(waiting.wait) && now - Math.max(waiting.since, this.#reconnectedAt) >= pause;
     };
     return [...this.#waiting].flatMap(([sender, waiting]) => (isDue(waiting) ? sender : []));
   }
@@ -56,8 +59,8 @@ export class ReconnectionSchedule {
   reconnected(now: number): void {
     this.#reconnectedAt = now;
     for (const waiting of this.#waiting.values()) {
-      if (waiting.missedBlocks >= STRANDED_BLOCKS) waiting.reconnections += 1;
-      waiting.missedBlocks = 0;
+      if (isStranded(waiting.wait)) waiting.reconnections += 1;
+      waiting.wait = { ...waiting.wait, missedBlocks: 0 };
     }
   }
 }

@@ -1,6 +1,8 @@
 /** Sends unmined transactions unchanged and in nonce order, as far as the send window allows. Abandons those that nodes refuse. */
+import { Transaction } from 'ethers';
 import { chainNonce, getTransaction } from '../../adapters/geth/chain.ts';
 import type { Outcome } from '../../adapters/geth/outcome.ts';
+import type { PooledTransaction } from '../../adapters/geth/pool.ts';
 import { sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import { releaseNonce } from '../nonces/rows.ts';
 import { endTransaction, type OpenTransaction, openTransactions } from '../transactions/rows.ts';
@@ -23,6 +25,8 @@ export async function resendWindow(pass: Pass, open: OpenTransaction[]): Promise
   const counts = { resent: 0, dropped: 0 };
   if (open.length === 0) return counts;
   const { address } = account;
+  const next = open.find(({ nonce }) => nonce >= latest);
+  if (next !== undefined) sender.windows.follow(address, asPooled(next));
   const { pending, limit } = await sender.windows.read(address);
   for (let page = open; ; ) {
     const inWindow = page.filter(({ nonce }) => nonce >= latest && nonce < limit);
@@ -37,6 +41,11 @@ export async function resendWindow(pass: Pass, open: OpenTransaction[]): Promise
     log.warn({ account: address, dropped }, "a node's transaction pool dropped transactions that it had accepted");
   if (resent > 0) log.info({ account: address, resent }, 'resent transactions');
   return counts;
+}
+
+function asPooled({ raw }: OpenTransaction): PooledTransaction {
+  const { nonce, gasLimit, gasPrice, maxFeePerGas } = Transaction.from(raw);
+  return { nonce, gas: Number(gasLimit), gasPrice: gasPrice ?? maxFeePerGas! };
 }
 
 async function resend(pass: Pass, waiting: OpenTransaction[], counts: Resent): Promise<void> {

@@ -1,10 +1,16 @@
 import { expect, test } from 'vitest';
 import { nextWindow, type SendWindow } from './send-window.ts';
+import { isStranded } from './stranded.ts';
+
+const GAS_LIMIT = 1_000_000;
 
 interface Block {
   latest: number;
   pending?: number;
   isFull?: boolean;
+  gasUsed?: number;
+  /** The gas limit of the stored transaction with nonce 1. */
+  gas?: number;
   /** Pending transactions of other senders. */
   others?: number;
   ageMs?: number;
@@ -12,10 +18,18 @@ interface Block {
 
 /** Observes one block every two seconds. */
 function observe(blocks: Block[], before?: SendWindow): SendWindow {
-  return blocks.reduce((window, { latest, pending = latest, isFull, others = 0, ageMs = 0 }) => {
+  return blocks.reduce((window, { latest, pending = latest, isFull, gasUsed = 0, gas, others = 0, ageMs = 0 }) => {
     const number = (window?.observations.at(-1)?.head.number ?? 0) + 1;
-    const head = { number, time: number * 2_000, hasRoom: !isFull };
-    return nextWindow(window, { latest, pending, at: head.time + ageMs, head, poolSize: others + pending - latest });
+    const head = { number, time: number * 2_000, gasLimit: GAS_LIMIT, gasUsed: isFull ? GAS_LIMIT : gasUsed };
+    const stored = gas === undefined ? undefined : { nonce: 1, gas, gasPrice: 0n };
+    return nextWindow(window, {
+      latest,
+      pending,
+      at: head.time + ageMs,
+      head,
+      stored,
+      poolSize: others + pending - latest,
+    });
   }, before)!;
 }
 
@@ -23,6 +37,7 @@ const sizeOf = ({ limit, latest }: SendWindow) => limit - latest;
 
 test.each<[string, Block[], number]>([
   ['blocks have room', [{ latest: 10 }], 3_500],
+  ['others use more than half of the blocks', [{ latest: 10, gasUsed: 500_001 }], 64],
   ['others fill the blocks', [{ latest: 10, isFull: true }], 64],
   ['the chain has halted', [{ latest: 10, ageMs: 11_000 }], 64],
   ['others hold a part of the pool', [{ latest: 10, pending: 510, others: 2_000 }], 1_500],
@@ -34,20 +49,18 @@ test.each<[string, Block[], number]>([
   expect(sizeOf(observe(blocks))).toBe(size);
 });
 
-test.each<[string, Block[], boolean]>([
-  ['four blocks with room leave it out', Array(5).fill({ latest: 1, pending: 2 }), true],
-  ['three blocks with room leave it out', Array(4).fill({ latest: 1, pending: 2 }), false],
-  ['the blocks are full', Array(20).fill({ latest: 1, pending: 2, isFull: true }), false],
-  ['the node lacks it', Array(20).fill({ latest: 1 }), false],
-  ['the nonce advances', [...Array(5).fill({ latest: 1, pending: 3 }), { latest: 2, pending: 3 }], false],
-])('reports whether the next transaction is stranded when %s', (_, blocks, isStranded) => {
-  expect(observe(blocks).isStranded).toBe(isStranded);
-});
-
-test('counts a block once, however often it is observed', () => {
-  let window = observe([{ latest: 1, pending: 2 }]);
-  for (let time = 0; time < 10; time += 1) window = nextWindow(window, window.observations.at(-1)!);
-  expect(window.missedBlocks).toBe(0);
+test.each<[string, Block, boolean]>([
+  ['busy blocks have room for the stored one', { latest: 1, pending: 2, gas: 21_000, gasUsed: 900_000 }, true],
+  ['quiet blocks lack room for the stored one', { latest: 1, pending: 2, gas: GAS_LIMIT, gasUsed: 21_000 }, false],
+  ['it is not stored, and blocks are half empty', { latest: 1, pending: 2, gasUsed: 500_000 }, true],
+  [
+    'only another nonce is stored, and blocks are busy',
+    { latest: 0, pending: 2, gas: 21_000, gasUsed: 500_001 },
+    false,
+  ],
+  ['the node lacks it', { latest: 1, gas: 21_000 }, false],
+])('reports whether the next transaction is stranded when %s', (_, block, expected) => {
+  expect(isStranded(observe(Array(5).fill(block)).wait)).toBe(expected);
 });
 
 test('stays small until all transactions that were sent before a stall are mined', () => {

@@ -3,8 +3,9 @@
  * to each peer once, so a validator that drops one also loses those behind it, and gets back about 64 at a time.
  */
 import { type AccountNonces, type ChainClient, getHead, getNonces, oneNode } from '../../adapters/geth/chain.ts';
-import { countPending, KEPT_BEHIND_GAP, POOL_ROOM, STRANDED_BLOCKS } from '../../adapters/geth/pool.ts';
+import { countPending, KEPT_BEHIND_GAP, POOL_ROOM, type PooledTransaction } from '../../adapters/geth/pool.ts';
 import { cached } from '../../base/cached.ts';
+import { isStranded, nextWait, type SealedBlock, sealedBlock, type Wait } from './stranded.ts';
 
 /** On a busy chain, the window has room for `GROWTH` times the account's transactions that were mined in this time. */
 const RECENT_MS = 10_000;
@@ -14,8 +15,10 @@ const OBSERVATION_AGE_MS = 500;
 export interface Observation extends AccountNonces {
   /** Unix time, in milliseconds. */
   readonly at: number;
-  /** `time` is the block's timestamp, in milliseconds. A block has room if at most half of its gas is used. */
-  readonly head: { readonly number: number; readonly time: number; readonly hasRoom: boolean };
+  /** `time` is the block's timestamp, in milliseconds. */
+  readonly head: SealedBlock & { readonly time: number };
+  /** The account's first stored transaction that was unmined when the repair loop last checked. */
+  readonly stored: PooledTransaction | undefined;
   /** The pending transactions of all senders in the node's pool. */
   readonly poolSize: number;
 }
@@ -23,36 +26,37 @@ export interface Observation extends AccountNonces {
 export interface SendWindow extends AccountNonces {
   /** The first nonce that is not sent yet. */
   readonly limit: number;
-  /** Whether the node has the account's next transaction, and validators seal blocks with room without it. */
-  readonly isStranded: boolean;
-  /** Blocks with room that were observed since the account's last progress. */
-  readonly missedBlocks: number;
+  /** Undefined unless the node has the account's next transaction. */
+  readonly wait: Wait | undefined;
   /** The window stays small up to this nonce, because later transactions would be dropped behind the stranded ones. */
   readonly recoversAt: number;
   /** The recent observations, oldest first. */
   readonly observations: readonly Observation[];
 }
 
+/** A tenant cannot read the pool, so a transaction that the signer has not stored is assumed to need half a block. */
+function nextTransaction({ stored, latest, head }: Observation): PooledTransaction {
+  return stored?.nonce === latest ? stored : { nonce: latest, gas: head.gasLimit / 2, gasPrice: 0n };
+}
+
 export function nextWindow(before: SendWindow | undefined, observed: Observation): SendWindow {
   const { latest, pending, at, head, poolSize } = observed;
-  const isWaiting = pending > latest && before?.latest === latest && before.pending > latest;
-  const isMissed = head.hasRoom && head.number !== before?.observations.at(-1)?.head.number;
-  const missedBlocks = isWaiting ? before.missedBlocks + Number(isMissed) : 0;
-  const isStranded = missedBlocks >= STRANDED_BLOCKS;
-  const recoversAt = isStranded ? pending : Math.min(before?.recoversAt ?? 0, pending);
+  const wait = pending > latest ? nextWait(before?.wait, nextTransaction(observed), head) : undefined;
+  const recoversAt = isStranded(wait) ? pending : Math.min(before?.recoversAt ?? 0, pending);
 
   const observations = [...(before?.observations ?? []).filter((each) => at - each.at <= RECENT_MS), observed];
-  const isOpen = head.hasRoom && at - head.time <= RECENT_MS;
-  const wanted = isOpen ? POOL_ROOM : KEPT_BEHIND_GAP + GROWTH * (latest - observations[0]!.latest);
+  const isQuiet = 2 * head.gasUsed <= head.gasLimit && at - head.time <= RECENT_MS;
+  const wanted = isQuiet ? POOL_ROOM : KEPT_BEHIND_GAP + GROWTH * (latest - observations[0]!.latest);
   const roomInPool = POOL_ROOM - Math.max(poolSize - (pending - latest), 0);
   const size = latest < recoversAt ? 0 : Math.min(wanted, roomInPool);
   const limit = latest + Math.max(size, KEPT_BEHIND_GAP);
-  return { latest, pending, limit, isStranded, missedBlocks, recoversAt, observations };
+  return { latest, pending, limit, wait, recoversAt, observations };
 }
 
 interface Account {
   readonly read: () => Promise<SendWindow>;
   window?: SendWindow;
+  stored?: PooledTransaction;
   highestHeld: number;
 }
 
@@ -63,6 +67,11 @@ export class SendWindows {
 
   constructor(chain: ChainClient) {
     this.#chain = chain;
+  }
+
+  /** Sets the account's first stored transaction that is not mined. Its gas limit decides which blocks have room. */
+  follow(address: string, stored: PooledTransaction): void {
+    this.#account(address).stored = stored;
   }
 
   /** @throws RpcError if no node responds */
@@ -88,13 +97,13 @@ export class SendWindows {
   /** Returns the nonce that validators leave out of their blocks, as last observed. */
   strandedNonce(address: string): number | undefined {
     const window = this.#accounts.get(address)?.window;
-    return window?.isStranded ? window.latest : undefined;
+    return isStranded(window?.wait) ? window?.latest : undefined;
   }
 
   #account(address: string): Account {
     const read = async (): Promise<SendWindow> => {
       const observed = await observe(this.#chain, address);
-      account.window = nextWindow(account.window, observed);
+      account.window = nextWindow(account.window, { ...observed, stored: account.stored });
       return account.window;
     };
     const account: Account = this.#accounts.get(address) ?? { read: cached(read, OBSERVATION_AGE_MS), highestHeld: -1 };
@@ -103,7 +112,7 @@ export class SendWindows {
   }
 }
 
-async function observe(chain: ChainClient, address: string): Promise<Observation> {
+async function observe(chain: ChainClient, address: string): Promise<Omit<Observation, 'stored'>> {
   const node = oneNode(chain);
   // A tenant cannot read its host's pool, and the host applies `POOL_ROOM` itself. Sending does not depend on the count.
   const [nonces, header, poolSize] = await Promise.all([
@@ -111,7 +120,6 @@ async function observe(chain: ChainClient, address: string): Promise<Observation
     getHead(node),
     chain.host ? 0 : countPending(node).catch(() => 0),
   ]);
-  const hasRoom = 2 * Number(header.gasUsed) <= Number(header.gasLimit);
-  const head = { number: Number(header.number), time: Number(header.timestamp) * 1000, hasRoom };
+  const head = { ...sealedBlock(header), time: Number(header.timestamp) * 1000 };
   return { ...nonces.get(address)!, at: Date.now(), head, poolSize };
 }
