@@ -32,8 +32,8 @@ const MAX_METHOD_LENGTH = 128;
 const MAX_ID_LENGTH = 256;
 
 /**
- * A numeric id beyond 2^53 travels as a string with this prefix, so that no JSON reader on its way rounds it: neither this process, nor a
- * node, nor a gateway of an earlier version.
+ * A numeric id beyond 2^53 travels as a string with this prefix, so that no JSON reader on its way rounds it: neither
+ * this process nor a node.
  */
 const LARGE_ID = `${randomUUID()}:`;
 const largeIdPattern = new RegExp(`"${LARGE_ID}([-+.0-9eE]+)"`, 'g');

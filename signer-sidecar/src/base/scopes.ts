@@ -46,7 +46,7 @@ export class Scopes {
     else this.#exact.add(`${module}_${method}`);
   }
 
-  /** The `rpc://` scopes in their long form, which gateways of every version read. */
+  /** The `rpc://` scopes in their long form. */
   rpc(): string[] {
     return this.granted.flatMap((scope) => parse(scope) ?? []).map(({ module, method }) => `rpc://${module}_${method}`);
   }

@@ -1,7 +1,7 @@
 import { conflict, failed } from './kinds.ts';
 import type { RpcError } from './rpc-error.ts';
 
-/** Has the reason `outcome_unknown`, because released clients read 200 as paid and a refusal as not paid. */
+/** Has the reason `outcome_unknown`, because clients read 200 as paid and a refusal as not paid. */
 export const unconfirmed = (transaction: { id: string; hash: string; state?: string }): RpcError =>
   failed(
     'outcome_unknown',

@@ -99,7 +99,7 @@ const entriesOf = (all: string[]) => all.map((line) => JSON.parse(line).entry).f
 const count = async (store: Store) =>
   Number((await store.query<{ n: string }>('SELECT count(*) AS n FROM audit'))[0]!.n);
 
-/** Appends a format 1 entry, as old gateways still do during a rolling upgrade. */
+/** Appends a format 1 entry. */
 async function appendFormat1Entry(
   query: (sql: string, parameters: unknown[]) => Promise<unknown>,
   sequence: number,

@@ -136,7 +136,7 @@ async function requestWhenAvailable(url: string, dispatcher: Agent): Promise<Dis
   }
 }
 
-/** Checks the dump's identity, because a gateway of an earlier release dumps whichever database it finds. */
+/** Checks the dump's identity, because a gateway learns which database is expected up to a minute after the operator. */
 async function* signerDump(signer: SignerSource): AsyncGenerator<Uint8Array> {
   let id: string | undefined;
   for await (const line of linesOf(streamFromGateway(signer, '/backup/database'))) {

@@ -38,7 +38,7 @@ export async function readFreezes(queries: Queries): Promise<Map<string, Freeze>
 }
 
 /**
- * Writes a row for each key of the account, because an older gateway reads only the row of its own key.
+ * Writes a row for each key of the account, so that a freeze through another key conflicts with this one.
  * @returns false if all keys were already frozen
  */
 export async function insertFreeze(

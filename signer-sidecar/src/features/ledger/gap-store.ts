@@ -1,4 +1,4 @@
-/** A gap is an unfinished `fill` scan. A gap that is not pending has `done_at`, so that older gateways ignore it too. */
+/** A gap is an unfinished `fill` scan. A gap that is not pending has `done_at`, so that the observer does not read it. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Previous } from './events.ts';

@@ -22,7 +22,7 @@ export interface Start {
 
 /**
  * Adds the blocks before `firstHeld` that no gap records, and sorts the result. These blocks were logged, and then
- * deleted with their month or not stored by an earlier version. A genesis block, often dated 1970, is no gap.
+ * deleted with their month or never stored. A genesis block, often dated 1970, is no gap.
  */
 export function withDeleted(recorded: readonly Gap[], firstHeld: number): Gap[] {
   const gaps: Gap[] = [];

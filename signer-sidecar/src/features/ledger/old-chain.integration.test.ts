@@ -88,14 +88,13 @@ describe('a ledger on a chain of 180 million blocks', () => {
     expect(logged(one)).toEqual([]);
   });
 
-  test('shortens the backfill from block 0 that an earlier version began', async () => {
+  test('shortens a stored backfill that began at block 0', async () => {
     await store.query(
       `INSERT INTO ledger_scans (kind, next_block, last_block) VALUES ('head', ${HEAD - 2}, NULL), ('fill', 3000000, ${HEAD - 3})`,
     );
     const one = await settled({ retentionDays: 100 });
     expect([await stored(), logged(one)]).toEqual([blocks(HEAD - 10, HEAD), blocks(HEAD - 10, HEAD)]);
     expect(await missing()).toEqual([[1, HEAD - 11, false]]);
-    // Earlier versions read every scan without done_at.
     expect(await store.query('SELECT kind FROM ledger_scans WHERE done_at IS NULL')).toEqual([{ kind: 'head' }]);
   });
 

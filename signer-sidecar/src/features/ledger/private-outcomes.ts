@@ -1,7 +1,7 @@
 /**
  * Records the outcome of private transactions as the organization's private state has it. The observer also watches
  * consensus, so it does not wait for a party and records the outcome as unknown. This check follows behind and corrects
- * unknown outcomes, and those that an earlier version took from a node without Tessera.
+ * unknown outcomes, and stored ones that came from a node without Tessera.
  */
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { FullBlock } from '../../adapters/geth/block-reader.ts';

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { silent } from '../../../test/ledger/ledger-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
-import { sql as released } from '../../adapters/store/migrations/0010-ledger.ts';
+import { sql as firstLedger } from '../../adapters/store/migrations/0010-ledger.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { queryReport } from './queries.ts';
@@ -17,7 +17,7 @@ const RANGES = [
   ['2026-02-02T00:00:00Z', '2026-01-31T00:00:00Z'],
 ];
 
-/** Writes a block every seven minutes from 30 January 2026 on, with plain SQL as a gateway of an earlier version does. */
+/** Writes a block every seven minutes from 30 January 2026 on, with plain SQL. */
 async function insert(queries: Queries, from: number, to: number, seconds = 420): Promise<void> {
   await queries.query(
     `WITH b AS (SELECT n, timestamptz '2026-01-30T20:00:00Z' + make_interval(secs => n * ${seconds}) AS time FROM generate_series(${from}, ${to}) n),
@@ -34,9 +34,9 @@ async function prepare(store: Store): Promise<void> {
   await store.whenReady();
   const event = (time: string) => ({ id: time, time, event: 'none', node: '', subject: '', detail: {} });
   await new LedgerStore(store).events(['2026-01-01T00:00:00Z', '2026-02-01T00:00:00Z'].map(event));
-  // The released reports read every row, and serve as the reference.
-  for (const [definition] of released.matchAll(/CREATE FUNCTION ledger_\w+_between.*?\$\$;/gs))
-    await store.query(definition.replaceAll(/ledger_(\w+_between)/g, 'released_$1'));
+  // The reports of migration 10 read every row, and serve as the reference.
+  for (const [definition] of firstLedger.matchAll(/CREATE FUNCTION ledger_\w+_between.*?\$\$;/gs))
+    await store.query(definition.replaceAll(/ledger_(\w+_between)/g, 'reference_$1'));
 }
 
 async function summarize(store: Store, hours = Number.POSITIVE_INFINITY): Promise<void> {
@@ -48,11 +48,11 @@ async function summarize(store: Store, hours = Number.POSITIVE_INFINITY): Promis
   }
 }
 
-async function expectReleasedResults(store: Store, ranges = RANGES): Promise<void> {
+async function expectReferenceResults(store: Store, ranges = RANGES): Promise<void> {
   for (const range of ranges)
     for (const question of QUESTIONS) {
       const rows = (prefix: string) => store.query(`SELECT * FROM ${prefix}_${question}_between($1, $2)`, range);
-      expect(await rows('ledger'), `${question} ${range}`).toEqual(await rows('released'));
+      expect(await rows('ledger'), `${question} ${range}`).toEqual(await rows('reference'));
     }
 }
 
@@ -72,12 +72,12 @@ describe('reports on the embedded database', () => {
     },
   );
 
-  test('equal the released reports before, during and after summarizing', async () => {
+  test('equal the reference reports before, during and after summarizing', async () => {
     await insert(store, 0, 300);
     await insert(store, 350, 600);
     for (const hours of [0, 30, 100]) {
       await summarize(store, hours);
-      await expectReleasedResults(store);
+      await expectReferenceResults(store);
     }
     const periods = `SELECT hours, count(*) FROM ledger_periods('-infinity', 'infinity') GROUP BY hours`;
     expect(await store.query(periods)).toEqual([{ hours: 24, count: 4 }]);
@@ -92,11 +92,11 @@ describe('reports on the embedded database', () => {
     ['removes transactions', () => store.query('DELETE FROM ledger_transactions WHERE block = 103')],
     ['removes a block', () => store.query('DELETE FROM ledger_blocks WHERE block = 100')],
     ['drops a month', () => store.query('DROP TABLE ledger_blocks_2026_01, ledger_transactions_2026_01')],
-  ])('stay correct when an older gateway %s', async (_, change) => {
+  ])('stay correct when plain SQL %s', async (_, change) => {
     await change();
-    await expectReleasedResults(store, RANGES.slice(0, 1));
+    await expectReferenceResults(store, RANGES.slice(0, 1));
     await summarize(store);
-    await expectReleasedResults(store, RANGES.slice(0, 1));
+    await expectReferenceResults(store, RANGES.slice(0, 1));
   });
 
   test('refuse a range with too many unsummarized blocks, and answer a narrower one', async () => {
@@ -132,7 +132,7 @@ describe.skipIf(postgresBinaries() === undefined)('reports on Postgres', () => {
       await expect.poll(isWaiting, { timeout: 10_000 }).toBe(true);
     });
     await summarized;
-    await expectReleasedResults(store);
+    await expectReferenceResults(store);
   });
 
   test('answer report_timeout when the server cancels the statement', async () => {

@@ -65,7 +65,7 @@ async function feeOf(chain: ChainClient, { receipt, token }: Mined, offer: Offer
     isPrivateV(offer.v) && BigInt(offer.gasPrice) > 0n
       ? await briefly(chargedPrivateGas(chain, offer.to, offer.input))
       : (receipt?.gasUsed ?? PLAIN_GAS);
-  // The first release did not record the gas used.
+  // A stored transaction may lack the gas used.
   if (!gasUsed) return {};
   const fee = BigInt(gasUsed) * BigInt(offer.gasPrice);
   const value = token !== undefined && receipt?.status === 'success' ? BigInt(offer.value) : 0n;

@@ -196,7 +196,7 @@ function viewOf(row: Record<string, unknown>): TransactionView {
   if (state === 'mined' && row.block_number !== null && !(view.private && row.receipt_status === null)) {
     view.receipt = {
       blockNumber: Number(row.block_number),
-      // Rows written by earlier versions have no receipt status.
+      // A stored row may lack the receipt status.
       status: row.receipt_status === 0 ? 'reverted' : 'success',
       gasUsed: Number(row.gas_used ?? 0),
     };

@@ -8,7 +8,7 @@ import { checkPolicies, type PolicyCaller, type PolicyVerdict, policiesOf } from
 import { type Disclosure, disclosureBy, FULL_DISCLOSURE, NO_DISCLOSURE } from './disclosure.ts';
 import { type Limit, limitsOf } from './limits.ts';
 
-/** Policies, and the accounts that they were written for. An older operator does not list the accounts. */
+/** Policies, and the accounts that they were written for. */
 export type LoadedPolicies = PolicySnapshot & {
   readonly accounts?: DeclaredAccounts;
   /** `spec.geth.minGasPrice` of the Consortium, in wei. */

@@ -206,7 +206,7 @@ test('records the parties with the recipient or under a rule for them, and other
   });
 });
 
-test('adds no default to a token rule, which would change the hash of released policies', () => {
+test('adds no default to a token rule, which would change the hash of confirmed policies', () => {
   const [{ tokens }] = JSON.parse(engine([payments()]).snapshot()!.document);
   expect(tokens).toEqual([{ address: upper(TOKEN) }]);
 });

@@ -222,7 +222,7 @@ test.each(['sent', 'failed', 'replaced'])(
     chain.fault = () => ({ result: '0x' });
     const first = await send({ value: '0x19' }, status);
     await signer.stop();
-    // An older gateway ends a transaction without comparing it.
+    // A stored transaction may have ended without a comparison with the one that took its nonce.
     await store.query('UPDATE transactions SET status = $2, followed = true WHERE hash = $1', [first, status]);
     if (status !== 'sent') await store.query('DELETE FROM idempotency_keys WHERE key = $1', [status]);
     const body = {

@@ -41,7 +41,7 @@ export async function rowAtNonce(
   return (await queries.query<ReplaceableRow>(sql, [address, nonce]))[0];
 }
 
-/** Lists abandoned transactions, and those that an older gateway called replaced, whose nonce no stored transaction holds. */
+/** Lists abandoned transactions, and replaced ones without `replaced_by`, whose nonce no stored transaction holds. */
 export function uncomparedBelow(
   queries: Queries,
   address: string,

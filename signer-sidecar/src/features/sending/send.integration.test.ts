@@ -165,7 +165,7 @@ test('finds an abandoned transaction that was mined anyway, and does not repeat 
   await expect(send(signer, {}, 'order-4')).rejects.toThrow('insufficient funds');
   await expect(send(signer, {}, 'order-4')).rejects.toThrow('insufficient funds');
   expect((await rows()).map(({ status }) => status)).toEqual(['failed', 'failed']);
-  // Older gateways would treat a stored key as a sent transaction.
+  // A refusal frees the key.
   expect(await store.query("SELECT key FROM idempotency_keys WHERE key = 'order-4'")).toEqual([]);
   const hash = await evm.rpc('eth_sendRawTransaction', [raw]);
   await mined(hash);

@@ -171,7 +171,7 @@ describe('the cause of a debit', { timeout: 120_000 }, () => {
     await expectDebits('4 allowance, 3 ALERT');
   });
 
-  test('corrects the entries that an older gateway stored, without new events', async () => {
+  test('corrects the entries that were stored without an attribution, without new events', async () => {
     await fund();
     await catchUp();
     await play('approve 1000 + arm 900, settle 40, payCoin 1, seize 3', catchUp);

@@ -15,7 +15,7 @@ export interface ScanRange {
   /** The first and the last block whose balance a node reported. */
   readonly anchor: number;
   readonly checked: number;
-  /** Allowances are known, and entries are attributed, up to this block. Older gateways leave it behind. */
+  /** Allowances are known, and entries are attributed, up to this block. In a stored scan it may be absent or behind. */
   readonly reviewed?: number;
   /** A transaction after `checked` could not be read. */
   readonly unread?: true | undefined;

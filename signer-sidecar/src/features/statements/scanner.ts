@@ -69,8 +69,8 @@ export class Scanner {
   }
 
   /**
-   * Reads earlier allowances for a new scan, and attributes the postings that were stored without them, as by an older
-   * gateway. Returns whether there was a piece.
+   * Reads earlier allowances for a new scan, and attributes the postings that were stored without them.
+   * Returns whether there was a piece.
    */
   async review(): Promise<boolean> {
     const groups = await this.#groups((scan) => !isReviewed(scan) && scan.address + scan.token);

@@ -207,7 +207,7 @@ test("closes a tenant's connections when its CA or its consent is withdrawn, and
     await connect(client),
     await connect(await globex.issue(globex.organization, nodeUri('node', 'globex'))),
   ];
-  // Entries that an earlier operator wrote unchecked.
+  // A damaged entry must not affect the other tenants.
   const damaged = { organization: 'acme', ca: '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n' };
   listTenants(alpha, { globex }, undefined, [{ organization: 'initech', ca: '' }, damaged]);
   await once(ofAcme, 'close');

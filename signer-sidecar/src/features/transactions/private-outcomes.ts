@@ -40,7 +40,7 @@ export async function checkOutcomes(
   }
 }
 
-/** Works through an account's unchecked outcomes a page at a time, including those that an earlier version stored. */
+/** Works through an account's unchecked outcomes a page at a time. */
 export class OutcomeSweep {
   readonly #store: Queries;
   readonly #state: PrivateState;

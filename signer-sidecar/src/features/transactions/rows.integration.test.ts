@@ -83,14 +83,14 @@ test('marks a full batch as accepted without an index entry', async () => {
   expect(updates).toEqual([{ hot: 64 }]);
 });
 
-test('reads a transaction as sent whether this version or an older gateway marked it', async () => {
+test('reads a transaction as sent whether its request or the repair loop marked it', async () => {
   const account = `0x${'a3'.repeat(20)}`;
-  const [ours, older, unsent] = await insertSigned(account, 3);
-  await markAccepted(store, [ours!]);
-  await markSent(store, [older!]);
+  const [accepted, resent, unsent] = await insertSigned(account, 3);
+  await markAccepted(store, [accepted!]);
+  await markSent(store, [resent!]);
   const { open } = await openTransactions(store, account, 10);
   expect(open.map(({ status }) => status)).toEqual(['sent', 'sent', 'signed']);
   const list = (state: 'signed' | 'sent') => listTransactions(store, undefined, { account, state, limit: 10 });
-  expect(await list('sent')).toMatchObject([older, ours].map((id) => ({ id, state: 'sent' })));
+  expect(await list('sent')).toMatchObject([resent, accepted].map((id) => ({ id, state: 'sent' })));
   expect(await list('signed')).toMatchObject([{ id: unsent, state: 'signed' }]);
 });

@@ -141,7 +141,7 @@ export async function insertTransactions(
 
 /**
  * Records that a node accepted new transactions. The column `status` is in index predicates and stays `signed`, so that
- * Postgres updates no index. An older gateway resends such a transaction once if it is not mined soon.
+ * Postgres updates no index.
  */
 export async function markAccepted(queries: Queries, ids: string[]): Promise<void> {
   await queries.query(

@@ -188,7 +188,7 @@ declare const allowed: unique symbol;
 /** A credential that has passed the quorum's check. A PIN change takes several transactions, so the type carries that fact. */
 export interface AllowedCredential extends CredentialRow {
   readonly [allowed]: true;
-  /** The user who supplied the PIN. Absent for a random PIN, and in rows of older gateways. */
+  /** The user who supplied the PIN. Absent for a random PIN, and in rows that were stored without it. */
   readonly knownBy?: AuditActor | undefined;
   /** Set once the token has refused to replace the PIN with a random one. */
   readonly isFixed?: true | undefined;
@@ -322,7 +322,7 @@ export async function findInvitation(
 export interface OpenInvitation {
   readonly userId: string;
   readonly role: UserRole;
-  /** Null if an older gateway made the invitation. */
+  /** Null if the invitation was stored without its sender. */
   readonly invitedBy: AuditActor | null;
   /** Unix time in milliseconds. */
   readonly expiresAt: string | number;

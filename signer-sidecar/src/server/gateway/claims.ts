@@ -43,7 +43,7 @@ export function userOf(claims: Claims, rules: Rules): Pick<Identity, 'subject' |
   const subject = checkedSubject(claims, rules);
   const names = rules.claims ?? {};
   const valuesOf = (paths: readonly string[]) => paths.flatMap((path) => strings(claimAt(claims, path)));
-  // The default claim counts only as an array. A string there never gave a role, and an upgrade must not grant one.
+  // The default claim counts only as an array. A string gives roles only in a claim that the issuer's rules name.
   const roles = valuesOf(names.roles ?? (Array.isArray(claims.roles) ? ['roles'] : []));
   const groups = valuesOf(names.groups ?? ['groups']);
   const own = names.scopes?.flatMap((path) => scopesIn(claimAt(claims, path))) ?? scopesOf(claims).granted;
