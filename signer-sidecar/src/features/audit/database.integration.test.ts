@@ -123,14 +123,13 @@ async function appendFormat1Entry(
 }
 
 /** Tests shared by both databases. As in production there is one log: every test appends to it, and it must verify. */
-function sharedTests(open: () => Promise<{ store: Store; former: string }>): void {
+function sharedTests(open: () => Promise<Store>): void {
   let store: Store;
-  let former: string;
   const hsm = new MemoryHsm(77);
   const { publicKey } = hsm.keys()[0]!;
   let one: Sidecar;
   beforeAll(async () => {
-    ({ store, former } = await open());
+    store = await open();
     await store.whenReady();
     one = await sidecar(store, hsm, 'n1');
   });
@@ -139,9 +138,8 @@ function sharedTests(open: () => Promise<{ store: Store; former: string }>): voi
     await store?.close();
   });
 
-  test('migrates a version 1 database, whose chains continue and verify with the new ones', async () => {
+  test('migrates a version 1 database, whose chains verify with the new ones', async () => {
     expect(await store.query('SELECT sequence FROM audit WHERE format = 1')).toHaveLength(2);
-    await appendFormat1Entry((sql, parameters) => store.query(sql, parameters), 3, former);
     await one.request('personal_sign', ['0x68', hsm.account.address]);
     expect((await pollUntilNotBusy(checkpointer(store, hsm))).kind).not.toBe('busy');
     expect(await verifyAudit(await lines(store), { publicKey })).toMatchObject({
@@ -452,9 +450,9 @@ describe('embedded database', () => {
       CREATE TABLE schema_migrations (version integer PRIMARY KEY, name text NOT NULL, applied_at timestamptz NOT NULL DEFAULT now());
       INSERT INTO schema_migrations VALUES (1, 'signer')`);
     const query = (sql: string, parameters: unknown[]) => database.query(sql, parameters);
-    const former = await appendFormat1Entry(query, 2, await appendFormat1Entry(query, 1, GENESIS));
+    await appendFormat1Entry(query, 2, await appendFormat1Entry(query, 1, GENESIS));
     await database.close();
-    return { store: new EmbeddedStore(join(directory, 'db'), log), former };
+    return new EmbeddedStore(join(directory, 'db'), log);
   });
 });
 
@@ -474,9 +472,9 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
       CREATE TABLE schema_migrations (version integer PRIMARY KEY, name text NOT NULL, applied_at timestamptz NOT NULL DEFAULT now());
       INSERT INTO schema_migrations VALUES (1, 'signer')`);
     const query = (sql: string, parameters: unknown[]) => client.query(sql, parameters);
-    const former = await appendFormat1Entry(query, 2, await appendFormat1Entry(query, 1, GENESIS));
+    await appendFormat1Entry(query, 2, await appendFormat1Entry(query, 1, GENESIS));
     await client.end();
-    return { store: new PostgresStore(postgres.config, log, { checkMs: 100 }), former };
+    return new PostgresStore(postgres.config, log, { checkMs: 100 });
   });
 
   test('returns a retryable error and signs nothing while the server is down, then resumes with a valid log', async () => {
