@@ -125,12 +125,9 @@ export class Dispatcher {
     this.#log = parts.log;
   }
 
-  /**
-   * Creates the filters of a new WebSocket, which must close them. Returns undefined for another gateway: earlier
-   * versions forward many users' filters, which then stay at the node.
-   */
-  filtersFor({ identity }: RpcCaller): SocketFilters | undefined {
-    return identity.isNode ? undefined : new SocketFilters(this.#filters, identity);
+  /** Creates the filters of a new WebSocket, which must close them. */
+  filtersFor({ identity }: RpcCaller): SocketFilters {
+    return new SocketFilters(this.#filters, identity);
   }
 
   /** @throws RpcError only if a tenant is too far ahead of its rate */
@@ -261,8 +258,7 @@ export class Dispatcher {
 
   async #local(call: RpcCall, caller: RpcCaller, turns: Turns, budget: ResponseBudget): Promise<RpcResponse> {
     if (call.method === PAYLOAD_METHOD) return budget.enqueue(() => this.#payload(call, caller, budget));
-    const atNode = needsWebSocket(call.method) || (isFilterMethod(call.method) && caller.filters === undefined);
-    if (caller.subscriptions !== undefined && atNode) {
+    if (caller.subscriptions !== undefined && needsWebSocket(call.method)) {
       const toParty = caller.identity.isNode ? undefined : await this.#state.webSocketFor(call);
       const response = withAdvice(call.method, await caller.subscriptions.call(call, toParty));
       chargeResult(response, budget);

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import {
   makeIssuer,
+  nodeUri,
   post,
   provider,
   rpc,
@@ -123,5 +124,20 @@ test('creates, polls and uninstalls a filter over a WebSocket', async () => {
   // The node's errors carry advice over a WebSocket too.
   const { error } = await call('eth_subscribe', ['nonsense']);
   expect(error.data).toMatchObject({ reason: 'node', method: 'eth_subscribe', action: expect.any(String) });
+  socket.close();
+});
+
+test("keeps the filter of another gateway's WebSocket itself, so that HTTP finds it too", async () => {
+  const client = await pki.issue(pki.organization, nodeUri('node'));
+  const socket = new WebSocket(`wss://localhost:${gateway.ports.door}/`, {
+    ca: pki.organization.certificatePem,
+    cert: client.certificatePem,
+    key: client.keyPem,
+  });
+  await once(socket, 'open');
+  socket.send(JSON.stringify(rpc('eth_newBlockFilter')));
+  const { result: filter } = JSON.parse(String((await once(socket, 'message'))[0]));
+  const { body } = await post(gateway.ports.door, pki, rpc('eth_uninstallFilter', [filter]), { client });
+  expect(body.result).toBe(true);
   socket.close();
 });

@@ -424,7 +424,7 @@ export class Gateway {
         this.#sessions.delete(session);
         unfollow?.();
         unfollowUser?.();
-        void filters?.close();
+        void filters.close();
       },
     });
     const unfollow = identity.ticket === undefined ? undefined : tickets?.follow(identity.ticket, () => session.end());

@@ -46,7 +46,7 @@ export function terminateIfSilent(socket: WebSocket, pingMs: number): void {
   socket.on('close', () => clearInterval(timer));
 }
 
-/** One client's subscriptions and filters. Those on private state go to a party, the rest to the preferred node. */
+/** One client's subscriptions. Those on private state go to a party, the rest to the preferred node. */
 export class ClientSubscriptions {
   readonly #parts: ClientParts;
   readonly #idsAtFeed = new Set<string>();
@@ -122,7 +122,7 @@ export class ClientSubscriptions {
       return success(call.id, true);
     }
     if (!this.#idsAtParty.has(id)) return this.#atFirst.call(call);
-    if (call.method === 'eth_unsubscribe' || call.method === 'eth_uninstallFilter') this.#idsAtParty.delete(id);
+    if (call.method === 'eth_unsubscribe') this.#idsAtParty.delete(id);
     return this.#atParty.call(call);
   }
 
