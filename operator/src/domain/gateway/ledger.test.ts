@@ -5,8 +5,8 @@ import { ledgerSettings } from './ledger.ts';
 const GI = 2 ** 30;
 
 test.each([
-  ['only the retention for an embedded database', {}, { retentionDays: 400 }],
-  ['only the retention for a default volume', { database: { provision: {} } }, { retentionDays: 400 }],
+  ['no size limit for an embedded database', {}, { retentionDays: 400 }],
+  ['half of the default volume', { database: { provision: {} } }, { retentionDays: 400, maxBytes: 2.5 * GI }],
   [
     'half of a larger volume',
     { database: { provision: { storage: { size: '20Gi' } } } },

@@ -8,11 +8,11 @@ import {
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import type { GatewaySigner } from './config.ts';
 
-/** Leaves out what the gateway assumes anyway. */
+/** By default, the ledger may use a share of a provisioned database's volume. */
 export function ledgerSettings(spec: Pick<HsmSignerSpec, 'ledger' | 'database' | 'host'>): GatewaySigner['ledger'] {
   const { ledger, database } = spec;
   const volume = bytesOf(database.provision?.storage.size) ?? DATABASE_VOLUME_BYTES;
-  const ofVolume = volume === DATABASE_VOLUME_BYTES ? undefined : Math.floor(volume * LEDGER_VOLUME_SHARE);
+  const ofVolume = database.provision && Math.floor(volume * LEDGER_VOLUME_SHARE);
   return {
     enabled: indexesLedger(spec) ? undefined : false,
     retentionDays: ledger?.retentionDays ?? LEDGER_RETENTION_DAYS,

@@ -5,7 +5,6 @@ import { sizeLimit } from './size-limit.ts';
 const { blocks, bsize } = statfsSync(import.meta.dirname);
 
 test.each([
-  ['half of the default volume of a provisioned database', { host: 'alpha-postgres.demo.svc' }, {}, 2.5 * 2 ** 30],
   [
     'half of the volume of an embedded database',
     { kind: 'embedded', directory: import.meta.dirname },
@@ -15,5 +14,5 @@ test.each([
   ["nothing on the user's Postgres", { host: 'db.example.com' }, {}, Number.POSITIVE_INFINITY],
   ['the configured size', { host: 'db.example.com' }, { maxBytes: 7 }, 7],
 ])('limits the ledger to %s', (_, database, ledger, bytes) => {
-  expect(sizeLimit({ ledger, node: { namespace: 'demo' }, signer: { name: 'alpha', database } } as never)).toBe(bytes);
+  expect(sizeLimit({ ledger, signer: { database } } as never)).toBe(bytes);
 });

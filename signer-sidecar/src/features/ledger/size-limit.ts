@@ -1,6 +1,5 @@
 import { statfsSync } from 'node:fs';
-import { DATABASE_VOLUME_BYTES, LEDGER_VOLUME_SHARE } from '@quorum-operator/common/api/ledger.ts';
-import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { LEDGER_VOLUME_SHARE } from '@quorum-operator/common/api/ledger.ts';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 
 /** `backfill`: only new blocks are stored. `all`: no blocks are stored. */
@@ -14,17 +13,11 @@ export function pauseAt(bytes: number, maxBytes: number): Pause {
   return bytes >= maxBytes * BACKFILL_SHARE ? 'backfill' : 'none';
 }
 
-/**
- * Returns the ledger's size limit in bytes, or Infinity. The operator leaves the default out of the configuration,
- * because gateways of earlier versions refuse unknown fields.
- */
-export function sizeLimit({ ledger, signer, node }: Pick<GatewayConfig, 'ledger' | 'signer' | 'node'>): number {
+/** Returns the ledger's size limit in bytes, or Infinity. Only the gateway knows the volume of an embedded database. */
+export function sizeLimit({ ledger, signer }: Pick<GatewayConfig, 'ledger' | 'signer'>): number {
   if (ledger.maxBytes !== undefined) return ledger.maxBytes;
-  if (signer === undefined) return Number.POSITIVE_INFINITY;
-  const { database, name } = signer;
-  if (database.kind === 'embedded') return volumeBytes(database.directory) * LEDGER_VOLUME_SHARE;
-  const isProvisioned = database.host === `${objectNames.postgres(name)}.${node.namespace}.svc`;
-  return isProvisioned ? DATABASE_VOLUME_BYTES * LEDGER_VOLUME_SHARE : Number.POSITIVE_INFINITY;
+  if (signer?.database.kind !== 'embedded') return Number.POSITIVE_INFINITY;
+  return volumeBytes(signer.database.directory) * LEDGER_VOLUME_SHARE;
 }
 
 function volumeBytes(directory: string): number {
