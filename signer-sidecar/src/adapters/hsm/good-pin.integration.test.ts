@@ -60,6 +60,25 @@ it('reuses a PIN that logged in from this pod, across container and HSM restarts
   expect(countInLog('login')).toBe(before + 1);
 });
 
+it('ends its backoff when the database is back, but does not try a refused PIN again', async () => {
+  const pins = { ...unavailablePins };
+  const slow = { ...quick, restartFirstMs: 600_000, restartMaxMs: 600_000 };
+  const hsm = await startHsm(device.options(TOKEN), log, slow, { pins });
+  client = hsm;
+  await fails('HSM_UNAVAILABLE');
+  Object.assign(pins, { mayTry: async () => true, tried: async () => {} });
+  hsm.retryNow();
+  await ready();
+
+  await hsm.stop();
+  writeFileSync(device.pinFile(TOKEN.serial), 'service:slip');
+  const refused = await startHsm(device.options(TOKEN), log, slow, { pins });
+  client = refused;
+  await fails('PIN_INCORRECT');
+  refused.retryNow();
+  expect(refused.pid()).toBeUndefined();
+});
+
 it('does not try an unproven PIN in a new pod or after the PIN file changes', async () => {
   await start('one', new LocalPinMemory());
   await ready();

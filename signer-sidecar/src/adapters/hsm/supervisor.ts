@@ -73,6 +73,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   readonly #liveness: Liveness;
   #stopping = false;
   #restart: NodeJS.Timeout | undefined;
+  #isBackingOff = false;
   #starting: NodeJS.Timeout | undefined;
 
   constructor(options: HsmOptions, log: Logger, tuning: HsmTuning, records: HsmRecords) {
@@ -242,7 +243,14 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     this.#logins.stop();
   }
 
+  retryNow(): void {
+    if (!this.#isBackingOff || this.#stopping) return;
+    clearTimeout(this.#restart);
+    this.start();
+  }
+
   start(): void {
+    this.#isBackingOff = false;
     this.#reason = undefined;
     // Taken before the process reads the file, so that a change in between is not missed.
     this.#pinVersion = fileVersion(this.#options.pinFile);
@@ -419,6 +427,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   #restartLater(): void {
     const { restartFirstMs, restartMaxMs } = this.#tuning;
     const delay = restartDelayMs(this.#failures, { firstMs: restartFirstMs, maxMs: restartMaxMs, random: Math.random });
+    this.#isBackingOff = true;
     this.#restart = setTimeout(() => this.start(), delay);
   }
 

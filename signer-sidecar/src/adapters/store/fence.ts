@@ -48,9 +48,11 @@ export async function stopWriters(queries: Queries, exec: Exec): Promise<void> {
 export async function raiseFence(queries: Queries, exec: Exec, version: number): Promise<void> {
   if (version < FENCE_MIGRATION) return;
   await queries.query('UPDATE database_identity SET min_writer = greatest(min_writer, $1)', [version]);
-  for (const { name, isFenced } of await ownTables(queries)) {
-    if (isFenced) continue;
-    await exec(`CREATE TRIGGER refuse_if_outdated BEFORE INSERT OR UPDATE OR DELETE ON ${name}
-      FOR EACH STATEMENT EXECUTE FUNCTION refuse_if_outdated()`);
-  }
+  const triggers = (await ownTables(queries))
+    .filter(({ isFenced }) => !isFenced)
+    .map(
+      ({ name }) => `CREATE TRIGGER refuse_if_outdated BEFORE INSERT OR UPDATE OR DELETE ON ${name}
+        FOR EACH STATEMENT EXECUTE FUNCTION refuse_if_outdated();`,
+    );
+  await exec(triggers.join('\n'));
 }

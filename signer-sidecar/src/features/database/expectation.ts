@@ -65,7 +65,7 @@ export class Expectation {
   }
 }
 
-/** `withoutFile` is the ConfigMap of an earlier operator. */
+/** `withoutFile` is a gateway that no operator manages, as in tests and benchmarks. It initializes an empty database. */
 function readMount(policiesFile: string): NonNullable<Expected['file']> | 'withoutFile' | 'missing' {
   if (!existsSync(policiesFile)) return 'missing';
   const policies = realpathSync.native(policiesFile);

@@ -101,17 +101,20 @@ describe.skipIf(postgresBinaries() === undefined)("a signer's database (Postgres
     expect(await database.store.query('SELECT address FROM accounts')).toEqual([{ address: ACCOUNT }]);
   });
 
-  test.each(['the pod can serve', 'a request needs the database'])('migrates only when %s', async (event) => {
+  test.each(['the pod can serve', 'no other gateway is left for a request'])('migrates only when %s', async (event) => {
     const { config, id, stop } = await inUse();
     await stop();
     await postgres.sql('UPDATE database_identity SET min_writer = min_writer - 1', config.database);
     const { database, store, reaches } = open(config, { id });
     const canServe = vi.fn(async () => false);
     database.canServe = canServe;
+    await postgres.sql("INSERT INTO gateways (name, server) VALUES ('other', '')", config.database);
+    if (event !== 'the pod can serve') database.demand();
+    canServe.mockClear();
     await until(() => canServe.mock.calls.length > 2);
     expect([store.ready(), database.fence().minWriter]).toEqual([false, undefined]);
     if (event === 'the pod can serve') canServe.mockResolvedValue(true);
-    else database.demand();
+    else await postgres.sql('DELETE FROM gateways', config.database);
     await reaches('serving');
   });
 

@@ -11,6 +11,7 @@ import { migrate, NEWEST_MIGRATION } from '../../adapters/store/migrate.ts';
 import { openStore } from '../../adapters/store/open.ts';
 import { type Driver, type Exec, type Queries, type Store, StoreUnavailableError } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
+import { hasRunningGateway } from '../nonces/failover-rows.ts';
 import { decide, isOfSigner, switchesClosed } from './decide.ts';
 import { Expectation, type Expected } from './expectation.ts';
 import { GuardedStore } from './guarded-store.ts';
@@ -25,6 +26,8 @@ import {
 } from './rows.ts';
 
 const CHECK_MS = 1_000;
+/** Time for which a request counts as waiting for a migration. */
+const DEMAND_MS = 60_000;
 
 const SEE_STATUS = 'See the conditions of the HsmSigner (kubectl describe hsmsigner)';
 const REFUSALS = {
@@ -67,7 +70,7 @@ export class SignerDatabase {
   /** Set while the database is the signer's, and migrated. */
   #own: IdentityRow | undefined;
   #failure: string | undefined;
-  #isNeeded = false;
+  #neededUntil = 0;
   #checked = Promise.withResolvers<void>();
 
   constructor({ database, policiesFile, accounts }: SignerConfig, log: Logger, checkMs = CHECK_MS) {
@@ -99,9 +102,12 @@ export class SignerDatabase {
     return this.#own !== undefined && isTooNew(this.#own);
   }
 
-  /** Lets a migration begin although the pod cannot serve. For requests that must succeed while the node is down. */
+  /**
+   * Lets a migration begin although the pod cannot serve, unless another gateway runs. For requests that must succeed
+   * while the node is down, and that the caller also sends to the other gateways.
+   */
   demand(): void {
-    this.#isNeeded = true;
+    this.#neededUntil = performance.now() + DEMAND_MS;
   }
 
   /** Returns the id of a serving database that must be compared with the chain. */
@@ -204,9 +210,14 @@ export class SignerDatabase {
   async #migrate(queries: Queries, exec: Exec, found: Found): Promise<void> {
     if (typeof found === 'object' && isTooNew(found)) return;
     const raisesFence = found === 'unnamed' || (found !== 'empty' && found.minWriter < NEWEST_MIGRATION);
-    if (raisesFence && !this.#isNeeded && !(await this.canServe())) throw new StoreUnavailableError(REFUSALS.premature);
+    if (raisesFence && !(await this.#isDue(queries))) throw new StoreUnavailableError(REFUSALS.premature);
     const applied = await migrate(queries, exec, this.#driver.kind === 'postgres');
     if (applied.length > 0) this.#log.info({ applied }, 'database migrated');
+  }
+
+  async #isDue(queries: Queries): Promise<boolean> {
+    const isNeeded = performance.now() < this.#neededUntil;
+    return (await this.canServe()) || (isNeeded && !(await hasRunningGateway(queries)));
   }
 
   async #use(found: IdentityRow, { file }: Expected): Promise<void> {

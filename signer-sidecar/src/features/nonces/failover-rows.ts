@@ -64,6 +64,13 @@ export async function hasNonceGaps(queries: Queries, address: string, first: num
   return (await countKnown(queries, address, from, used)) < used - from;
 }
 
+/** Whether a gateway has renewed its row in the last two intervals. Works on the schema of any release. */
+export async function hasRunningGateway(queries: Queries): Promise<boolean> {
+  if ((await queries.query("SELECT WHERE to_regclass('gateways') IS NOT NULL")).length === 0) return false;
+  const running = `SELECT FROM gateways WHERE seen_at > now() - make_interval(secs => ${RENEW_SECONDS * 2})`;
+  return (await queries.query(running)).length > 0;
+}
+
 export async function checkOut(queries: Queries, name: string): Promise<void> {
   await queries.query('DELETE FROM gateways WHERE name = $1', [name]);
 }
