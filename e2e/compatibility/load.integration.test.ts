@@ -32,6 +32,7 @@ const UNCOMPARED: Record<string, string[]> = {
   schema_migrations: ['applied_at'],
   event_checks: ['n'],
 };
+const RENAMED: Record<string, string> = { approvals: 'approval_requests' };
 const failure = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
 const startedAt = Date.now();
 
@@ -199,7 +200,9 @@ describe.skipIf(postgresBinaries() === undefined)('a released backup', () => {
       expect((await run(process.execPath, [program, 'backup-load'], { env })).stdout).toContain(release.backup);
 
       await expect.poll(state, { timeout: 60_000 }).toBe('serving');
-      const counts = Object.keys(release.backupRows).map((table) => `(SELECT count(*)::int FROM ${table}) AS ${table}`);
+      const counts = Object.keys(release.backupRows).map(
+        (table) => `(SELECT count(*)::int FROM ${RENAMED[table] ?? table}) AS ${table}`,
+      );
       expect(await postgres.sql(`SELECT ${counts.join(', ')}`, database)).toEqual([release.backupRows]);
     });
   });

@@ -57,9 +57,11 @@ describe.skipIf(!postgresBinaries())(`access to payments on ${CHAIN} (Postgres)`
     const [, late, expired, rejected, signed] = await Promise.all(Array.from({ length: 5 }, () => request()));
     await act('carol', 'reject', rejected!);
     for (const user of ['carol', 'dave'] as const) await act(user, 'approve', signed!);
-    await treasury.store.query("UPDATE approvals SET created_at = now() - interval '48 hours' WHERE id = $1", [late]);
+    await treasury.store.query("UPDATE approval_requests SET created_at = now() - interval '48 hours' WHERE id = $1", [
+      late,
+    ]);
     const ended = [expired, rejected, signed];
-    await treasury.store.query('UPDATE approvals SET expires_at = now() WHERE id = ANY($1::uuid[])', [ended]);
+    await treasury.store.query('UPDATE approval_requests SET expires_at = now() WHERE id = ANY($1::uuid[])', [ended]);
     for (const gateway of [0, 1]) {
       const read = async () => {
         const series = (await treasury.ops(gateway, '/metrics')).text.matchAll(
@@ -231,9 +233,9 @@ describe.skipIf(!postgresBinaries())(`access to payments on ${CHAIN} (Postgres)`
   test("finds an approver's request behind more than a page of hidden ones", async () => {
     const id = await request();
     await treasury.store.query(
-      `INSERT INTO approvals (id, address, token, recipient, amount, issuer, subject, roles, policy, required_count, required_roles, expires_at)
-       SELECT gen_random_uuid(), address, recipient, recipient, 1, issuer, subject, roles, 'other', 1, '{board}', now()
-       FROM approvals, generate_series(1, 250) WHERE id = $1`,
+      `INSERT INTO approval_requests (id, address, kind, token, recipient, amount, issuer, subject, roles, policy, required_count, required_roles, expires_at)
+       SELECT gen_random_uuid(), address, kind, recipient, recipient, 1, issuer, subject, roles, 'other', 1, '{board}', now()
+       FROM approval_requests, generate_series(1, 250) WHERE id = $1`,
       [id],
     );
     expect(await get('carol', 'approvals?limit=1')).toMatchObject({ approvals: [{ id }], next: id });

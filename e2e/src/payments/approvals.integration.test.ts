@@ -141,13 +141,16 @@ describe.skipIf(!postgresBinaries())(`approvals and freezes on ${CHAIN} (Postgre
     expect((await pay('alice', 951)).body.reason).toBe('insufficient_funds');
     await declare({ maxPerDay: '140' });
     expect((await pay('alice', 100)).body.rule).toBe('maxPerDay');
-    expect(await treasury.store.query('SELECT 1 FROM approvals WHERE token = $1', [token])).toEqual([]);
+    expect(await treasury.store.query('SELECT 1 FROM approval_requests WHERE token = $1', [token])).toEqual([]);
   });
 
   test.each([
     ['rejected', (id: string) => act('carol', 'reject', id)],
     ['withdrawn', (id: string) => act('alice', 'withdraw', id)],
-    ['expired', (id: string) => treasury.store.query('UPDATE approvals SET expires_at = now() WHERE id = $1', [id])],
+    [
+      'expired',
+      (id: string) => treasury.store.query('UPDATE approval_requests SET expires_at = now() WHERE id = $1', [id]),
+    ],
   ])('never signs a request that is %s, and frees its reference', async (state, end) => {
     const reference = `invoice-${state}`;
     const id = await request(100, { reference }, { key: state });

@@ -152,7 +152,7 @@ describe.skipIf(!postgresBinaries())(`statements and events on ${CHAIN} (Postgre
     await treasury.call('alice', `/v1/approvals/${withdrawn}/withdraw`, {});
     await treasury.call('dave', `/v1/approvals/${expired}/approve`, {});
     await treasury.setEnabled('dave', false);
-    await treasury.store.query("UPDATE approvals SET expires_at = now() + interval '1 second'");
+    await treasury.store.query("UPDATE approval_requests SET expires_at = now() + interval '1 second'");
     await reader.until('approval.expired', { approvalId: expired, token, amount: '4' });
     await reader.until('payment.paid', { approvalId: signed });
     const of = (id: string) => reader.events.filter(({ data }) => data.approvalId === id);

@@ -1,7 +1,7 @@
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import { Interface, isAddress, ZeroAddress } from 'ethers';
+import { Interface, ZeroAddress } from 'ethers';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { type CallOptions, CHAIN, erc20, ROTATION, Treasury, type User } from './treasury.ts';
 
@@ -105,11 +105,6 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
     const waiting = await mint(70, {}, { key: 'mint' });
     expect(waiting).toMatchObject({ operation: 'mint', approval: { operation: 'mint', token } });
     expect((await pay(70, {}, { key: 'mint' })).reason).toBe('idempotency_conflict');
-    // Release 0.3.0 would sign a transfer of any token address in this column.
-    const [row] = await treasury.store.query<{ token: string }>('SELECT token FROM approvals WHERE id = $1', [
-      waiting.id,
-    ]);
-    expect(isAddress(row!.token)).toBe(false);
 
     expect(await approve('carol', waiting.id)).toMatchObject({ state: 'mined', operation: 'mint' });
     expect([await balance(receiver), await balance(treasury.account)]).toEqual([70, 1_000]);

@@ -40,6 +40,7 @@ import { sql as changeReviews } from './migrations/0040-change-reviews.ts';
 import { sql as approvedCalls } from './migrations/0041-approved-calls.ts';
 import { sql as ownPayees } from './migrations/0042-own-payees.ts';
 import { sql as fence } from './migrations/0043-fence.ts';
+import { sql as approvalKinds } from './migrations/0044-approval-kinds.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -96,6 +97,7 @@ const migrations: Migration[] = [
   { version: 41, name: 'approved-calls', sql: approvedCalls },
   { version: 42, name: 'own-payees', sql: ownPayees },
   { version: 43, name: 'fence', sql: fence },
+  { version: 44, name: 'approval-kinds', sql: approvalKinds },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;
@@ -108,8 +110,8 @@ export const createdSchema = (applied: readonly string[]): boolean => applied[0]
  * large table and must be built while gateways keep writing.
  */
 const indexes: Record<string, string> = {
-  approvals_open: 'approvals (expires_at) WHERE closed IS NULL',
-  approvals_keys: 'approvals (idempotency_key) WHERE idempotency_key IS NOT NULL',
+  approvals_open: 'approval_requests (expires_at) WHERE closed IS NULL',
+  approvals_keys: 'approval_requests (idempotency_key) WHERE idempotency_key IS NOT NULL',
   // Some failed transactions turn out to be mined.
   transactions_failed: "transactions (address, ended_at) WHERE status = 'failed'",
   transactions_ended: "transactions (address, nonce) WHERE status IN ('failed', 'replaced')",
@@ -120,7 +122,7 @@ const indexes: Record<string, string> = {
   transactions_earlier_hashes: 'transactions USING gin (earlier_hashes) WHERE earlier_hashes IS NOT NULL',
   payments_reference_key: `payments (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
   payments_terms: `payments (coalesce(recipient, ''), coalesce(amount, 0), ${digitsOf('reference')}) WHERE reference IS NOT NULL`,
-  approvals_reference_key: `approvals (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
+  approvals_reference_key: `approval_requests (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
   statement_alerts: 'statement_entries (alerted_at) WHERE alerted_at IS NOT NULL',
   statement_minor: 'statement_entries (time) WHERE quota IS NOT NULL',
   statement_unexplained: "statement_entries (address, token, block) WHERE kind = 'difference'",
@@ -185,7 +187,7 @@ export async function mayBuildIndexes(queries: Queries): Promise<boolean> {
   const [lock] = await queries.query<{ ours: boolean }>('SELECT pg_try_advisory_xact_lock($1) AS ours', [INDEX_LOCK]);
   // The server continues a build after its gateway is killed.
   const building =
-    "SELECT pid FROM pg_stat_progress_create_index WHERE relid = ANY ('{transactions,payments,approvals,statement_entries}'::regclass[])";
+    "SELECT pid FROM pg_stat_progress_create_index WHERE relid = ANY ('{transactions,payments,approval_requests,statement_entries}'::regclass[])";
   return lock!.ours && (await queries.query(building)).length === 0;
 }
 

@@ -21,7 +21,7 @@ export async function checkReference(locked: LockedAccount, intent: TransactionI
   if (locked.newReferences.has(reference)) return;
   await refusePaidReference(locked, intent, reference, nonce);
   const [row] = await locked.queries.query<{ id: string }>(
-    `SELECT id FROM approvals a
+    `SELECT id FROM approval_requests a
      WHERE ${hasReference('$2')} AND ${inLineage('a.address', '$1')} AND id IS DISTINCT FROM $3::uuid AND ${IS_PENDING} LIMIT 1`,
     [locked.address, reference, approval?.id ?? null],
     'approvals-reference',

@@ -144,7 +144,7 @@ export async function close(
     if (locked.state !== 'pending') throw approvalClosed(id, locked.state);
     await setRequirement(queries, id, found.required);
     await closeApproval(queries, id, state, caller.identity, reason);
-    if (state === 'rejected') await recordRejection(queries, id);
+    if (state === 'rejected') await recordRejection(queries, locked);
     await record(
       approvalEntry(context, action, found, account, caller, verdictOf(context, 'allowed', caller.rules), reason),
     );

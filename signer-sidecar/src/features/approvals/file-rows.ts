@@ -135,7 +135,7 @@ export async function pendingRows(
     `SELECT given, approval_id AS "approvalId", token, recipient, amount::text FROM ${WANTED},
        LATERAL (SELECT * FROM approval_rows WHERE key = wanted.key OFFSET 0) AS r
      WHERE NOT signed AND (SELECT closed IS NULL AND expires_at > clock_timestamp() AND ${inLineage('a.address', '$2')}
-       FROM approvals a WHERE id = approval_id)`,
+       FROM approval_requests a WHERE id = approval_id)`,
     [JSON.stringify(references), address],
   );
   return new Map(rows.map((row) => [row.given, row]));

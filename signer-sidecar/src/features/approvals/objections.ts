@@ -1,6 +1,5 @@
 /** Shows the approvers of a pending request the earlier rejections of its content, and the approvals that no longer count. */
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
-import { contentOfRequests } from '../../adapters/store/migrations/0040-change-reviews.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Warning } from '../payments/warnings.ts';
 import { namedText, reasonText, timeText } from '../users/people.ts';
@@ -20,9 +19,17 @@ interface Rejection extends AuditActor {
   readonly line: number | null;
 }
 
-export async function recordRejection(queries: Queries, id: string): Promise<void> {
+/** SQL: what a rejection of request $1 applies to. For a file, that is each unsigned row. */
+function contentOf(isFile: boolean): string {
+  return isFile
+    ? 'SELECT recipient, key, line FROM approval_rows WHERE approval_id = $1 AND NOT signed'
+    : `SELECT coalesce(recipient, rejection_key) AS recipient, reference_key(reference) COLLATE "C" AS key, NULL::integer AS line
+       FROM approval_requests LEFT JOIN approval_calls ON approval_id = id WHERE id = $1`;
+}
+
+export async function recordRejection(queries: Queries, { id, file }: Approval): Promise<void> {
   await queries.query(
-    `INSERT INTO rejected_payments SELECT id, recipient, key, now() FROM (${contentOfRequests('a.id = $1')}) AS content`,
+    `INSERT INTO rejected_payments SELECT $1::uuid, recipient, key, now() FROM (${contentOf(file !== undefined)}) AS content`,
     [id],
   );
 }
@@ -32,22 +39,19 @@ export async function recordRejection(queries: Queries, id: string): Promise<voi
  * Returns each user's latest rejections, so that one user cannot displace another's.
  */
 function rejectionsOf(queries: Queries, { id, file }: Approval): Promise<Rejection[]> {
-  const own = file
-    ? 'recipient, key, line FROM approval_rows WHERE approval_id = $1 AND NOT signed'
-    : 'recipient, reference_key(reference) COLLATE "C" AS key, NULL::integer AS line FROM approvals WHERE id = $1';
-  const sql = `WITH own AS (SELECT ${own}), matches AS (
+  const sql = `WITH own AS (${contentOf(file !== undefined)}), matches AS (
        SELECT r.approval_id, r.rejected_at, own.line FROM own JOIN rejected_payments r USING (key)
        UNION ALL SELECT approval_id, rejected_at, line FROM (
          SELECT DISTINCT r.approval_id, r.rejected_at, recipient, mine.line
          FROM (SELECT recipient, min(line) AS line FROM own GROUP BY recipient) AS mine JOIN rejected_payments r USING (recipient)
          WHERE rejected_at > now() - interval '${RECIPIENT_DAYS} days') AS r
-       WHERE NOT EXISTS (SELECT 1 FROM payments p JOIN approvals later ON later.id = p.approval_id
+       WHERE NOT EXISTS (SELECT 1 FROM payments p JOIN approval_requests later ON later.id = p.approval_id
          WHERE p.recipient = r.recipient AND later.created_at > r.rejected_at OFFSET 0))
      SELECT * FROM (
        SELECT id, closed_by_issuer AS issuer, closed_by_subject AS subject, reason, created_at AS at, line,
          row_number() OVER (PARTITION BY closed_by_issuer, closed_by_subject ORDER BY rejected_at DESC) AS n
        FROM (SELECT approval_id AS id, max(rejected_at) AS rejected_at, min(line) AS line FROM matches GROUP BY approval_id) AS m
-         JOIN approvals USING (id)) AS found
+         JOIN approval_requests USING (id)) AS found
      WHERE n <= ${MAX_PER_USER} ORDER BY at DESC`;
   return file ? withoutJit(queries, sql, [id]) : queries.query(sql, [id]);
 }

@@ -10,7 +10,6 @@ import { lockedChange } from '../nonces/locked.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import type { Warning } from '../payments/warnings.ts';
 import { isKeyInUse } from '../transactions/idempotency.ts';
-import { CALL } from '../upgrades/older-rows.ts';
 import { checkReference } from './admission.ts';
 import type { ApprovalContext } from './context.ts';
 import {
@@ -61,7 +60,7 @@ export function requestApproval(
       await locked.funds.check(context.chain, { native: intent.cost });
       const granted = await context.policies!.choose(locked, caller, account, intent);
       if ((await countPending(queries, identity)) >= MAX_PENDING_PER_USER) throw tooManyApprovals(MAX_PENDING_PER_USER);
-      if (transfer.call && (await countPending(queries, identity, CALL)) >= MAX_PENDING_CALLS)
+      if (transfer.call && (await countPending(queries, identity, 'call')) >= MAX_PENDING_CALLS)
         throw tooManyApprovals(MAX_PENDING_CALLS, 'calls');
       const { expiresAfterMinutes, ...required } = granted.approval ?? rule;
       const parties = { address: account.address, requester: participantOf(caller) };

@@ -1,15 +1,16 @@
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor, FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
+import { ZeroAddress } from 'ethers';
 import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateArgs, PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
 import type { Transfer } from '../payments/transfer.ts';
 import { mayBeMined } from '../transactions/rows.ts';
-import { CALL, FILE, MINT, NATIVE } from '../upgrades/older-rows.ts';
 
 export const APPROVAL_STATES = ['pending', 'signed', 'rejected', 'withdrawn', 'expired'] as const;
 export const APPROVAL_KINDS = ['payment', 'call', 'any'] as const;
+type RequestKind = 'transfer' | 'mint' | 'file' | 'call';
 export type ApprovalState = (typeof APPROVAL_STATES)[number];
 
 /** A user, with the roles that their token had when they acted. */
@@ -57,7 +58,7 @@ export interface Approval extends NewApproval {
 /** A file's approval covers one signature per row, whatever becomes of its transaction. */
 const SIGNED = `FROM (SELECT transaction_id, approval_id, approvers, unit FROM payments
     UNION ALL SELECT transaction_id, approval_id, approvers, NULL::jsonb FROM approved_calls) AS p JOIN transactions t ON t.id = p.transaction_id
-  WHERE p.approval_id = a.id AND (a.token LIKE '${FILE}%' OR ${mayBeMined()}) AND NOT has_unsigned_rows(a.id) OFFSET 0`;
+  WHERE p.approval_id = a.id AND (a.kind = 'file' OR ${mayBeMined()}) AND NOT has_unsigned_rows(a.id) OFFSET 0`;
 
 /** SQL for approval request `a`. */
 export const IS_SIGNED: string = `EXISTS (SELECT 1 ${SIGNED})`;
@@ -82,9 +83,9 @@ const LISTED_CALL = `'data', left(data, ${LISTED_DATA}), 'dataBytes', octet_leng
 const selectWith = (call: string): string => `SELECT * FROM (
   SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.nonce, signed.private_args AS private_send,
     coalesce(signed.address, a.address) AS payer, signed.unit, ${isEnabled('a.user_id')} AS enabled,
-    (SELECT true FROM sent_references WHERE approval_id = a.id) AS send_reference,
+    coalesce(a.recipient, (SELECT rejection_key FROM approval_calls WHERE approval_id = a.id), '${ZeroAddress}') AS receiver,
     (SELECT summary FROM approval_files WHERE approval_id = a.id) AS file,
-    CASE WHEN a.token = '${CALL}' THEN (SELECT json_strip_nulls(json_build_object('to', contract, 'creation', creation, ${call}))
+    CASE WHEN a.kind = 'call' THEN (SELECT json_strip_nulls(json_build_object('to', contract, 'creation', creation, ${call}))
       FROM approval_calls WHERE approval_id = a.id) END AS call,
     (SELECT paying_until > clock_timestamp() FROM approval_runs WHERE approval_id = a.id) AS paying,
     (SELECT problem FROM approval_runs WHERE approval_id = a.id) AS run_problem,
@@ -93,17 +94,18 @@ const selectWith = (call: string): string => `SELECT * FROM (
     (SELECT coalesce(json_agg(json_build_object('issuer', v.issuer, 'subject', v.subject, 'roles', v.roles,
        'at', v.created_at, 'valid', ${IS_VALID_VOTE}) ORDER BY v.created_at), '[]')
      FROM approval_votes v WHERE v.approval_id = a.id) AS votes
-  FROM approvals a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.nonce, t.private_args, p.approvers, p.unit ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
+  FROM approval_requests a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.nonce, t.private_args, p.approvers, p.unit ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
 
 interface Row {
   id: string;
   /** After a rotation, another key may have signed than the one that was requested. */
   payer: string;
-  token: string;
-  recipient: string;
+  kind: RequestKind;
+  token: string | null;
+  receiver: string;
   amount_text: string;
   reference: string | null;
-  send_reference: true | null;
+  send_reference: boolean;
   file: FileSummary | null;
   call: Transfer['call'] | null;
   nonce: string | number;
@@ -138,8 +140,7 @@ function approvalOf(row: Row): Approval {
   const {
     id,
     payer: address,
-    token,
-    recipient,
+    receiver: recipient,
     issuer,
     subject,
     roles,
@@ -151,13 +152,13 @@ function approvalOf(row: Row): Approval {
     id,
     address,
     call: row.call ?? undefined,
-    token: token.endsWith(NATIVE) || token === CALL ? undefined : token.slice(-42),
+    token: row.token ?? undefined,
     file: row.file ?? undefined,
-    operation: token.startsWith(MINT) ? 'mint' : undefined,
+    operation: row.kind === 'mint' ? 'mint' : undefined,
     recipient,
     amount: BigInt(row.amount_text),
     reference: row.reference ?? undefined,
-    sendReference: row.send_reference ?? undefined,
+    sendReference: row.send_reference || undefined,
     privacy: row.private_args === null ? undefined : (JSON.parse(row.private_args) as PrivateArgs),
     requester: { issuer, subject, roles },
     required: { policy: row.policy, count: row.required_count, roles: row.required_roles },
@@ -185,7 +186,7 @@ export async function approvalById(queries: Queries, id: string): Promise<Approv
 
 /** Locks the request until the transaction ends. The second statement sees what the previous lock holder committed. */
 export async function lockApproval(queries: Queries, id: string): Promise<Approval> {
-  await queries.query('SELECT 1 FROM approvals WHERE id = $1 FOR UPDATE', [id]);
+  await queries.query('SELECT 1 FROM approval_requests WHERE id = $1 FOR UPDATE', [id]);
   return (await approvalById(queries, id))!;
 }
 
@@ -208,13 +209,13 @@ export interface ApprovalPage {
 /** Newest first. */
 export async function listApprovals(queries: Queries, page: ApprovalPage): Promise<Approval[]> {
   const { addresses, viewer, state, before, limit, kind } = page;
-  const ofKind = kind === 'any' ? '' : `(token = '${CALL}') = ${kind === 'call'} AND`;
+  const ofKind = kind === 'any' ? '' : `(kind = 'call') = ${kind === 'call'} AND`;
   const rows = await queries.query<Row>(
     `${selectWith(LISTED_CALL)} WHERE ${ofKind} address = ANY ($1::text[]) AND ($5::text IS NULL OR state = $5)
        AND ($5 IS DISTINCT FROM 'pending' OR (closed IS NULL AND expires_at > now()))
        AND ($2::text IS NULL OR (issuer = $2 AND subject = $3) OR required_roles && $4::text[] OR EXISTS (
          SELECT 1 FROM approval_votes v WHERE v.approval_id = a.id AND v.issuer = $2 AND v.subject = $3))
-       AND ($6::uuid IS NULL OR (created_at, id) < (SELECT created_at, id FROM approvals WHERE id = $6))
+       AND ($6::uuid IS NULL OR (created_at, id) < (SELECT created_at, id FROM approval_requests WHERE id = $6))
      ORDER BY created_at DESC, id DESC LIMIT $7`,
     [
       addresses,
@@ -232,12 +233,12 @@ export async function listApprovals(queries: Queries, page: ApprovalPage): Promi
 export async function countPending(
   queries: Queries,
   { issuer, subject }: AuditActor,
-  kind: '' | typeof FILE | typeof CALL = '',
+  kind?: RequestKind,
 ): Promise<number> {
   const [row] = await queries.query<{ count: string | number }>(
-    `SELECT count(*) AS count FROM approvals a
-     WHERE issuer = $1 AND subject = $2 AND expires_at > now() AND token LIKE '${kind}%' AND ${IS_PENDING}`,
-    [issuer, subject],
+    `SELECT count(*) AS count FROM approval_requests a
+     WHERE issuer = $1 AND subject = $2 AND expires_at > now() AND kind = coalesce($3, kind) AND ${IS_PENDING}`,
+    [issuer, subject, kind ?? null],
   );
   return Number(row!.count);
 }
@@ -247,30 +248,29 @@ export async function insertApproval(
   organization: string,
   approval: NewApproval & { readonly idempotencyKey: string | undefined; readonly expiresAfterMinutes: number },
 ): Promise<void> {
-  const { id, address, recipient, amount, reference, privacy, requester, required, call } = approval;
-  const token = call
-    ? CALL
-    : (approval.file ? FILE : approval.operation === 'mint' ? MINT : '') + (approval.token ?? NATIVE);
+  const { id, address, token, recipient, amount, reference, privacy, requester, required, call, file } = approval;
+  const kind: RequestKind = call ? 'call' : file ? 'file' : (approval.operation ?? 'transfer');
   await queries.query(
-    `WITH sent AS (INSERT INTO sent_references SELECT $5::uuid WHERE $17)
-     INSERT INTO approvals (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
-       idempotency_key, policy, required_count, required_roles, expires_at)
+    `INSERT INTO approval_requests (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
+       idempotency_key, policy, required_count, required_roles, expires_at, send_reference, kind)
      VALUES (${USER_ID}, $2, $3, $4, $5, $6, $7, $8, $9::text::numeric, $10, $11, $12, $13, $14, $15,
-       now() + make_interval(mins => $16))`,
+       now() + make_interval(mins => $16), $17, $18)`,
     [
       ...[organization, requester.issuer, requester.subject, requester.roles],
-      ...[id, address, token, recipient, String(amount), reference ?? null, privacy ? JSON.stringify(privacy) : null],
+      ...[id, address, token ?? null, call || file ? null : recipient, String(amount), reference ?? null],
+      privacy ? JSON.stringify(privacy) : null,
       ...[approval.idempotencyKey ?? null, required.policy, required.count, required.roles],
-      ...[approval.expiresAfterMinutes, approval.sendReference ?? null],
+      ...[approval.expiresAfterMinutes, approval.sendReference ?? false, kind],
     ],
   );
   if (call === undefined) return;
   const creation = call.creation ? JSON.stringify(call.creation) : null;
-  await queries.query('INSERT INTO approval_calls VALUES ($1, $2, $3, $4::text::jsonb)', [
+  await queries.query('INSERT INTO approval_calls VALUES ($1, $2, $3, $4::text::jsonb, $5)', [
     id,
     call.to ?? null,
     call.data,
     creation,
+    recipient,
   ]);
 }
 
@@ -284,12 +284,10 @@ export async function putVote(queries: Queries, organization: string, id: string
 }
 
 export async function setRequirement(queries: Queries, id: string, required: Requirement): Promise<void> {
-  await queries.query('UPDATE approvals SET policy = $2, required_count = $3, required_roles = $4 WHERE id = $1', [
-    id,
-    required.policy,
-    required.count,
-    required.roles,
-  ]);
+  await queries.query(
+    'UPDATE approval_requests SET policy = $2, required_count = $3, required_roles = $4 WHERE id = $1',
+    [id, required.policy, required.count, required.roles],
+  );
 }
 
 export async function closeApproval(
@@ -300,14 +298,14 @@ export async function closeApproval(
   reason: string | undefined,
 ): Promise<void> {
   await queries.query(
-    'UPDATE approvals SET closed = $2, closed_by_issuer = $3, closed_by_subject = $4, reason = $5 WHERE id = $1',
+    'UPDATE approval_requests SET closed = $2, closed_by_issuer = $3, closed_by_subject = $4, reason = $5 WHERE id = $1',
     [id, state, issuer, subject, reason ?? null],
   );
 }
 
 /** For a restored database, which does not know whether a request was signed or closed after the backup. */
 export async function expireApprovals(queries: Queries): Promise<void> {
-  await queries.query(`UPDATE approvals a SET expires_at = now() WHERE ${IS_PENDING}`);
+  await queries.query(`UPDATE approval_requests a SET expires_at = now() WHERE ${IS_PENDING}`);
 }
 
 export interface ApprovalCounts {
@@ -331,14 +329,14 @@ export function countApprovals(queries: Queries): Promise<ApprovalCounts[]> {
        count(*) FILTER (WHERE expires_at > now() AND expires_at - now() < now() - created_at)::int AS expiring,
        count(*) FILTER (WHERE expires_at <= now())::int AS expired,
        coalesce(extract(epoch FROM now() - min(created_at) FILTER (WHERE expires_at > now())), 0)::int AS "oldestPendingSeconds"
-     FROM approvals a WHERE closed IS NULL AND expires_at > now() - interval '1 hour' AND token <> '${CALL}' AND NOT ${IS_SIGNED}
+     FROM approval_requests a WHERE closed IS NULL AND expires_at > now() - interval '1 hour' AND kind <> 'call' AND NOT ${IS_SIGNED}
      GROUP BY address) AS undecided FULL JOIN (
-       SELECT address, count(*)::int AS "stoppedFiles" FROM approvals a LEFT JOIN approval_runs r ON r.approval_id = a.id
-       WHERE closed IS NULL AND expires_at > now() AND token LIKE '${FILE}%' AND (has_failed_rows OR has_unsigned_rows(a.id))
+       SELECT address, count(*)::int AS "stoppedFiles" FROM approval_requests a LEFT JOIN approval_runs r ON r.approval_id = a.id
+       WHERE closed IS NULL AND expires_at > now() AND kind = 'file' AND (has_failed_rows OR has_unsigned_rows(a.id))
          AND coalesce(paying_until <= now(), (SELECT true FROM payments WHERE approval_id = a.id LIMIT 1))
        GROUP BY address) AS stopped USING (address) FULL JOIN (
-       SELECT address, count(*)::int AS "pendingCalls" FROM approvals a
-       WHERE closed IS NULL AND expires_at > now() AND token = '${CALL}' AND NOT ${IS_SIGNED} GROUP BY address) AS calls USING (address)`,
+       SELECT address, count(*)::int AS "pendingCalls" FROM approval_requests a
+       WHERE closed IS NULL AND expires_at > now() AND kind = 'call' AND NOT ${IS_SIGNED} GROUP BY address) AS calls USING (address)`,
     [],
     'approvals-count',
   );

@@ -23,7 +23,6 @@ import {
 import { similarPaymentWarnings } from '../payments/similar-payments.ts';
 import type { Transfer } from '../payments/transfer.ts';
 import type { ReviewedTransfer, Warning } from '../payments/warnings.ts';
-import { NATIVE } from '../upgrades/older-rows.ts';
 import type { ApprovalContext } from './context.ts';
 import { fileOutcomeOf, readFileOutcome } from './file-outcome.ts';
 import { inReadingTurn, unsignedRecipients, unsignedTotals, withRows } from './file-rows.ts';
@@ -38,6 +37,9 @@ import {
   underCurrentPolicies,
 } from './state.ts';
 import { storedWarnings } from './warning-rows.ts';
+
+/** Stands for the coin in a request's view, which always has a token. */
+const NATIVE = 'native';
 
 export const approvalSchema = z
   .strictObject({

@@ -83,14 +83,14 @@ describe('a dump of the signer database', () => {
       await exec(`${SIGNER_ROWS}
         UPDATE accounts SET lineage = '{old,new}';
         INSERT INTO freezes (address, issuer, subject) VALUES ('0x${'a'.repeat(40)}', 'i', 'adele');
-        INSERT INTO approvals (id, address, token, recipient, amount, issuer, subject, roles, policy, required_count,
+        INSERT INTO approval_requests (id, address, kind, recipient, amount, issuer, subject, roles, policy, required_count,
             required_roles, expires_at)
-          VALUES (gen_random_uuid(), '0x${'a'.repeat(40)}', 't', 'r', 1, 'i', 'alice', '{payer}', 'p', 1, '{a}', '2999-01-01');`);
+          VALUES (gen_random_uuid(), '0x${'a'.repeat(40)}', 'transfer', 'r', 1, 'i', 'alice', '{payer}', 'p', 1, '{a}', '2999-01-01');`);
       return text(queries, 'signer');
     });
     const { rows, again } = await load(lines);
-    expect(rows).toMatchObject({ freezes: 1, approvals: 1 });
-    const approval = JSON.parse(again.find((line) => line.startsWith('{"t":"approvals"'))!).r;
+    expect(rows).toMatchObject({ freezes: 1, approval_requests: 1 });
+    const approval = JSON.parse(again.find((line) => line.startsWith('{"t":"approval_requests"'))!).r;
     expect(JSON.parse(again.find((line) => line.startsWith('{"t":"accounts"'))!).r.lineage).toEqual(['old', 'new']);
     expect(approval.roles).toEqual(['payer']);
     expect(Date.parse(approval.expires_at)).toBeLessThanOrEqual(Date.now());

@@ -92,10 +92,6 @@ describe.skipIf(!postgresBinaries())('the event feed (Postgres)', { timeout: 120
     expect([early.names, (await read(early.next)).names]).toEqual([['fast'], ['slow']]);
   });
 
-  test('leaves the columns of approvals as released, because older gateways have prepared a SELECT of all', async () => {
-    expect(await store.query("SELECT FROM information_schema.columns WHERE table_name = 'approvals'")).toHaveLength(21);
-  });
-
   test('gives concurrent readers the same order', async () => {
     async function follow() {
       const names: string[] = [];

@@ -5,7 +5,6 @@ import type { EventType, SignerEvent } from '@quorum-operator/common/contracts/e
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { CALL, FILE, MINT } from '../upgrades/older-rows.ts';
 
 export const RETENTION_DAYS = 30;
 const AT_ONCE = 5_000;
@@ -100,12 +99,12 @@ export async function readTerms(queries: Queries, ids: readonly string[]): Promi
        FROM payments LEFT JOIN (SELECT issuer, subject FROM transactions WHERE id = wanted
          UNION ALL SELECT issuer, subject FROM signed_transfers WHERE id = wanted LIMIT 1) AS sender ON true
        WHERE transaction_id = wanted
-       UNION ALL SELECT NULL, id, substring(token FROM '0x.*'), CASE WHEN token NOT LIKE '${FILE}%' AND token <> '${CALL}' THEN recipient END, amount::text, reference,
-         CASE WHEN strpos(token, '${MINT}') > 0 THEN 'mint' END, NULL, issuer, subject, expires_at,
+       UNION ALL SELECT NULL, id, token, recipient, amount::text, reference,
+         CASE WHEN kind = 'mint' THEN kind END, NULL, issuer, subject, expires_at,
          (SELECT summary -> 'totals' FROM approval_files WHERE approval_id = id),
          (SELECT contract FROM approval_calls WHERE approval_id = id),
          (SELECT summary ->> 'name' FROM approval_files WHERE approval_id = id), NULL
-       FROM approvals WHERE id = wanted LIMIT 1) AS terms`,
+       FROM approval_requests WHERE id = wanted LIMIT 1) AS terms`,
     [ids],
   );
   return new Map(

@@ -8,7 +8,7 @@ export async function areNewReferences(queries: Queries, references: readonly st
   if (references.length === 0) return [];
   const rows = await queries.query<{ key: string; uses: number }>(
     `SELECT spellings[1] AS key, (cardinality(spellings) - 1 + (SELECT count(*) FROM payments WHERE reference = spellings[1])
-       + (SELECT count(*) FROM approvals WHERE reference = spellings[1]))::int AS uses
+       + (SELECT count(*) FROM approval_requests WHERE reference = spellings[1]))::int AS uses
      FROM json_array_elements_text($1::json) WITH ORDINALITY AS wanted (given, n), reference_spellings(given) AS spellings
      ORDER BY n`,
     [JSON.stringify(references)],

@@ -16,7 +16,6 @@ import { lockedChange } from '../nonces/locked.ts';
 import { digestOf, type FileRow, termsOf } from '../payments/file.ts';
 import { transferIntent } from '../payments/transfer.ts';
 import type { TransferContext } from '../transfers/request.ts';
-import { FILE } from '../upgrades/older-rows.ts';
 import type { Due, FileRule } from './checks.ts';
 import type { ParsedFile } from './request.ts';
 import { attemptsOf, requestsOf } from './rows.ts';
@@ -49,7 +48,7 @@ export async function requestApproval(
     if (isPaid || (await requestsOf(queries, address, rows)).size > 0) return undefined;
     if ((await countPending(queries, payer.identity)) >= MAX_PENDING_PER_USER)
       throw tooManyApprovals(MAX_PENDING_PER_USER);
-    if ((await countPending(queries, payer.identity, FILE)) >= MAX_PENDING_FILES)
+    if ((await countPending(queries, payer.identity, 'file')) >= MAX_PENDING_FILES)
       throw tooManyApprovals(MAX_PENDING_FILES, 'payment files');
     await insertApproval(queries, context.organization, {
       ...approval,

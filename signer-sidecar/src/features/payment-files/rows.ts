@@ -52,7 +52,7 @@ export async function requestsOf(
 ): Promise<Map<string, string>> {
   const single = await withoutJit<{ given: string; id: string }>(
     queries,
-    `SELECT given, a.id FROM ${WANTED}, ${matching('approvals')} AS a WHERE ${inLineage('a.address', '$2')} AND ${IS_PENDING}`,
+    `SELECT given, a.id FROM ${WANTED}, ${matching('approval_requests')} AS a WHERE ${inLineage('a.address', '$2')} AND ${IS_PENDING}`,
     [JSON.stringify(referencesOf(rows)), address],
   );
   const requests = new Map(single.map(({ given, id }) => [given, id]));

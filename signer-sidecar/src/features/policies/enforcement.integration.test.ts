@@ -355,7 +355,7 @@ describe('one gateway', () => {
       sidecar.refusals.length = 0;
       const copies = await Promise.all(Array.from({ length: 8 }, () => pay('20', as('ann', 'order-2'))));
       const last = await pay('10', as('ann'));
-      const requests = await store.query("SELECT id, policy FROM approvals WHERE idempotency_key = 'order-2'");
+      const requests = await store.query("SELECT id, policy FROM approval_requests WHERE idempotency_key = 'order-2'");
       expect(requests).toEqual([...new Set(copies)].map((id) => ({ id, policy: 'approved' })));
       expect(requests).toHaveLength(1);
       const sql = 'SELECT (max(nonce) - min(nonce))::int AS apart FROM transactions WHERE id IN ($1, $2)';
@@ -370,8 +370,8 @@ describe('one gateway', () => {
 
     test('is refused if its user has 1,000 pending requests', async () => {
       await store.query(
-        `INSERT INTO approvals SELECT (jsonb_populate_record(a, jsonb_build_object('id', gen_random_uuid()))).*
-         FROM approvals a, generate_series(1, 998) WHERE id = $1`,
+        `INSERT INTO approval_requests SELECT (jsonb_populate_record(a, jsonb_build_object('id', gen_random_uuid()))).*
+         FROM approval_requests a, generate_series(1, 998) WHERE id = $1`,
         [await pay('100', as('cleo'))],
       );
       await pay('100', as('cleo'));

@@ -47,7 +47,7 @@ const countUses = batched((store: Store, keys: string[][]) =>
     `SELECT ((SELECT count(*) FROM idempotency_keys WHERE issuer = k ->> 0 AND subject = k ->> 1 AND key = k ->> 2)
        + (SELECT count(*) FROM transactions
           WHERE issuer = k ->> 0 AND subject = k ->> 1 AND idempotency_key = k ->> 2 AND status IN ('failed', 'replaced'))
-       + (SELECT count(*) FROM approvals
+       + (SELECT count(*) FROM approval_requests
           WHERE issuer = k ->> 0 AND subject = k ->> 1 AND idempotency_key = k ->> 2 AND expires_at > now() - interval '7 days'))::int AS uses
      FROM jsonb_array_elements($1::text::jsonb) WITH ORDINALITY AS wanted (k, n) ORDER BY n`,
     [JSON.stringify(keys)],

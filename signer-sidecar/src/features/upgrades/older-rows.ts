@@ -5,21 +5,6 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import { NO_DISCLOSURE, paymentOf } from '../policies/disclosure.ts';
 
-/**
- * The prefix of a mint's `approvals.token`. An older gateway would ignore a new column and sign the request as a transfer.
- * It cannot build a transaction for a token that is not an address.
- */
-export const MINT = 'mint:';
-
-/** Like `MINT`, for a payment file. */
-export const FILE = 'file:';
-
-/** Like `MINT`, for a contract call. No address follows it. */
-export const CALL = 'call:';
-
-/** Stands for the coin where earlier releases require a token: in `approvals.token`, and in an approval request's view. */
-export const NATIVE = 'native';
-
 /** Decodes a transaction that was stored without a row in `payments`. `tokensOnly` ignores its coin. */
 export function decodePayment(raw: string, privateSend?: PrivateSend, tokensOnly = false): Payment | undefined {
   const { to, value, data } = Transaction.from(raw);

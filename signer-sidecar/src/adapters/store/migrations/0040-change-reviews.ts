@@ -1,5 +1,5 @@
 /** SQL: the payments of the approval requests `a` that meet the condition, with a file's unsigned rows in place of the file. */
-export const contentOfRequests = (condition: string): string => `
+const contentOfRequests = (condition: string): string => `
   SELECT a.id, a.created_at, recipient, reference_key(reference) COLLATE "C" AS key, NULL::integer AS line FROM approvals a
   WHERE ${condition} AND NOT EXISTS (SELECT 1 FROM approval_files WHERE approval_id = a.id)
   UNION ALL SELECT a.id, a.created_at, r.recipient, key, line FROM approvals a JOIN approval_rows r ON r.approval_id = a.id
