@@ -166,14 +166,9 @@ describe.skipIf(!postgresBinaries())(`the record of payments on ${CHAIN} (Postgr
     }
   });
 
-  test('keeps a reference that release 0.3.0 freed or tries to free without proof', async () => {
+  test('keeps the reference of a payment that is stored as unpaid without proof', async () => {
     const { id } = await pay(tokens.notIndexed, 'older');
-    const markUnpaid = 'UPDATE payments SET unpaid = true WHERE transaction_id = $1 RETURNING unpaid';
-    expect(await treasury.store.query(markUnpaid, [id])).toEqual([{ unpaid: false }]);
-    await treasury.store.transaction(async (queries) => {
-      await queries.query('SET LOCAL session_replication_role = replica');
-      expect(await queries.query(markUnpaid, [id])).toEqual([{ unpaid: true }]);
-    });
+    await treasury.store.query('UPDATE payments SET unpaid = true WHERE transaction_id = $1', [id]);
     expect(await pay(tokens.notIndexed, 'older')).toMatchObject({ status: 409, transactionId: id });
   });
 

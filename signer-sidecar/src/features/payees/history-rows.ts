@@ -55,7 +55,8 @@ export async function isPaidSince(
     UNION ALL SELECT * FROM payments WHERE transaction_id = ANY (ARRAY(
       SELECT id FROM transactions WHERE issuer = $4 AND subject = $5 ORDER BY created_at DESC LIMIT ${MAX_COMPARED})))`;
   const found = await queries.query(
-    `SELECT 1 FROM ${paying(candidates)} AND p.recipient = $1 AND NOT p.unpaid AND policy_version = ANY ($2::text[])
+    `SELECT 1 FROM ${paying(candidates)} AND p.recipient = $1 AND policy_version = ANY ($2::text[])
+       AND (SELECT outcome <> 'moved' FROM payment_outcomes WHERE transaction_id = p.transaction_id) IS NOT TRUE
        AND (p.approval_id IS NOT NULL OR (issuer = $4 AND subject = $5)) AND created_at > $3::text::timestamptz
        AND ended_at < coalesce((SELECT created_at FROM transactions WHERE id = $6), 'infinity') LIMIT 1`,
     [address, versions, since, payer?.issuer ?? null, payer?.subject ?? null, transactionId ?? null],

@@ -15,6 +15,7 @@ interface Paid {
   approved?: true;
   status?: string;
   receipt?: number;
+  outcome?: 'not_moved';
 }
 /** Declares the only payee, or pays an address. Addresses are single letters. */
 type Step = [address: string, nameOrPayment: string | Paid];
@@ -34,13 +35,25 @@ async function afterSteps(steps: readonly Step[]) {
       snapshot = compilePolicies([], { payees: [{ name: step, address: run + address }] });
       await history.store(snapshot);
     } else {
-      const { by = 'clerk', approved, status = 'mined', receipt = 1 } = step;
+      const { by = 'clerk', approved, status = 'mined', receipt = 1, outcome = null } = step;
       await store.query(
-        `WITH p AS (INSERT INTO payments (transaction_id, recipient, approval_id) VALUES ($1, $2, $3))
+        `WITH p AS (INSERT INTO payments (transaction_id, recipient, approval_id) VALUES ($1, $2, $3)),
+           o AS (INSERT INTO payment_outcomes (transaction_id, outcome) SELECT $1, $10 WHERE $10::text IS NOT NULL)
          INSERT INTO transactions (id, address, nonce, status, receipt_status, subject, policy_version, created_at, ended_at,
            issuer, node, purpose, raw, hash, request_hash)
          VALUES ($1, $4, $5::int, $6, $7, $8, $9, to_timestamp($5::int), CASE WHEN $6 <> 'sent' THEN now() END, 'i', 'n', 'request', '', '', '')`,
-        [randomUUID(), run + address, approved ? randomUUID() : null, run, nonce, status, receipt, by, snapshot.hash],
+        [
+          randomUUID(),
+          run + address,
+          approved ? randomUUID() : null,
+          run,
+          nonce,
+          status,
+          receipt,
+          by,
+          snapshot.hash,
+          outcome,
+        ],
       );
     }
     // Fills the caches, which must not outlive a change.
@@ -82,6 +95,7 @@ test.each<[string, Step[], clerk?: string, approver?: string]>([
     [
       ...changed,
       approved('b', { receipt: 0 }),
+      approved('b', { outcome: 'not_moved' }),
       approved('b', { status: 'sent' }),
       approved('b', { status: 'replaced' }),
     ],

@@ -5,6 +5,7 @@ import { inLineage } from '../accounts/lineages.ts';
 import { pendingRows, WANTED, withoutJit } from '../approvals/file-rows.ts';
 import { IS_PENDING } from '../approvals/rows.ts';
 import type { FileRow } from '../payments/file.ts';
+import { IS_UNPAID } from '../payments/outcome-rows.ts';
 import { holdsReference } from '../payments/references.ts';
 
 const matching = (table: string): string => `LATERAL (SELECT * FROM ${table} WHERE reference = wanted.key
@@ -38,7 +39,7 @@ export async function attemptsOf(
     `SELECT given, t.* FROM ${WANTED}, ${matching('payments')} AS p, LATERAL (
        SELECT t.id, ${holdsReference('$2', 'NULL')} AS holds, round(date_part('epoch', t.created_at) * 1e6) AS at
        FROM (SELECT * FROM transactions WHERE id = p.transaction_id OFFSET 0) AS t WHERE ${inLineage('t.address', '$2')}) AS t
-     ORDER BY holds, p.unpaid DESC, at`,
+     ORDER BY holds, ${IS_UNPAID} DESC, at`,
     [JSON.stringify(referencesOf(rows)), address],
   );
   return new Map(found.map((attempt) => [attempt.given, attempt]));

@@ -1,7 +1,10 @@
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
-import { setUnpaidFlag } from '../upgrades/older-rows.ts';
+
+/** SQL: payment `p` moved nothing. Its stored flag `unpaid` counts only without an outcome, and may then lack proof. */
+export const IS_UNPAID: string =
+  "coalesce((SELECT outcome <> 'moved' FROM payment_outcomes WHERE transaction_id = p.transaction_id), p.unpaid)";
 
 export interface Settlement {
   readonly by: AuditActor;
@@ -73,7 +76,5 @@ async function writeOutcome(
      WHERE o.issuer IS NOT NULL AND o.outcome = 'not_moved' AND $2 = 'moved' RETURNING 1`,
     [id, outcome, received ?? null, by?.issuer ?? null, by?.subject ?? null, reason],
   );
-  if (written.length === 0) return false;
-  await setUnpaidFlag(queries, id, outcome !== 'moved');
-  return true;
+  return written.length > 0;
 }

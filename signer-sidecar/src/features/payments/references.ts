@@ -8,6 +8,7 @@ import type { LockedAccount } from '../nonces/locked.ts';
 import { FULL_DISCLOSURE, paymentOf } from '../policies/disclosure.ts';
 import { mayBeMined } from '../transactions/rows.ts';
 import { hasReference, transactionById } from './history-rows.ts';
+import { IS_UNPAID } from './outcome-rows.ts';
 
 /** SQL for the payment of transaction `t`, given the key and the nonce of a new transfer. */
 export const holdsReference = (address: string, nonce: string): string =>
@@ -15,7 +16,7 @@ export const holdsReference = (address: string, nonce: string): string =>
     AND ${mayBeMined(`CASE WHEN t.address = ${address} THEN ${nonce}::bigint ELSE t.nonce + 1 END`)})`;
 
 /**
- * Returns the ID of the payment that holds the reference, other than `except`. Ignores `unpaid`, which release 0.3.0 set without proof.
+ * Returns the ID of the payment that holds the reference, other than `except`. A payment that is unpaid without proof comes last.
  * @param nonce the nonce of the new transfer, if known. An abandoned transaction cannot be mined beside it with the same one.
  */
 export async function paymentWithReference(
@@ -29,7 +30,7 @@ export async function paymentWithReference(
     `SELECT t.id FROM payments p JOIN transactions t ON t.id = p.transaction_id
      WHERE ${hasReference('$2')} AND ${inLineage('t.address', '$1')} AND t.id IS DISTINCT FROM $4::uuid
        AND ${holdsReference('$1', '$3')}
-     ORDER BY p.unpaid, t.created_at LIMIT 1`,
+     ORDER BY ${IS_UNPAID}, t.created_at LIMIT 1`,
     [address, reference, nonce ?? null, except ?? null],
     'payments-reference',
   );

@@ -8,7 +8,6 @@ import { approved, type NeedsApproval } from '../policies/authorizer.ts';
 import { accountOfKey, refuseRetired, repeated, sentEarlier } from '../transactions/idempotency.ts';
 import { hashOf, intentOf } from '../transactions/request.ts';
 import type { StoredTransaction } from '../transactions/rows.ts';
-import { withTransferFlag } from '../upgrades/older-rows.ts';
 import { admit } from './admission.ts';
 import type { SendContext } from './context.ts';
 import { deliver } from './deliver.ts';
@@ -69,9 +68,6 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Stor
   if ('needsApproval' in origin) return origin;
   const prepared = await prepareInTurn(context, signing);
   if ('needsApproval' in prepared) return prepared;
-  const privateSend =
-    prepared.privateSend &&
-    withTransferFlag(prepared.privateSend, authorization.recorded(caller, account, intent).payment);
   const call = authorization.recordedCall(intent);
   const { identity, idempotencyKey, turn } = caller;
   const { issuer, subject } = identity;
@@ -82,7 +78,7 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Stor
     idempotencyKey,
     reference: intent.reference,
     nonce: request.nonce,
-    privateSend,
+    privateSend: prepared.privateSend,
   };
 
   // Calls of one JSON-RPC batch get their nonces in the order of the batch.
