@@ -145,8 +145,6 @@ export interface PrivateSend {
   args: PrivateArgs;
   /** Name of a TesseraNode. */
   manager: string;
-  /** Set by POST /v1/transfers. The payload is not stored, so nothing else identifies a token transfer. */
-  transfer?: true;
 }
 
 export function readPrivateSend(column: unknown): PrivateSend | undefined {

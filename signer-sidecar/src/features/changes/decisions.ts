@@ -16,7 +16,7 @@ import { deleteSessions } from '../users/session-rows.ts';
 import { type Proposal, sentence, withdrawWhere } from './changes.ts';
 import { deleteInvitations, type Member, readAllUsers, readMembers } from './member-rows.ts';
 import { announceConfiguration, describeEdit } from './records.ts';
-import { type Change, readConfirmed } from './rows.ts';
+import { readConfirmed } from './rows.ts';
 import { type QuorumTransaction, storeQuorum } from './state.ts';
 
 export interface Decision extends Proposal {
@@ -29,10 +29,6 @@ interface Versions {
 }
 
 const NO_QUORUM = 'Without the quorum, one administrator or one editor of the resources could move all funds.';
-
-/** Whether an older gateway opened the change with these terms. */
-const hasOlderTerms = (change: Change, terms: object): boolean =>
-  change.outline === null && change.terms === sortedJson(terms);
 
 export async function readVersions(transaction: QuorumTransaction): Promise<Versions> {
   const { configuration: declared } = await readDeclared(transaction.queries, transaction);
@@ -54,8 +50,9 @@ async function withUsers(
   const removed = outdated.map(({ id }) => id);
   return {
     terms: { ...terms, users: hash('sha256', sortedJson([users, removed])), payees: payeesVersion ?? undefined },
+    // Stored terms may have a hash of the members' credentials in place of `users`.
     matches: (change) =>
-      payeesVersion === null && hasOlderTerms(change, { ...terms, members: hash('sha256', credentials.join()) }),
+      payeesVersion === null && change.terms === sortedJson({ ...terms, members: hash('sha256', credentials.join()) }),
     lines: users
       .filter(({ id }) => !removed.includes(id))
       .map((user) => ({
@@ -240,7 +237,6 @@ function turningOff(transaction: QuorumTransaction, versions: Versions): Decisio
   return {
     kind: 'quorum',
     terms: hasEdit ? { size: 0, version } : { size: 0 },
-    matches: (change) => hasOlderTerms(change, { size: 0 }),
     describe: async () =>
       sentence('Turn off the administrator quorum.', contentKey('quorum', 0), [
         { group: 'no_quorum', text: NO_QUORUM },

@@ -23,7 +23,7 @@ interface ProposalContext extends ChangeServices, Pick<ProposalVotes, 'authentic
 
 async function proposalView(queries: Queries, change: Change): Promise<PayeeProposal> {
   const edits = await editsOf(queries, change.id);
-  const { summary } = change.outline!;
+  const { summary } = change.outline;
   return { ...briefView(change), summary, edits: edits.slice(0, MAX_LISTED_EDITS), count: edits.length };
 }
 

@@ -69,7 +69,7 @@ export async function putQuorum(
   );
 }
 
-export interface Outline {
+interface Outline {
   readonly summary: string;
   /** The number of the description's lines in each group, in order. */
   readonly groups: readonly (readonly [Group, number])[];
@@ -81,8 +81,7 @@ export interface Change {
   readonly kind: ChangeKind;
   /** Sorted JSON of all that the confirmations cover. */
   readonly terms: string;
-  /** Null if an older gateway opened the change. */
-  readonly outline: Outline | null;
+  readonly outline: Outline;
   readonly state: ChangeView['state'];
   /** A rejected change of the resources also waits: for them to be reverted. */
   readonly isWaiting: boolean;
@@ -95,7 +94,7 @@ export interface Change {
   readonly dueAt: Date | null;
   readonly isDue: boolean | null;
   readonly closedBy: AuditActor | null;
-  /** Null also if an older gateway closed the change. */
+  /** Null also if the time was not recorded. */
   readonly closedAt: Date | null;
   readonly reason: string | null;
 }

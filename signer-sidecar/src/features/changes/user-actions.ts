@@ -134,9 +134,7 @@ export const removal =
     return {
       kind,
       isOptional: role !== 'administrator' || !found.enrolled,
-      // Only older gateways compare `state`.
-      terms: { params: { id }, state: found.changedAt },
-      matches: (change) => removedBy(change) === id,
+      terms: { params: { id } },
       describe: async () =>
         sentence(
           `${kind === 'disable' ? 'Disable' : 'Delete'} ${await named(transaction, found)}.`,

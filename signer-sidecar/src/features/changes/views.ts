@@ -4,7 +4,7 @@ import type { PayeeProposal } from '@quorum-operator/common/contracts/payees.ts'
 import type { Queries } from '../../adapters/store/store.ts';
 import { isWarning, titleOf, WARNING_PREFIX } from '../../base/change-lines.ts';
 import { confirmationRequired, noSuchRecord, type RpcError } from '../../base/errors.ts';
-import { type Change, changeById, descriptionOf, isDeclared, needsRepeating, type Outline } from './rows.ts';
+import { type Change, changeById, descriptionOf, isDeclared, needsRepeating } from './rows.ts';
 
 export async function findChange(
   { queries, organization }: { readonly queries: Queries; readonly organization: string },
@@ -18,21 +18,10 @@ export async function findChange(
 
 export const hashOf = (description: readonly string[]): string => hash('sha256', JSON.stringify(description));
 
-/** An older gateway stores no outline. */
-function olderOutline({ kind }: Change, description: readonly string[]): Outline {
-  const summary = kind === 'configuration' ? 'Changes the configuration.' : description[0]!;
-  const warned = kind === 'configuration' ? description.filter((line) => line.startsWith(WARNING_PREFIX)).length : 0;
-  const groups: Outline['groups'] = [
-    ['locked_out', warned],
-    ['action', description.length - warned],
-  ];
-  return { summary, groups: groups.filter(([, count]) => count > 0) };
-}
-
 export async function changeView(queries: Queries, change: Change): Promise<ChangeView> {
   const { id, kind } = change;
   const description = await descriptionOf(queries, id);
-  const { summary, groups } = change.outline ?? olderOutline(change, description);
+  const { summary, groups } = change.outline;
   const reasons = groups.flatMap(([group, count]) => (isWarning(group) ? Array<string>(count).fill(group) : []));
   return {
     ...briefView(change),
@@ -70,7 +59,7 @@ function invitationOf({ terms }: Change): ChangeView['invitation'] {
 
 /** Whether an administrator has spoken against the change, by a veto or a further freeze. */
 export const hasObjection = ({ outline }: Change): boolean =>
-  outline?.groups.some(([group]) => group === 'vetoed' || group === 'frozen_again') ?? false;
+  outline.groups.some(([group]) => group === 'vetoed' || group === 'frozen_again');
 
 function nextStepOf(change: Change): string {
   const { state, dueAt, required, votes } = change;

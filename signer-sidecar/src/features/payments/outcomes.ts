@@ -6,7 +6,6 @@ import { fullReceipts, type Receipt } from '../../adapters/geth/receipts.ts';
 import type { Log, MinedLog } from '../../adapters/geth/rpc-types.ts';
 import { streamBlockLogs } from '../../adapters/geth/token-logs.ts';
 import { TRANSFER_TOPIC } from '../../adapters/geth/transfer-events.ts';
-import { decodePayment } from '../upgrades/older-rows.ts';
 import { readBlockEvidence } from './block-evidence.ts';
 import type { OutcomeContext } from './context.ts';
 import { type SignedBytes, signedBytes, type TransactionView } from './history-rows.ts';
@@ -162,11 +161,8 @@ function recordable<Outcome extends TransferOutcome>({ isPrivate }: Claim, outco
 }
 
 function paymentOf(view: TransactionView, bytes: SignedBytes | undefined): SentPayment | undefined {
-  if (bytes === undefined) return undefined;
-  const isRecorded = (view.token ?? view.amount) !== undefined;
-  const fields = isRecorded ? view : bytes.raw && decodePayment(bytes.raw, bytes.privateSend, true);
-  if (!fields) return undefined;
-  const { token, recipient, amount, operation } = fields;
+  const { token, recipient, amount, operation } = view;
+  if (bytes === undefined || (token ?? amount) === undefined) return undefined;
   return {
     id: view.id,
     hash: view.hash,

@@ -48,7 +48,6 @@ import { Authorization, type Authorizer } from '../../features/signing/authoriza
 import { Signatures } from '../../features/signing/signatures.ts';
 import { OutcomeSweep } from '../../features/transactions/private-outcomes.ts';
 import { Sender } from '../../features/transactions/sender.ts';
-import { backfillPayments } from '../../features/upgrades/payment-backfill.ts';
 
 const BIND_RETRY_MS = 2_000;
 /** As in the alert QuorumNonceGap. */
@@ -124,7 +123,6 @@ export class Signer {
   readonly #reports = new Map<string, RepairReport>();
   #bound = false;
   readonly #stopping = new AbortController();
-  #backfill: Promise<void> | undefined;
 
   constructor(parts: SignerParts) {
     this.#parts = parts;
@@ -201,7 +199,6 @@ export class Signer {
         this.#repair.start();
         this.#checkpoints.start();
         this.#anchors?.start();
-        this.#backfill = backfillPayments(store, log, this.#stopping.signal);
         return;
       } catch (error) {
         if (this.#stopping.signal.aborted) return;
@@ -326,7 +323,6 @@ export class Signer {
     this.context.policies?.history.stop();
     this.#stopping.abort();
     await this.context.approvedRuns.stop();
-    await this.#backfill;
     await this.#anchors?.stop();
     await this.#checkpoints.stop();
     await this.#repair.stop();
