@@ -9,8 +9,9 @@ import type { LockedAccount } from '../nonces/locked.ts';
 import { hasReference } from '../payments/history-rows.ts';
 import { matchingTerms, refusePaidReference } from '../payments/references.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
+import type { Approval, TransferApproval } from './approval.ts';
 import { pendingRows } from './file-rows.ts';
-import { type Approval, approvalById, IS_PENDING, lockApproval } from './rows.ts';
+import { approvalById, IS_PENDING, lockApproval } from './rows.ts';
 import { countedVotes } from './state.ts';
 
 /** @throws RpcError if another payment or pending approval request of the account has the transfer's reference */
@@ -27,7 +28,8 @@ export async function checkReference(locked: LockedAccount, intent: TransactionI
     'approvals-reference',
   );
   if (row === undefined) return;
-  const holder = (await approvalById(locked.queries, row.id))!;
+  // Only a transfer's request has a reference.
+  const holder = (await approvalById(locked.queries, row.id)) as TransferApproval;
   throw referenceConflict({ approvalId: row.id }, matchingTerms(intent, { ...holder, amount: String(holder.amount) }));
 }
 

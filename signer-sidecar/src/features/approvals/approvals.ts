@@ -5,99 +5,88 @@ import { approvalClosed, notApprover, notRequester, ownRequest, RpcError } from 
 import { isSameUser } from '../../base/identity.ts';
 import { auditedChange } from '../audit/audited-change.ts';
 import type { Sent } from '../payments/response.ts';
-import { type Transfer, transferIntent } from '../payments/transfer.ts';
+import type { Signable } from '../payments/transfer.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
+import type { Approval, CallApproval, Requirement, StoredRequest, TransferApproval } from './approval.ts';
 import type { ApprovalContext } from './context.ts';
 import { recordRejection } from './objections.ts';
 import { nextStepOf } from './progress.ts';
 import { approvalEntry, participantOf } from './request.ts';
-import {
-  type Approval,
-  approvalById,
-  closeApproval,
-  lockApproval,
-  putVote,
-  type Requirement,
-  setRequirement,
-} from './rows.ts';
-import {
-  type CurrentApproval,
-  countedVotes,
-  findApproval,
-  hasAnyRole,
-  isFullyApproved,
-  requestedTransfer,
-} from './state.ts';
+import { requestedAccount, requestedIntent } from './requested.ts';
+import { closeApproval, lockApproval, putVote, reread, setRequirement } from './rows.ts';
+import { type Current, countedVotes, findApproval, hasAnyRole, isFullyApproved, refreshed } from './state.ts';
 import type { Responder } from './views.ts';
 
 /**
  * Records the caller's approval, and signs with the caller's session once there are enough. If signing is refused, the
  * approval stays recorded, and repeating the call tries again.
  */
-export async function approve<Response>(
+export async function approve<Kind extends TransferApproval | CallApproval, Request extends Signable, Response>(
   context: ApprovalContext,
-  found: CurrentApproval,
+  found: Current<Kind>,
   caller: Caller,
   wait: number,
-  respond: Responder<Response>,
+  respond: Responder<Kind, Request, Response>,
 ): Promise<Response> {
   const options = { wait, stopWaiting: caller.stopWaiting };
   const { id } = found;
-  const approval = await vote(context, found, caller);
+  const approval = await vote<Kind>(context, found, caller);
   if (approval.state !== 'pending' || !isFullyApproved(approval)) {
     return respond.stored(approval, options);
   }
   let rule: Requirement;
   try {
-    const { transfer, sent } = await sign(context, approval, caller);
+    const { transfer, sent } = await sign(context, approval, respond.requestOf(approval), caller);
     if (!('needsApproval' in sent)) return await respond.signed(transfer, sent, { ...options, approvalId: id });
     rule = sent.needsApproval;
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
-    const latest = await findApproval(context, id);
+    const latest = await refreshed(context, approval);
     if (latest.state === 'pending') throw withNextStep(error, latest);
     // Another approver's request may have signed it meanwhile, and so have spent the funds or the limit.
     if (latest.state !== 'signed' || 'transaction' in error.data) throw error;
     return respond.stored(latest, options);
   }
   await auditedChange(context, (queries) => setRequirement(queries, id, rule));
-  return respond.stored(await findApproval(context, id), options);
+  return respond.stored(await refreshed(context, approval), options);
 }
 
 /** A refusal's own advice is for the sender of a new transfer. */
-function withNextStep(error: RpcError, approval: CurrentApproval): RpcError {
+function withNextStep(error: RpcError, approval: Current): RpcError {
   const { code, message, data, httpStatus } = error;
   if (httpStatus !== 403 && httpStatus !== 422) return error;
   const action = `Your approval is recorded. ${nextStepOf(approval, error)}`;
   return new RpcError(code, message, { ...data, action }, { httpStatus });
 }
 
-export async function vote(context: ApprovalContext, found: CurrentApproval, caller: Caller): Promise<Approval> {
+export async function vote<Kind extends Approval>(
+  context: ApprovalContext,
+  found: Current<Kind>,
+  caller: Caller,
+): Promise<Kind> {
   const { id, required } = found;
-  const transfer = requestedTransfer(context, found);
+  const account = requestedAccount(context, found);
   const voter = participantOf(caller);
   await refuseIf(context, 'approve', found, caller, approverProblem(found, caller));
   context.assertUsable();
-  const rules = await context.authorization.authenticate(caller, transfer.account, transferIntent(transfer));
+  const rules = await context.authorization.authenticate(caller, account, requestedIntent(context, found));
   const rechecks = await context.authorization.rechecksOf(caller);
   return auditedChange(context, async (queries, record) => {
     // A vote with a session that was just revoked would outlast the revocation.
     for (const recheck of rechecks) await recheck(queries);
     const locked = await lockApproval(queries, id);
-    if (locked.state !== 'pending') return locked;
+    if (locked.state !== 'pending') return locked as Kind;
     await setRequirement(queries, id, required);
     if (!countedVotes({ ...locked, required }).some((earlier) => isSameUser(earlier, voter))) {
       await putVote(queries, context.organization, id, voter);
-      await record(
-        approvalEntry(context, 'approve', found, transfer.account, caller, verdictOf(context, 'allowed', rules)),
-      );
+      await record(approvalEntry(context, 'approve', found, account, caller, verdictOf(context, 'allowed', rules)));
     }
-    return (await approvalById(queries, id))!;
+    return reread<Kind>(queries, found);
   });
 }
 
 /** The requester's policies and limits apply, and the approver's session signs. */
-export function asRequester({ id, requester }: Approval, approver: Caller): Caller {
+export function asRequester({ id, requester }: StoredRequest, approver: Caller): Caller {
   const { kind, scopes, expiresAt } = approver.identity;
   return {
     identity: { kind, scopes, expiresAt, ...requester },
@@ -109,15 +98,16 @@ export function asRequester({ id, requester }: Approval, approver: Caller): Call
   };
 }
 
-function sign(
+function sign<Request extends Signable>(
   context: ApprovalContext,
-  approval: Approval,
+  approval: StoredRequest,
+  request: Request,
   approver: Caller,
-): Promise<{ transfer: Transfer; sent: Sent | NeedsApproval }> {
+): Promise<{ transfer: Request; sent: Sent | NeedsApproval }> {
   const { id } = approval;
   const approvers = countedVotes(approval);
   const caller = asRequester(approval, approver);
-  return context.payments.withPayingKey(requestedTransfer(context, approval), caller, async (transfer) => ({
+  return context.payments.withPayingKey(request, caller, async (transfer) => ({
     transfer,
     sent: await context.payments.send(transfer, caller, { id, approvers }),
   }));
@@ -130,9 +120,9 @@ export async function close(
   id: string,
   caller: Caller,
   { isAdministrator, reason }: { isAdministrator: boolean; reason: string | undefined },
-): Promise<CurrentApproval> {
+): Promise<Current<Approval>> {
   const found = await findApproval(context, id);
-  const { account } = requestedTransfer(context, found);
+  const account = requestedAccount(context, found);
   const isRequester = isSameUser(found.requester, caller.identity);
   const withdrawProblem = isRequester ? undefined : notRequester();
   const rejectProblem = isAdministrator ? undefined : approverProblem(found, caller);
@@ -148,12 +138,12 @@ export async function close(
     await record(
       approvalEntry(context, action, found, account, caller, verdictOf(context, 'allowed', caller.rules), reason),
     );
-    return (await approvalById(queries, id))!;
+    return reread(queries, locked);
   });
   return { ...closed, approverRoles: found.approverRoles };
 }
 
-function approverProblem(approval: CurrentApproval, caller: Caller): RpcError | undefined {
+function approverProblem(approval: Current, caller: Caller): RpcError | undefined {
   const { state, requester, approverRoles } = approval;
   if (isSameUser(requester, caller.identity)) return ownRequest();
   // Repeating an approval must return its payment, also after a policy change.
@@ -170,7 +160,7 @@ async function refuseIf(
 ): Promise<void> {
   if (problem === undefined) return;
   const verdict = verdictOf(context, 'refused', [...caller.rules, problem.data.reason]);
-  const { account } = requestedTransfer(context, approval);
+  const account = requestedAccount(context, approval);
   await context.refusals.write(approvalEntry(context, action, approval, account, caller, verdict));
   throw problem;
 }

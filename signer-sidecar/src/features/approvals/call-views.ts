@@ -4,8 +4,10 @@ import { approvalClosed } from '../../base/errors.ts';
 import type { RestResponse } from '../../base/rest-route.ts';
 import { callFields, signedCall } from '../payments/call-response.ts';
 import type { CallRequest } from '../payments/transfer.ts';
+import type { CallApproval } from './approval.ts';
 import type { ApprovalContext } from './context.ts';
-import { requestedTransfer, underCurrentPolicies } from './state.ts';
+import { requestedCall } from './requested.ts';
+import { underCurrentPolicies } from './state.ts';
 import { approvalSchema, approvalView, type Responder, transferResponses } from './views.ts';
 
 const waitingCall = z
@@ -23,16 +25,19 @@ export const callResponses = {
   },
 };
 
-export function callResponder(context: ApprovalContext): Responder<RestResponse> {
-  const signed: Responder<RestResponse>['signed'] = async (request, sent, options) => {
-    const body = await context.payments.awaitCall(request as CallRequest, sent, options);
+type CallResponder = Responder<CallApproval, CallRequest, RestResponse>;
+
+export function callResponder(context: ApprovalContext): CallResponder {
+  const signed: CallResponder['signed'] = async (request, sent, options) => {
+    const body = await context.payments.awaitCall(request, sent, options);
     return { status: body.state === 'mined' ? 200 : 202, body, headers: { location: `/v1/transactions/${body.id}` } };
   };
   return {
+    requestOf: (approval) => requestedCall(context, approval),
     signed,
     async stored(approval, options) {
       const { id, state, transaction, privacy } = approval;
-      if (transaction) return signed(requestedTransfer(context, approval), transaction, { ...options, approvalId: id });
+      if (transaction) return signed(requestedCall(context, approval), transaction, { ...options, approvalId: id });
       if (state !== 'pending') throw approvalClosed(id, state);
       const view = await approvalView(context, await underCurrentPolicies(context, approval));
       const { account, call, warnings } = view;

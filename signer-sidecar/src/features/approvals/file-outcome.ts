@@ -5,8 +5,8 @@ import type { OutcomeContext, ViewContext } from '../payments/context.ts';
 import { countOf, totalsOf, totalViews } from '../payments/file.ts';
 import { transactionsByIds } from '../payments/history-rows.ts';
 import { outcomesOf } from '../payments/outcomes.ts';
+import type { FileApproval } from './approval.ts';
 import { inReadingTurn, paymentsOfRequest, type RowPayment } from './file-rows.ts';
-import type { Approval } from './rows.ts';
 
 export type FileOutcomeContext = OutcomeContext & Pick<ViewContext, 'units'>;
 type State = RowResult['state'];
@@ -28,13 +28,13 @@ const kept = new BoundedMap<string, { outcome: FileOutcome; until: number }>(1_0
 /** @returns no outcome until paying begins */
 export async function readFileOutcome(
   context: FileOutcomeContext,
-  approval: Approval,
+  approval: FileApproval,
 ): Promise<{ outcome?: FileOutcome; signed: SignedRow[] }> {
   const { id, state, file, isPaying } = approval;
   const signed = await signedRows(context, id);
   if (signed.length === 0 && !isPaying) return { signed };
   const { paid = [], sent = [], unknown = [] } = Object.groupBy(signed, (row) => row.state);
-  const unpaid = countOf(file!.totals) - paid.length - sent.length - unknown.length;
+  const unpaid = countOf(file.totals) - paid.length - sent.length - unknown.length;
   const outcome = {
     progress: fileProgress({ paid: paid.length, sent: sent.length, unknown: unknown.length, unpaid }, isPaying),
     paid: await totalViews(context, totalsOf(paid)),
@@ -46,7 +46,10 @@ export async function readFileOutcome(
 }
 
 /** Like `readFileOutcome`, without the rows. */
-export async function fileOutcomeOf(context: FileOutcomeContext, approval: Approval): Promise<FileOutcome | undefined> {
+export async function fileOutcomeOf(
+  context: FileOutcomeContext,
+  approval: FileApproval,
+): Promise<FileOutcome | undefined> {
   const known = kept.get(approval.id);
   if (known !== undefined && performance.now() < known.until) return known.outcome;
   return inReadingTurn(async () => (await readFileOutcome(context, approval)).outcome);

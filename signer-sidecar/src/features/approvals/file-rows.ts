@@ -6,7 +6,7 @@ import { inLineage } from '../accounts/lineages.ts';
 import type { FileRow, Totals } from '../payments/file.ts';
 import type { Transfer } from '../payments/transfer.ts';
 import { mayBeMined } from '../transactions/rows.ts';
-import type { NewApproval } from './rows.ts';
+import type { FileTerms, NewApproval } from './approval.ts';
 
 /** SQL for `reference_key(reference)`, which is slow, and changes only unusual references. */
 const KEY = `CASE WHEN ${IS_UNUSUAL} THEN reference_key(reference) ELSE reference END`;
@@ -26,7 +26,11 @@ export async function withoutJit<Row extends object>(
   return queries.query<Row>(sql, parameters);
 }
 
-export async function insertFile(queries: Queries, { id, file }: NewApproval, rows: readonly FileRow[]): Promise<void> {
+export async function insertFile(
+  queries: Queries,
+  { id, file }: NewApproval & FileTerms,
+  rows: readonly FileRow[],
+): Promise<void> {
   const records = rows.map(({ line, token, recipient, amount, reference }) => ({
     line,
     token,

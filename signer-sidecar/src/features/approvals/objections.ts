@@ -3,9 +3,9 @@ import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts'
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Warning } from '../payments/warnings.ts';
 import { namedText, reasonText, timeText } from '../users/people.ts';
+import type { AnyApproval } from './approval.ts';
 import type { ApprovalContext } from './context.ts';
 import { withoutJit } from './file-rows.ts';
-import type { Approval } from './rows.ts';
 
 const MAX_PER_USER = 3;
 const RECIPIENT_DAYS = 90;
@@ -27,9 +27,9 @@ function contentOf(isFile: boolean): string {
        FROM approval_requests LEFT JOIN approval_calls ON approval_id = id WHERE id = $1`;
 }
 
-export async function recordRejection(queries: Queries, { id, file }: Approval): Promise<void> {
+export async function recordRejection(queries: Queries, { id, kind }: AnyApproval): Promise<void> {
   await queries.query(
-    `INSERT INTO rejected_payments SELECT $1::uuid, recipient, key, now() FROM (${contentOf(file !== undefined)}) AS content`,
+    `INSERT INTO rejected_payments SELECT $1::uuid, recipient, key, now() FROM (${contentOf(kind === 'file')}) AS content`,
     [id],
   );
 }
@@ -38,8 +38,8 @@ export async function recordRejection(queries: Queries, { id, file }: Approval):
  * A rejection stays with its references. It stays with its recipients until a later request for them is approved and paid.
  * Returns each user's latest rejections, so that one user cannot displace another's.
  */
-function rejectionsOf(queries: Queries, { id, file }: Approval): Promise<Rejection[]> {
-  const sql = `WITH own AS (${contentOf(file !== undefined)}), matches AS (
+function rejectionsOf(queries: Queries, { id, kind }: AnyApproval): Promise<Rejection[]> {
+  const sql = `WITH own AS (${contentOf(kind === 'file')}), matches AS (
        SELECT r.approval_id, r.rejected_at, own.line FROM own JOIN rejected_payments r USING (key)
        UNION ALL SELECT approval_id, rejected_at, line FROM (
          SELECT DISTINCT r.approval_id, r.rejected_at, recipient, mine.line
@@ -53,17 +53,20 @@ function rejectionsOf(queries: Queries, { id, file }: Approval): Promise<Rejecti
        FROM (SELECT approval_id AS id, max(rejected_at) AS rejected_at, min(line) AS line FROM matches GROUP BY approval_id) AS m
          JOIN approval_requests USING (id)) AS found
      WHERE n <= ${MAX_PER_USER} ORDER BY at DESC`;
-  return file ? withoutJit(queries, sql, [id]) : queries.query(sql, [id]);
+  return kind === 'file' ? withoutJit(queries, sql, [id]) : queries.query(sql, [id]);
 }
 
-export async function objectionsTo({ store, organization }: ApprovalContext, approval: Approval): Promise<Warning[]> {
+export async function objectionsTo(
+  { store, organization }: ApprovalContext,
+  approval: AnyApproval,
+): Promise<Warning[]> {
   if (approval.state !== 'pending') return [];
   const directory = { queries: store, organization };
   const warnings: Warning[] = [];
   for (const { id, at, line, reason, ...user } of await rejectionsOf(store, approval)) {
     const shared =
       line === null
-        ? approval.call
+        ? approval.kind === 'call'
           ? 'the same call, or the same first address'
           : 'the same reference or recipient'
         : `references or recipients of this file, first that of line ${line}`;

@@ -6,9 +6,11 @@ import { databaseError, type RpcError, requesterDisabled } from '../../base/erro
 import { unlockedAccount } from '../nonces/locked.ts';
 import { forFile } from '../payments/file.ts';
 import { checkReference } from './admission.ts';
+import type { AnyApproval, Approval, CallApproval, FileApproval, StoredRequest, TransferApproval } from './approval.ts';
 import type { ApprovalContext } from './context.ts';
 import { checkFunds } from './file-funds.ts';
-import { type CurrentApproval, countedVotes, isFullyApproved, requestedTransfer, unsignedGroups } from './state.ts';
+import { requestedAccount, requestedCall, requestedTransfer } from './requested.ts';
+import { type Current, countedVotes, isFullyApproved, unsignedGroups } from './state.ts';
 
 export const progressSchema = z.strictObject({
   blocked: z
@@ -29,30 +31,39 @@ export const progressSchema = z.strictObject({
 });
 type Progress = z.output<typeof progressSchema>;
 
-/**
- * Returns the error that signing would get now, if the request had its approvals.
- * @param simulate also runs the checks that need a node
- */
-export async function obstacleOf(
+/** Returns the error that signing would get now, as far as no node is needed to find it. */
+export async function knownObstacleOf(
   context: ApprovalContext,
-  approval: CurrentApproval,
-  simulate: boolean,
+  approval: Current<AnyApproval>,
 ): Promise<RpcError | undefined> {
-  if (approval.state !== 'pending' || approval.isPaying) return undefined;
+  if (!isWaiting(approval)) return undefined;
   if (!approval.requesterEnabled) return requesterDisabled();
-  if (approval.refusal !== undefined) return approval.refusal;
+  return approval.refusal ?? errorOf(() => context.freezes.check(requestedAccount(context, approval)));
+}
+
+/** Returns the error that signing would get now, if the request had its approvals. */
+export async function obstacleOf(context: ApprovalContext, approval: Current<Approval>): Promise<RpcError | undefined> {
+  const known = await knownObstacleOf(context, approval);
+  if (known !== undefined || !isWaiting(approval)) return known;
+  return errorOf(() =>
+    approval.kind === 'file' ? checkFileFunds(context, approval) : simulateSigning(context, approval),
+  );
+}
+
+const isWaiting = ({ state, isPaying }: StoredRequest): boolean => state === 'pending' && !isPaying;
+
+async function errorOf(check: () => Promise<unknown>): Promise<RpcError | undefined> {
   try {
-    await context.freezes.check(requestedTransfer(context, approval).account);
-    if (simulate) await (approval.file ? checkFileFunds : simulateSigning)(context, approval);
+    await check();
     return undefined;
   } catch (error) {
     return databaseError(error);
   }
 }
 
-async function simulateSigning(context: ApprovalContext, approval: CurrentApproval): Promise<void> {
+async function simulateSigning(context: ApprovalContext, approval: TransferApproval | CallApproval): Promise<void> {
   const { chain, policies } = context;
-  const transfer = requestedTransfer(context, approval);
+  const transfer = approval.kind === 'call' ? requestedCall(context, approval) : requestedTransfer(context, approval);
   // A read must not wait for a block.
   const account = await context.payments.payingKey(transfer, AbortSignal.abort());
   const priced = await context.payments.simulate({ ...transfer, account });
@@ -65,26 +76,23 @@ async function simulateSigning(context: ApprovalContext, approval: CurrentApprov
 }
 
 /** The rows are simulated only when the file is paid, because that can take seconds. */
-async function checkFileFunds(context: ApprovalContext, approval: CurrentApproval): Promise<void> {
-  const [shortage] = await checkFunds(
-    context,
-    await unsignedGroups(context, approval, requestedTransfer(context, approval)),
-  );
+async function checkFileFunds(context: ApprovalContext, approval: FileApproval): Promise<void> {
+  const [shortage] = await checkFunds(context, await unsignedGroups(context, approval));
   if (shortage !== undefined) throw shortage;
 }
 
-export function progressOf(approval: CurrentApproval, obstacle: RpcError | undefined): Progress {
+export function progressOf(approval: AnyApproval, obstacle: RpcError | undefined): Progress {
   if (approval.state !== 'pending') return {};
   const nextStep = nextStepOf(approval, obstacle);
   if (obstacle === undefined) return { nextStep };
   const { reason, policy, rule } = obstacle.data as { reason: string; policy?: string; rule?: string };
   return {
-    blocked: { reason, message: approval.file ? forFile(obstacle.message) : obstacle.message, policy, rule },
+    blocked: { reason, message: approval.kind === 'file' ? forFile(obstacle.message) : obstacle.message, policy, rule },
     nextStep,
   };
 }
 
-export function nextStepOf(approval: CurrentApproval, obstacle: RpcError | undefined): string {
+export function nextStepOf(approval: StoredRequest, obstacle: RpcError | undefined): string {
   const { required, expiresAt } = approval;
   if (obstacle?.data.reason === 'requester_disabled') return obstacle.data.action;
   if (obstacle?.data.reason === 'reference_conflict') return 'Check the other payment, and reject this request.';
@@ -101,7 +109,7 @@ export function nextStepOf(approval: CurrentApproval, obstacle: RpcError | undef
  * @param approve the result of `nextStepOf` for a pending request
  */
 export function fileNextStep(
-  approval: CurrentApproval,
+  approval: StoredRequest,
   progress: FileOutcome['progress'] | undefined,
   approve: string | undefined,
 ): string | undefined {

@@ -7,20 +7,22 @@ import { type ApprovalRule, idempotencyConflict, tooManyApprovals } from '../../
 import type { Account } from '../accounts/accounts.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { lockedChange } from '../nonces/locked.ts';
-import { type Transfer, transferIntent } from '../payments/transfer.ts';
+import { rejectionKey } from '../payments/call-view.ts';
+import { type Signable, transferIntent } from '../payments/transfer.ts';
 import type { Warning } from '../payments/warnings.ts';
 import { isKeyInUse } from '../transactions/idempotency.ts';
 import { checkReference } from './admission.ts';
-import type { ApprovalContext } from './context.ts';
 import {
   type Approval,
-  approvalById,
-  approvalOfKey,
-  countPending,
-  insertApproval,
+  type ApprovalOf,
+  type CallTerms,
   type NewApproval,
   type Participant,
-} from './rows.ts';
+  type TransferTerms,
+  termsOfRequest,
+} from './approval.ts';
+import type { ApprovalContext } from './context.ts';
+import { approvalById, approvalOfKey, countPending, insertApproval, insertCall } from './rows.ts';
 import { insertWarnings } from './warning-rows.ts';
 
 export const MAX_PENDING_PER_USER = 1_000;
@@ -36,14 +38,14 @@ export function participantOf({ identity: { issuer, subject, roles = [] } }: Cal
  * of a daily limit.
  * @throws RpcError with nothing stored
  */
-export function requestApproval(
+export function requestApproval<Request extends Signable>(
   context: ApprovalContext,
-  transfer: Transfer,
+  transfer: Request,
   caller: Caller,
   rule: ApprovalRule,
   warnings: readonly Warning[],
-): Promise<Approval> {
-  const { account, ...fields } = transfer;
+): Promise<ApprovalOf<Request>> {
+  const { account } = transfer;
   const { identity, idempotencyKey } = caller;
   return context.authorization.auditingRefusals(caller, account, transferIntent(transfer), async () => {
     const rules = await context.authorization.authenticate(caller, account, transferIntent(transfer));
@@ -64,98 +66,70 @@ export function requestApproval(
         throw tooManyApprovals(MAX_PENDING_CALLS, 'calls');
       const { expiresAfterMinutes, ...required } = granted.approval ?? rule;
       const parties = { address: account.address, requester: participantOf(caller) };
-      const approval = { ...fields, ...parties, id: randomUUID(), required };
+      const approval = { ...termsOfRequest(transfer), ...parties, id: randomUUID(), required };
       await insertApproval(queries, context.organization, { ...approval, idempotencyKey, expiresAfterMinutes });
+      if (transfer.call) await insertCall(queries, approval.id, transfer.call, rejectionKey(context, transfer));
       await insertWarnings(queries, approval.id, warnings);
       const { policyVersion } = granted;
       const verdict: Verdict = { policyVersion, result: 'allowed', rules: [...rules, granted.rule] };
       await record(approvalEntry(context, 'request', approval, account, caller, verdict));
-      return (await approvalById(queries, approval.id))!;
+      return (await approvalById(queries, approval.id)) as ApprovalOf<Request>;
     });
   });
 }
 
-/** Returns the approval request of a repeated transfer. Throws RpcError if their key is all that they share. */
-export function sameTransfer({ accounts }: ApprovalContext, approval: Approval, transfer: Transfer): Approval {
-  const text = ({
-    operation,
-    token,
-    recipient,
-    amount,
-    reference,
-    sendReference,
-    privacy,
-    call,
-  }: Omit<Transfer, 'account'>): string =>
-    canonicalJson({
-      operation,
-      token,
-      to: call ? [call.to, call.data] : recipient,
-      amount: String(amount),
-      reference,
-      sendReference,
-      privacy,
-    });
-  const isSameAccount = accounts.lineage(transfer.account).some(({ address }) => address === approval.address);
-  if (!isSameAccount || text(approval) !== text(transfer)) throw idempotencyConflict();
-  return approval;
+/** Returns the approval request of a repeated transfer or call. Throws RpcError if their key is all that they share. */
+export function sameTransfer<Request extends Signable>(
+  { accounts }: ApprovalContext,
+  approval: Approval,
+  request: Request,
+): ApprovalOf<Request> {
+  const isSameAccount = accounts.lineage(request.account).some(({ address }) => address === approval.address);
+  if (!isSameAccount || approval.kind === 'file' || textOf(approval) !== textOf(termsOfRequest(request)))
+    throw idempotencyConflict();
+  return approval as ApprovalOf<Request>;
 }
+
+function textOf(terms: TransferTerms | CallTerms): string {
+  const common = { amount: String(terms.amount), privacy: terms.privacy };
+  if (terms.kind === 'call') return canonicalJson({ ...common, to: terms.call.to, data: terms.call.data });
+  const { operation, token, recipient, reference, sendReference } = terms;
+  return canonicalJson({ ...common, operation, token, recipient, reference, sendReference });
+}
+
+const ROUTES = { transfer: 'transfers', file: 'payment-files', call: 'calls' };
 
 export function approvalEntry(
   { units, authorization }: ApprovalContext,
   action: ApprovalAction,
-  {
-    id,
-    operation,
-    token,
-    recipient,
-    amount,
-    reference,
-    sendReference,
-    privacy,
-    file,
-    call,
-    requester: { issuer, subject },
-  }: NewApproval,
+  approval: NewApproval,
   account: Account,
   { identity }: Caller,
   verdict: Verdict,
   reason?: string,
 ): AuditEntry {
-  const method =
-    action === 'request'
-      ? `POST /v1/${call ? 'calls' : file ? 'payment-files' : 'transfers'}`
-      : `POST /v1/approvals/{id}/${action}`;
+  const { id, amount, privacy } = approval;
+  const method = action === 'request' ? `POST /v1/${ROUTES[approval.kind]}` : `POST /v1/approvals/{id}/${action}`;
   const origin = { who: identity, method, verdict };
-  const requester = { issuer, subject };
-  if (call !== undefined) {
-    const intent = transferIntent({ account, call, amount, privacy, token, recipient, reference });
-    const terms = {
-      to: call.to,
-      value: String(amount),
-      call: { ...authorization.recordedCall(intent), approvalId: id },
-    };
-    return auditEntry(origin, account, NO_DIGEST, {
-      kind: 'call-approval',
-      action,
-      ...terms,
-      ...privacy,
-      requester,
-      reason,
-    });
+  const { issuer, subject } = approval.requester;
+  const decision = { action, requester: { issuer, subject }, reason };
+  if (approval.kind === 'call') {
+    const recorded = authorization.recordedCall(transferIntent({ account, call: approval.call, amount, privacy }));
+    const terms = { to: approval.call.to, value: String(amount), call: { ...recorded, approvalId: id }, ...privacy };
+    return auditEntry(origin, account, NO_DIGEST, { kind: 'call-approval', ...decision, ...terms });
   }
-  const amountText = formatAmount(amount, units.known(token));
+  const { token, sendReference } = approval;
+  const [file, transfer] = approval.kind === 'file' ? [approval.file] : [undefined, approval];
   const payment = {
-    amountText,
+    amountText: formatAmount(amount, units.known(token)),
     token,
-    recipient: file ? undefined : recipient,
+    recipient: transfer?.recipient,
     amount: String(amount),
-    reference,
+    reference: transfer?.reference,
     sendReference,
     approvalId: id,
-    operation,
+    operation: transfer?.operation,
     ...privacy,
   };
-  const purpose = { kind: 'approval' as const, action, payment, requester, reason, file };
-  return auditEntry(origin, account, NO_DIGEST, purpose);
+  return auditEntry(origin, account, NO_DIGEST, { kind: 'approval', ...decision, payment, file });
 }

@@ -3,7 +3,7 @@ import type { TransactionIntent } from '../../base/intent.ts';
 import type { Permit, PolicyCaller } from '../policies/check.ts';
 import type { PolicyEngine } from '../policies/engine.ts';
 import type { DaySpending } from '../policies/spending.ts';
-import type { Requirement } from './rows.ts';
+import type { Requirement } from './approval.ts';
 
 export interface WaitingRequest {
   readonly requester: PolicyCaller['identity'];

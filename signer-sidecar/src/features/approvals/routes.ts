@@ -8,12 +8,13 @@ import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { mayLearnState, mayNotListAll, readsAllPayments, restrictedSchema, wantsAll } from '../payments/access.ts';
 import { callHash } from '../payments/call-view.ts';
 import { waitSeconds } from '../payments/payment-fields.ts';
+import { APPROVAL_STATES, type FileApproval } from './approval.ts';
 import { approve, close } from './approvals.ts';
 import { callResponder, callResponses } from './call-views.ts';
 import type { ApprovalContext } from './context.ts';
 import { participantOf } from './request.ts';
-import { APPROVAL_KINDS, APPROVAL_STATES, approvalById } from './rows.ts';
-import { type CurrentApproval, findApproval, mayView, visibleApprovals, waitsFor } from './state.ts';
+import { APPROVAL_KINDS, approvalById } from './rows.ts';
+import { type Current, findApproval, mayView, visibleApprovals, waitsFor } from './state.ts';
 import {
   approvalSchema,
   approvalView,
@@ -56,7 +57,10 @@ function idOf(request: RestRequest): string {
   return parsed.data.id.toLowerCase();
 }
 
-export type ApproveFile = (found: CurrentApproval, request: RestRequest<{ wait: number }>) => Promise<RestResponse>;
+export type ApproveFile = (
+  found: Current<FileApproval>,
+  request: RestRequest<{ wait: number }>,
+) => Promise<RestResponse>;
 
 export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFile): RestRoute[] {
   return [
@@ -123,7 +127,7 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
         } as const;
         const pending = await visibleApprovals(context, page).catch(throwDatabaseError);
         const waiting = pending.filter((each) => waitsFor(each, viewer));
-        const waitingCalls = waiting.filter(({ call }) => call).length;
+        const waitingCalls = waiting.filter(({ kind }) => kind === 'call').length;
         return { status: 200, body: { waiting: waiting.length - waitingCalls, waitingCalls } };
       },
     }),
@@ -176,13 +180,12 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
       },
       async handle(request) {
         const found = await findApproval(context, idOf(request));
-        if (found.file !== undefined) return approveFile(found, request);
+        if (found.kind === 'file') return approveFile(found, request);
         const { caller, body } = request;
-        const { call } = found;
-        if (call === undefined)
+        if (found.kind === 'transfer')
           return transferResult(context, await approve(context, found, caller, body.wait, paymentResponder(context)));
         // A released client shows a call as a payment of nothing.
-        if (body.callHash !== callHash({ ...found, call })) throw callNotShown();
+        if (body.callHash !== callHash(found)) throw callNotShown();
         return approve(context, found, caller, body.wait, callResponder(context));
       },
     }),

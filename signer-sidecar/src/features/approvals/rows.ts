@@ -1,59 +1,26 @@
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor, FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
-import { ZeroAddress } from 'ethers';
 import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import type { PrivateArgs, PrivateSend } from '../../base/private-args.ts';
+import type { PrivateArgs } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
-import type { Transfer } from '../payments/transfer.ts';
+import type { ListedCall } from '../payments/call-view.ts';
+import type { Call } from '../payments/transfer.ts';
 import { mayBeMined } from '../transactions/rows.ts';
+import type {
+  Approval,
+  ApprovalState,
+  CallTerms,
+  FileTerms,
+  ListedApproval,
+  NewApproval,
+  Participant,
+  Requirement,
+  StoredRequest,
+  TransferTerms,
+} from './approval.ts';
 
-export const APPROVAL_STATES = ['pending', 'signed', 'rejected', 'withdrawn', 'expired'] as const;
 export const APPROVAL_KINDS = ['payment', 'call', 'any'] as const;
-type RequestKind = 'transfer' | 'mint' | 'file' | 'call';
-export type ApprovalState = (typeof APPROVAL_STATES)[number];
-
-/** A user, with the roles that their token had when they acted. */
-export interface Participant extends AuditActor {
-  readonly roles: readonly string[];
-}
-
-export interface Requirement {
-  readonly policy: string;
-  readonly count: number;
-  readonly roles: readonly string[];
-}
-
-export interface NewApproval extends Omit<Transfer, 'account'> {
-  readonly id: string;
-  /** The paying account. */
-  readonly address: string;
-  readonly requester: Participant;
-  readonly required: Requirement;
-  /** Set for a payment file. `amount` is then the total of `token`, and `recipient` means nothing. */
-  readonly file?: FileSummary | undefined;
-}
-
-export interface Approval extends NewApproval {
-  readonly state: ApprovalState;
-  /** False if the requester has been disabled or deleted. */
-  readonly requesterEnabled: boolean;
-  /** RFC 3339, like the other times. */
-  readonly requestedAt: string;
-  readonly expiresAt: string;
-  /** Oldest first. A vote is not `valid` if its user's state or password changed while the request was pending. */
-  readonly votes: readonly (Participant & { readonly at: string; readonly valid: boolean })[];
-  /** Set for `signed`. For a file, that of any row. */
-  readonly transaction: { id: string; hash: string; nonce: number; privateSend: PrivateSend | undefined } | undefined;
-  /** The token's unit when the request was signed. */
-  readonly unit?: Unit | undefined;
-  /** Whether a gateway is signing the rows of a pending file. */
-  readonly isPaying: boolean;
-  /** Why the latest run of a file stopped, if it could say so. */
-  readonly runProblem: string | undefined;
-  readonly closedBy: AuditActor | undefined;
-  readonly reason: string | undefined;
-}
 
 /** A file's approval covers one signature per row, whatever becomes of its transaction. */
 const SIGNED = `FROM (SELECT transaction_id, approval_id, approvers, unit FROM payments
@@ -78,12 +45,11 @@ const IS_VALID_VOTE = `CASE
 /** Enough of a call's data for every rule of a policy, in hex digits. */
 const LISTED_DATA = 4_096;
 const WHOLE_CALL = "'data', data";
-const LISTED_CALL = `'data', left(data, ${LISTED_DATA}), 'dataBytes', octet_length(data) / 2 - 1`;
+const LISTED_CALL = `'dataStart', left(data, ${LISTED_DATA}), 'dataBytes', octet_length(data) / 2 - 1`;
 
 const selectWith = (call: string): string => `SELECT * FROM (
   SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.nonce, signed.private_args AS private_send,
     coalesce(signed.address, a.address) AS payer, signed.unit, ${isEnabled('a.user_id')} AS enabled,
-    coalesce(a.recipient, (SELECT rejection_key FROM approval_calls WHERE approval_id = a.id), '${ZeroAddress}') AS receiver,
     (SELECT summary FROM approval_files WHERE approval_id = a.id) AS file,
     CASE WHEN a.kind = 'call' THEN (SELECT json_strip_nulls(json_build_object('to', contract, 'creation', creation, ${call}))
       FROM approval_calls WHERE approval_id = a.id) END AS call,
@@ -96,18 +62,18 @@ const selectWith = (call: string): string => `SELECT * FROM (
      FROM approval_votes v WHERE v.approval_id = a.id) AS votes
   FROM approval_requests a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.nonce, t.private_args, p.approvers, p.unit ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
 
-interface Row {
+interface Row<Data> {
   id: string;
   /** After a rotation, another key may have signed than the one that was requested. */
   payer: string;
-  kind: RequestKind;
+  kind: 'transfer' | 'mint' | 'file' | 'call';
   token: string | null;
-  receiver: string;
+  recipient: string | null;
   amount_text: string;
   reference: string | null;
   send_reference: boolean;
   file: FileSummary | null;
-  call: Transfer['call'] | null;
+  call: Data | null;
   nonce: string | number;
   paying: boolean | null;
   run_problem: string | null;
@@ -133,33 +99,25 @@ interface Row {
 }
 
 async function select(queries: Queries, rest: string, parameters: unknown[], name?: string): Promise<Approval[]> {
-  return (await queries.query<Row>(`${selectWith(WHOLE_CALL)} ${rest}`, parameters, name)).map(approvalOf);
+  return (await queries.query<Row<Call>>(`${selectWith(WHOLE_CALL)} ${rest}`, parameters, name)).map(approvalOf);
 }
 
-function approvalOf(row: Row): Approval {
-  const {
-    id,
-    payer: address,
-    receiver: recipient,
-    issuer,
-    subject,
-    roles,
-    state,
-    transaction_id: transactionId,
-    hash,
-  } = row;
+function termsOf<Data>(row: Row<Data>): TransferTerms | FileTerms | CallTerms<Data> {
+  const amount = BigInt(row.amount_text);
+  const privacy = row.private_args === null ? undefined : (JSON.parse(row.private_args) as PrivateArgs);
+  if (row.kind === 'call') return { kind: 'call', call: row.call!, amount, privacy };
+  const funds = { token: row.token ?? undefined, amount, sendReference: row.send_reference || undefined, privacy };
+  if (row.kind === 'file') return { kind: 'file', file: row.file!, ...funds };
+  const operation = row.kind === 'mint' ? 'mint' : undefined;
+  return { kind: 'transfer', operation, recipient: row.recipient!, reference: row.reference ?? undefined, ...funds };
+}
+
+function approvalOf<Data>(row: Row<Data>): StoredRequest & (TransferTerms | FileTerms | CallTerms<Data>) {
+  const { id, payer: address, issuer, subject, roles, state, transaction_id: transactionId, hash } = row;
   return {
     id,
     address,
-    call: row.call ?? undefined,
-    token: row.token ?? undefined,
-    file: row.file ?? undefined,
-    operation: row.kind === 'mint' ? 'mint' : undefined,
-    recipient,
-    amount: BigInt(row.amount_text),
-    reference: row.reference ?? undefined,
-    sendReference: row.send_reference || undefined,
-    privacy: row.private_args === null ? undefined : (JSON.parse(row.private_args) as PrivateArgs),
+    ...termsOf(row),
     requester: { issuer, subject, roles },
     required: { policy: row.policy, count: row.required_count, roles: row.required_roles },
     state,
@@ -182,6 +140,11 @@ function approvalOf(row: Row): Approval {
 
 export async function approvalById(queries: Queries, id: string): Promise<Approval | undefined> {
   return (await select(queries, 'WHERE id = $1', [id]))[0];
+}
+
+/** Reads a request again. Its kind never changes. */
+export async function reread<Kind extends Approval>(queries: Queries, { id }: Kind): Promise<Kind> {
+  return (await approvalById(queries, id)) as Kind;
 }
 
 /** Locks the request until the transaction ends. The second statement sees what the previous lock holder committed. */
@@ -207,10 +170,10 @@ export interface ApprovalPage {
 }
 
 /** Newest first. */
-export async function listApprovals(queries: Queries, page: ApprovalPage): Promise<Approval[]> {
+export async function listApprovals(queries: Queries, page: ApprovalPage): Promise<ListedApproval[]> {
   const { addresses, viewer, state, before, limit, kind } = page;
   const ofKind = kind === 'any' ? '' : `(kind = 'call') = ${kind === 'call'} AND`;
-  const rows = await queries.query<Row>(
+  const rows = await queries.query<Row<ListedCall>>(
     `${selectWith(LISTED_CALL)} WHERE ${ofKind} address = ANY ($1::text[]) AND ($5::text IS NULL OR state = $5)
        AND ($5 IS DISTINCT FROM 'pending' OR (closed IS NULL AND expires_at > now()))
        AND ($2::text IS NULL OR (issuer = $2 AND subject = $3) OR required_roles && $4::text[] OR EXISTS (
@@ -233,7 +196,7 @@ export async function listApprovals(queries: Queries, page: ApprovalPage): Promi
 export async function countPending(
   queries: Queries,
   { issuer, subject }: AuditActor,
-  kind?: RequestKind,
+  kind?: 'file' | 'call',
 ): Promise<number> {
   const [row] = await queries.query<{ count: string | number }>(
     `SELECT count(*) AS count FROM approval_requests a
@@ -248,8 +211,9 @@ export async function insertApproval(
   organization: string,
   approval: NewApproval & { readonly idempotencyKey: string | undefined; readonly expiresAfterMinutes: number },
 ): Promise<void> {
-  const { id, address, token, recipient, amount, reference, privacy, requester, required, call, file } = approval;
-  const kind: RequestKind = call ? 'call' : file ? 'file' : (approval.operation ?? 'transfer');
+  const { id, address, amount, privacy, requester, required } = approval;
+  const payment = approval.kind === 'call' ? undefined : approval;
+  const transfer = approval.kind === 'transfer' ? approval : undefined;
   await queries.query(
     `INSERT INTO approval_requests (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
        idempotency_key, policy, required_count, required_roles, expires_at, send_reference, kind)
@@ -257,21 +221,26 @@ export async function insertApproval(
        now() + make_interval(mins => $16), $17, $18)`,
     [
       ...[organization, requester.issuer, requester.subject, requester.roles],
-      ...[id, address, token ?? null, call || file ? null : recipient, String(amount), reference ?? null],
+      ...[
+        id,
+        address,
+        payment?.token ?? null,
+        transfer?.recipient ?? null,
+        String(amount),
+        transfer?.reference ?? null,
+      ],
       privacy ? JSON.stringify(privacy) : null,
       ...[approval.idempotencyKey ?? null, required.policy, required.count, required.roles],
-      ...[approval.expiresAfterMinutes, approval.sendReference ?? false, kind],
+      ...[approval.expiresAfterMinutes, payment?.sendReference ?? false, transfer?.operation ?? approval.kind],
     ],
   );
-  if (call === undefined) return;
-  const creation = call.creation ? JSON.stringify(call.creation) : null;
-  await queries.query('INSERT INTO approval_calls VALUES ($1, $2, $3, $4::text::jsonb, $5)', [
-    id,
-    call.to ?? null,
-    call.data,
-    creation,
-    recipient,
-  ]);
+}
+
+export async function insertCall(queries: Queries, id: string, call: Call, rejectionKey: string): Promise<void> {
+  await queries.query(
+    'INSERT INTO approval_calls (approval_id, contract, data, creation, rejection_key) VALUES ($1, $2, $3, $4::text::jsonb, $5)',
+    [id, call.to ?? null, call.data, call.creation ? JSON.stringify(call.creation) : null, rejectionKey],
+  );
 }
 
 export async function putVote(queries: Queries, organization: string, id: string, voter: Participant): Promise<void> {

@@ -2,91 +2,92 @@
 import { noSuchApproval, type RpcError, throwDatabaseError } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
+import type { Account } from '../accounts/accounts.ts';
 import { asTransfer, policyGroups } from '../payments/file.ts';
-import { candidateKeys } from '../payments/paying-key.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import { allowsKindOfRequest, policiesOf } from '../policies/check.ts';
 import { DaySpending } from '../policies/spending.ts';
 import { approvalTerms } from '../policies/token-rules.ts';
-import type { ApprovalContext } from './context.ts';
-import { withRows } from './file-rows.ts';
-import { currentRequirement, fileRequirement } from './requirement.ts';
 import {
+  type AnyApproval,
   type Approval,
-  type ApprovalPage,
-  approvalById,
-  listApprovals,
+  type FileApproval,
+  type ListedApproval,
   type Participant,
   type Requirement,
-} from './rows.ts';
+  type StoredRequest,
+  tokenOf,
+} from './approval.ts';
+import type { ApprovalContext } from './context.ts';
+import { withRows } from './file-rows.ts';
+import { requestedAccount, requestedIntent, requestedTransfer } from './requested.ts';
+import { currentRequirement, fileRequirement } from './requirement.ts';
+import { type ApprovalPage, approvalById, listApprovals, reread } from './rows.ts';
 
 const SCAN_ROWS = 200;
 
-export interface CurrentApproval extends Approval {
+/** A request under the current policies. */
+export type Current<Kind = StoredRequest> = Kind & {
   /** The roles that may see and decide the request now. A closed request's `required` is what it needed at the time. */
   readonly approverRoles: readonly string[];
   /** Set if the policies or their limits would refuse to sign a pending request. */
   readonly refusal?: RpcError | undefined;
-}
+};
 
 export function hasAnyRole(user: Pick<Participant, 'roles'>, roles: readonly string[]): boolean {
   return user.roles.some((role) => roles.includes(role));
 }
 
 /** Leaves out revoked votes, and those of roles that no longer may approve. */
-export function countedVotes({ state, votes, required }: Approval): Approval['votes'] {
+export function countedVotes({ state, votes, required }: StoredRequest): StoredRequest['votes'] {
   return votes.filter((vote) => vote.valid && (state === 'signed' || hasAnyRole(vote, required.roles)));
 }
 
-export const isFullyApproved = (approval: Approval): boolean =>
+export const isFullyApproved = (approval: StoredRequest): boolean =>
   countedVotes(approval).length >= approval.required.count;
 
 /** Whether a pending request lacks an approval that the user can give, or has stopped and needs one again. */
-export function waitsFor(approval: CurrentApproval, user: Participant): boolean {
+export function waitsFor(approval: Current, user: Participant): boolean {
   if (isSameUser(approval.requester, user) || !hasAnyRole(user, approval.required.roles) || approval.isPaying)
     return false;
   return isFullyApproved(approval) || !countedVotes(approval).some((vote) => isSameUser(vote, user));
 }
 
-export function mayView(approval: CurrentApproval, viewer: Participant): boolean {
+export function mayView(approval: Current, viewer: Participant): boolean {
   const isInvolved = [approval.requester, ...countedVotes(approval)].some((user) => isSameUser(user, viewer));
   return isInvolved || hasAnyRole(viewer, approval.approverRoles);
 }
 
-/**
- * Returns the transfer that an approval request asks for, in any state of the request.
- * @throws RpcError if the request belongs to another signer that shares the database
- */
-export function requestedTransfer(context: ApprovalContext, approval: Approval): Transfer {
-  const stored = context.accounts.known().find(({ address }) => address === approval.address);
-  if (stored === undefined) throw noSuchApproval();
-  const { operation, token, recipient, amount, reference, sendReference, privacy, call } = approval;
-  // A pending request passes to the successor of a retired key.
-  const keys =
-    approval.state === 'pending' ? candidateKeys(context, { account: stored, operation, recipient, call }) : [stored];
-  const account = keys.includes(stored) ? stored : keys[0]!;
-  return { account, operation, token, recipient, amount, reference, sendReference, privacy, call };
-}
-
 /** @throws RpcError not_found */
-export async function findApproval(context: ApprovalContext, id: string): Promise<CurrentApproval> {
+export async function findApproval(context: ApprovalContext, id: string): Promise<Current<Approval>> {
   const approval = await approvalById(context.store, id).catch(throwDatabaseError);
   if (approval === undefined || !(await context.accounts.find(context.store, approval.address))) throw noSuchApproval();
   // For the audit entry of a decision.
-  await context.units.read(approval.token);
+  await context.units.read(tokenOf(approval));
   return underCurrentPolicies(context, approval);
 }
 
+/** Reads a request again, under the current policies. */
+export async function refreshed<Kind extends Approval>(
+  context: ApprovalContext,
+  approval: Kind,
+): Promise<Current<Kind>> {
+  return underCurrentPolicies(context, await reread(context.store, approval).catch(throwDatabaseError));
+}
+
 /** Returns a page of the requests that the viewer may see, newest first. */
-export async function visibleApprovals(context: ApprovalContext, page: ApprovalPage): Promise<CurrentApproval[]> {
+export async function visibleApprovals(
+  context: ApprovalContext,
+  page: ApprovalPage,
+): Promise<Current<ListedApproval>[]> {
   const { viewer, limit } = page;
   // The database can select by the stored roles only, which misses the requests that a policy change gave to the viewer.
   const scan = { ...page, limit: SCAN_ROWS, viewer: viewer && !isApprover(context, viewer) ? viewer : undefined };
   const totals = new Map<string, DaySpending>();
-  const visible: CurrentApproval[] = [];
+  const visible: Current<ListedApproval>[] = [];
   for (;;) {
     const rows = await listApprovals(context.store, scan);
-    await Promise.all(rows.filter(({ state }) => state === 'pending').map(({ token }) => context.units.read(token)));
+    await Promise.all(rows.filter(({ state }) => state === 'pending').map((row) => context.units.read(tokenOf(row))));
     for (const row of rows) {
       const approval = await underCurrentPolicies(context, row, totals);
       if (viewer === undefined || mayView(approval, viewer)) visible.push(approval);
@@ -105,18 +106,18 @@ function isApprover({ policies }: ApprovalContext, user: Participant): boolean {
 }
 
 /** @param totals daily totals by account, so that a list reads each total once */
-export async function underCurrentPolicies(
+export async function underCurrentPolicies<Kind extends AnyApproval>(
   context: ApprovalContext,
-  approval: Approval,
+  approval: Kind,
   totals: Map<string, DaySpending> = new Map(),
-): Promise<CurrentApproval> {
+): Promise<Current<Kind>> {
   const { requester, votes } = approval;
-  const transfer = requestedTransfer(context, approval);
-  const declared = declaredRequirement(context, approval, transfer);
+  const account = requestedAccount(context, approval);
+  const intent = requestedIntent(context, approval);
+  const declared = declaredRequirement(context, approval, account, intent);
   if (approval.state !== 'pending') return { ...approval, approverRoles: declared.roles };
   // Rows that are signed meanwhile would count twice against the limits. Signing checks the policies for each row.
   if (approval.isPaying) return { ...approval, approverRoles: declared.roles };
-  const { account } = transfer;
   const spending = totals.get(account.address) ?? new DaySpending(context.store, account.address);
   totals.set(account.address, spending);
   const approvers = votes.filter(({ valid }) => valid);
@@ -126,22 +127,22 @@ export async function underCurrentPolicies(
   });
   const waiting = { requester, account, required: declared, approvers };
   const engine = context.policies?.engine;
-  const { required, blocked } = await (approval.file
-    ? fileRequirement(engine, spending, waiting, (await unsignedGroups(context, approval, transfer)).map(intentOf))
-    : currentRequirement(engine, spending, { ...waiting, intent: intentOf(transfer) })
+  const { required, blocked } = await (approval.kind === 'file'
+    ? fileRequirement(engine, spending, waiting, (await unsignedGroups(context, approval)).map(intentOf))
+    : currentRequirement(engine, spending, {
+        ...waiting,
+        intent: { ...intent, unit: context.units.known(tokenOf(approval)) },
+      })
   ).catch(throwDatabaseError);
-  return { ...approval, required, approverRoles: required.roles, refusal: blocked };
+  const current: Kind = { ...approval, required };
+  return { ...current, approverRoles: required.roles, refusal: blocked };
 }
 
 /** Returns what a file's request has yet to pay, as one transfer per group of rows. */
-export function unsignedGroups(
-  context: ApprovalContext,
-  { id, file }: Approval,
-  transfer: Transfer,
-): Promise<Transfer[]> {
-  return withRows(context.store, id, transfer, (rows) => {
+export function unsignedGroups(context: ApprovalContext, approval: FileApproval): Promise<Transfer[]> {
+  return withRows(context.store, approval.id, requestedTransfer(context, approval), (rows) => {
     const unsigned = rows.filter(({ signed }) => !signed);
-    return policyGroups(context, unsigned).map((group) => asTransfer(group, file!.totals));
+    return policyGroups(context, unsigned).map((group) => asTransfer(group, approval.file.totals));
   });
 }
 
@@ -151,15 +152,15 @@ export function unsignedGroups(
  */
 function declaredRequirement(
   { policies }: ApprovalContext,
-  { requester, required }: Approval,
-  transfer: Transfer,
+  { requester, required }: StoredRequest,
+  account: Account,
+  intent: TransactionIntent,
 ): Requirement {
   const snapshot = policies?.engine.snapshot();
   if (snapshot === undefined) return required;
-  const intent = transferIntent(transfer);
   const named = snapshot.policies.filter(({ name }) => name === required.policy);
   // The approvers of other contracts must not inherit a call.
-  const others = policiesOf(snapshot, { identity: requester }, transfer.account).filter(
+  const others = policiesOf(snapshot, { identity: requester }, account).filter(
     (policy) => policy.callApproval === undefined || allowsKindOfRequest(policy, intent),
   );
   for (const policy of [...named, ...others]) {

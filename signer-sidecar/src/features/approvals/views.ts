@@ -21,21 +21,24 @@ import {
   transferResponse,
 } from '../payments/response.ts';
 import { similarPaymentWarnings } from '../payments/similar-payments.ts';
-import type { Transfer } from '../payments/transfer.ts';
+import type { Signable, Transfer } from '../payments/transfer.ts';
 import type { ReviewedTransfer, Warning } from '../payments/warnings.ts';
+import {
+  type AnyApproval,
+  APPROVAL_STATES,
+  type Approval,
+  type FileApproval,
+  type ListedApproval,
+  type TransferApproval,
+  tokenOf,
+} from './approval.ts';
 import type { ApprovalContext } from './context.ts';
 import { fileOutcomeOf, readFileOutcome } from './file-outcome.ts';
 import { inReadingTurn, unsignedRecipients, unsignedTotals, withRows } from './file-rows.ts';
 import { objectionsTo } from './objections.ts';
-import { fileNextStep, obstacleOf, progressOf, progressSchema } from './progress.ts';
-import { APPROVAL_STATES, type Approval } from './rows.ts';
-import {
-  type CurrentApproval,
-  countedVotes,
-  isFullyApproved,
-  requestedTransfer,
-  underCurrentPolicies,
-} from './state.ts';
+import { fileNextStep, knownObstacleOf, obstacleOf, progressOf, progressSchema } from './progress.ts';
+import { requestedTransfer } from './requested.ts';
+import { type Current, countedVotes, isFullyApproved, underCurrentPolicies } from './state.ts';
 import { storedWarnings } from './warning-rows.ts';
 
 /** Stands for the coin in a request's view, which always has a token. */
@@ -97,21 +100,25 @@ export const awaitingApproval = z
 export type ApprovalResponse = TransferResponse | z.output<typeof awaitingApproval>;
 
 /** Writes the response to a request that is signed, or that is stored as an approval request in any state. */
-export interface Responder<Response> {
-  signed(transfer: Transfer, sent: Sent, options: ResponseOptions): Promise<Response>;
-  stored(approval: Approval, options: ResponseOptions): Promise<Response>;
+export interface Responder<Kind extends Approval, Request extends Signable, Response> {
+  requestOf(approval: Kind): Request;
+  signed(request: Request, sent: Sent, options: ResponseOptions): Promise<Response>;
+  stored(approval: Kind, options: ResponseOptions): Promise<Response>;
 }
 
-export const paymentResponder = (context: ApprovalContext): Responder<ApprovalResponse> => ({
+export const paymentResponder = (
+  context: ApprovalContext,
+): Responder<TransferApproval, Transfer, ApprovalResponse> => ({
+  requestOf: (approval) => requestedTransfer(context, approval),
   signed: context.payments.awaitTransfer,
   stored: (approval, options) => approvalResponse(context, approval, options),
 });
 
-export async function approvalView(context: ApprovalContext, approval: CurrentApproval): Promise<ApprovalView> {
-  return reviewed(context, approval, viewOf(approval, await obstacleOf(context, approval, true)), fileDetails);
+export async function approvalView(context: ApprovalContext, approval: Current<Approval>): Promise<ApprovalView> {
+  return reviewed(context, approval, viewOf(approval, await obstacleOf(context, approval)), fileDetails);
 }
 
-function fileDetails(context: ApprovalContext, approval: Approval): Promise<Partial<RequestedFile>> {
+function fileDetails(context: ApprovalContext, approval: FileApproval): Promise<Partial<RequestedFile>> {
   const { store } = context;
   return withRows(store, approval.id, requestedTransfer(context, approval), async (rows) => {
     const { outcome, signed } = await readFileOutcome(context, approval);
@@ -130,32 +137,32 @@ function fileDetails(context: ApprovalContext, approval: Approval): Promise<Part
 
 async function reviewed(
   context: ApprovalContext,
-  approval: CurrentApproval,
+  approval: AnyApproval,
   view: ApprovalView,
-  readFile: (context: ApprovalContext, approval: Approval) => Promise<Partial<RequestedFile> | undefined>,
+  readFile: (context: ApprovalContext, approval: FileApproval) => Promise<Partial<RequestedFile> | undefined>,
 ): Promise<ApprovalView> {
-  const { id, file, call, token, unit } = approval;
   const objections = await objectionsTo(context, approval).catch(throwDatabaseError);
-  if (call !== undefined) {
-    const terms = { ...approval, call };
-    const isListed = call.dataBytes !== undefined;
-    const found = isListed
-      ? { call: await callSummary(context, terms), warnings: [] }
-      : await reviewCall(context, terms, approval.state === 'pending').catch(throwDatabaseError);
+  if (approval.kind === 'call') {
+    const { call, state } = approval;
+    const found =
+      'data' in call
+        ? await reviewCall(context, { ...approval, call }, state === 'pending').catch(throwDatabaseError)
+        : { call: await callSummary(context, approval), warnings: [] };
     return {
       ...view,
-      recipient: '',
       // A client that knows no calls shows only this text.
       amountText: found.call.summary,
       call: withCreatedAddress(found.call, approval.address, approval.transaction?.nonce),
       warnings: [...objections, ...found.warnings],
     };
   }
-  if (file === undefined) {
+  const { id, token, unit } = approval;
+  if (approval.kind === 'transfer') {
     const { warnings, ...readable } = await review(context, { ...view, token, unit });
     const more = await pendingWarnings(context, approval).catch(throwDatabaseError);
     return { ...view, ...readable, warnings: [...objections, ...warnings, ...more] };
   }
+  const { file } = approval;
   const totals = await totalViews(context, file.totals);
   const details = await readFile(context, approval);
   const count = countOf(totals);
@@ -163,7 +170,6 @@ async function reviewed(
   return {
     ...view,
     ...unitView(token, context.units.known(token)),
-    recipient: '',
     transactionId: undefined,
     // A client that knows no files shows only this text.
     amountText: totals.map((total) => total.amountText).join(' + '),
@@ -174,7 +180,7 @@ async function reviewed(
 }
 
 /** A list omits a file's rows and their warnings, but must not make such a file look harmless. */
-async function firstChangedPayee(context: ApprovalContext, approval: Approval): Promise<Warning[]> {
+async function firstChangedPayee(context: ApprovalContext, approval: FileApproval): Promise<Warning[]> {
   if (approval.state !== 'pending' || payeesOf(context).names.size === 0) return [];
   const changed = await inReadingTurn(async () =>
     changedPayees(context, await unsignedRecipients(context.store, approval.id)),
@@ -182,7 +188,7 @@ async function firstChangedPayee(context: ApprovalContext, approval: Approval): 
   return [...changed.values()].slice(0, 1);
 }
 
-async function pendingWarnings(context: ApprovalContext, approval: Approval): Promise<Warning[]> {
+async function pendingWarnings(context: ApprovalContext, approval: TransferApproval): Promise<Warning[]> {
   const { id, state, amount, privacy } = approval;
   if (state !== 'pending') return [];
   const terms = { ...approval, amount: String(amount), isPrivate: privacy !== undefined };
@@ -194,32 +200,36 @@ async function pendingWarnings(context: ApprovalContext, approval: Approval): Pr
 /** Simulates only the payments that have all their approvals, and none after a node has failed, so that a list stays fast. */
 export async function approvalViews(
   context: ApprovalContext,
-  approvals: readonly CurrentApproval[],
+  approvals: readonly Current<ListedApproval>[],
 ): Promise<ApprovalView[]> {
   const views: ApprovalView[] = [];
   let hasNode = true;
   for (const approval of approvals) {
-    const obstacle = await obstacleOf(context, approval, hasNode && !approval.call && isFullyApproved(approval));
+    const obstacle: RpcError | undefined =
+      hasNode && approval.kind !== 'call' && isFullyApproved(approval)
+        ? await obstacleOf(context, approval)
+        : await knownObstacleOf(context, approval);
     if (obstacle !== undefined && obstacle.httpStatus >= 500) hasNode = false;
     views.push(viewOf(approval, obstacle));
   }
   return Promise.all(views.map((view, at) => reviewed(context, approvals[at]!, view, fileOutcomeOf)));
 }
 
-function viewOf(approval: CurrentApproval, obstacle: RpcError | undefined): ApprovalView {
-  const { id, state, address, token, recipient, amount, reference, privacy, requester, required } = approval;
+function viewOf(approval: AnyApproval, obstacle: RpcError | undefined): ApprovalView {
+  const { id, state, address, amount, privacy, requester, required } = approval;
+  const transfer = approval.kind === 'transfer' ? approval : undefined;
   return {
     id,
     state,
     account: address,
-    token: token ?? NATIVE,
-    recipient,
+    token: tokenOf(approval) ?? NATIVE,
+    recipient: transfer?.recipient ?? '',
     amount: amount.toString(),
-    reference,
-    sendReference: approval.sendReference,
+    reference: transfer?.reference,
+    sendReference: approval.kind === 'call' ? undefined : approval.sendReference,
     private: privacy !== undefined,
     ...privacy,
-    operation: approval.operation,
+    operation: transfer?.operation,
     user: { issuer: requester.issuer, subject: requester.subject },
     requestedAt: approval.requestedAt,
     expiresAt: approval.expiresAt,
@@ -236,7 +246,7 @@ function viewOf(approval: CurrentApproval, obstacle: RpcError | undefined): Appr
 /** @throws RpcError if the request can no longer be signed, or its transaction moved nothing */
 export async function approvalResponse(
   context: ApprovalContext,
-  approval: Approval,
+  approval: TransferApproval,
   options: ResponseOptions,
 ): Promise<ApprovalResponse> {
   const { id, state, transaction } = approval;

@@ -3,8 +3,7 @@ import { invalidParams, privateNotAvailable } from '../../base/errors.ts';
 import { privateArgs } from '../../base/private-args.ts';
 import { type Account, namedAccount } from '../accounts/accounts.ts';
 import { recipientOf, recipientText } from '../payees/names.ts';
-import { callHash, decoded } from '../payments/call-view.ts';
-import type { CallRequest } from '../payments/transfer.ts';
+import type { Call, CallRequest } from '../payments/transfer.ts';
 import { MAX_PUBLIC_DATA_BYTES } from '../transactions/fields.ts';
 import { type TransferContext, transferBody } from '../transfers/request.ts';
 import { encodeArguments, parseSignature } from './encode.ts';
@@ -51,7 +50,7 @@ export type CallBody = z.output<typeof callBody>;
 const wrong = (field: string, problem: string, action: string): Error =>
   invalidParams(`${field}: ${problem}`, { field, action });
 
-function callOf(context: TransferContext, { to, code, signature, arguments: given }: CallBody): CallRequest['call'] {
+function callOf(context: TransferContext, { to, code, signature, arguments: given }: CallBody): Call {
   if ((to === undefined) === (code === undefined) || (to !== undefined && signature === undefined))
     throw wrong(
       'to',
@@ -82,7 +81,5 @@ export function callRequestOf(context: TransferContext, body: CallBody, repeatin
     throw wrong('value', 'a private transaction cannot send the coin', 'Remove value or privateFor.');
   if (privacy && !privates?.available()) throw privateNotAvailable(privates?.host);
   context.assertUsable();
-  const gainer = decoded(context, call).values.find(({ type }) => type === 'address')?.value;
-  const recipient = gainer ?? callHash({ call, amount, privacy });
-  return { account, call, amount, privacy, recipient, token: undefined, reference: undefined };
+  return { account, call, amount, privacy };
 }

@@ -2,6 +2,7 @@
 import type { SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import type { FileOutcome } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
+import type { FileApproval } from '../approvals/approval.ts';
 import { type FileOutcomeContext, readFileOutcome } from '../approvals/file-outcome.ts';
 import { inReadingTurn } from '../approvals/file-rows.ts';
 import { approvalById, lockApproval } from '../approvals/rows.ts';
@@ -87,7 +88,7 @@ export async function checkFiles(context: FileOutcomeContext): Promise<void> {
 /** @returns whether the file needs no further check */
 async function checkFile(context: FileOutcomeContext, id: string): Promise<boolean> {
   const { store } = context;
-  const approval = (await approvalById(store, id))!;
+  const approval = (await approvalById(store, id)) as FileApproval;
   if (approval.isPaying) return false;
   const { address, expiresAt } = approval;
   const { outcome, signed } = await inReadingTurn(() => readFileOutcome(context, approval));

@@ -5,6 +5,7 @@ import type { EventPage, EventType, SignerEvent } from '@quorum-operator/common/
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { cursorExpired, cursorLost } from '../../base/errors.ts';
+import type { CallApproval, FileApproval } from '../approvals/approval.ts';
 import { type FileOutcomeContext, fileOutcomeOf } from '../approvals/file-outcome.ts';
 import { approvalById } from '../approvals/rows.ts';
 import { withPayeeNames } from '../payees/names.ts';
@@ -62,7 +63,7 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
     if (fields.totals) data.totals = await totalViews(context, fields.totals);
     if (type.startsWith('call.')) Object.assign(data, await callFields(context, subject!));
     if (fields.totals && CLOSING.includes(type))
-      Object.assign(data, await fileOutcomeOf(context, (await approvalById(store, subject!))!));
+      Object.assign(data, await fileOutcomeOf(context, (await approvalById(store, subject!)) as FileApproval));
     const digest = hash('sha256', JSON.stringify([type, address, subject, occurrence ?? [micros, event.data]]));
     const timestamp = new Date(micros / 1_000).toISOString();
     events.push({
@@ -77,8 +78,8 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
 }
 
 async function callFields(context: FeedContext, id: string): Promise<Terms> {
-  const { call, amount } = (await approvalById(context.store, id))!;
-  const { summary, toName } = await callSummary(context, { call: call!, amount });
+  const approval = (await approvalById(context.store, id)) as CallApproval;
+  const { summary, toName } = await callSummary(context, approval);
   return { callSummary: summary, contractName: toName };
 }
 

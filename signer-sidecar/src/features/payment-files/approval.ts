@@ -2,15 +2,16 @@
 import { randomUUID } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
-import { ZeroAddress } from 'ethers';
 import type { Caller } from '../../base/caller.ts';
 import { noSuchApproval, tooManyApprovals } from '../../base/errors.ts';
 import { quoted } from '../../base/file-problems.ts';
 import { isSameUser } from '../../base/identity.ts';
+import type { FileApproval } from '../approvals/approval.ts';
 import { insertFile, rowsOfRequest } from '../approvals/file-rows.ts';
 import { approvalEntry, MAX_PENDING_PER_USER, participantOf } from '../approvals/request.ts';
-import { type Approval, approvalById, countPending, insertApproval } from '../approvals/rows.ts';
-import { findApproval, requestedTransfer } from '../approvals/state.ts';
+import { requestedTransfer } from '../approvals/requested.ts';
+import { approvalById, countPending, insertApproval } from '../approvals/rows.ts';
+import { findApproval } from '../approvals/state.ts';
 import { insertWarnings } from '../approvals/warning-rows.ts';
 import { lockedChange } from '../nonces/locked.ts';
 import { digestOf, type FileRow, termsOf } from '../payments/file.ts';
@@ -29,12 +30,12 @@ export async function requestApproval(
   { rows, totals, payer }: Due,
   rule: FileRule,
   file: ParsedFile,
-): Promise<Approval | undefined> {
+): Promise<FileApproval | undefined> {
   const { account, privacy, sendReference } = rows[0]!;
   const { address } = account;
   const { token, expiresAfterMinutes, ...required } = rule;
   const amount = BigInt(totals.find((total) => total.token === token)!.amount);
-  const terms = { address, token, amount, recipient: ZeroAddress, reference: undefined, privacy, sendReference };
+  const terms = { kind: 'file' as const, address, token, amount, privacy, sendReference };
   const approval = {
     ...terms,
     id: randomUUID(),
@@ -69,13 +70,13 @@ export async function requestApproval(
       rules: [...rules, `policy ${rule.policy}`],
     };
     await record(approvalEntry(context, 'request', approval, account, payer, verdict));
-    return approvalById(queries, approval.id);
+    return (await approvalById(queries, approval.id)) as FileApproval;
   });
 }
 
 export interface Coverage {
   /** The caller's request for exactly this file. */
-  readonly request?: Approval;
+  readonly request?: FileApproval;
   /** The rows to sign. */
   readonly rows: readonly FileRow[];
   readonly errors: readonly FileProblem[];
@@ -97,7 +98,7 @@ export async function coverageOf(
   if (id === undefined) return { rows: unpaid, errors: [] };
   const request = await findApproval(context, id);
   if (
-    request.file !== undefined &&
+    request.kind === 'file' &&
     isSameUser(request.requester, caller.identity) &&
     hasSameOptions(context, request, file)
   ) {
@@ -126,7 +127,7 @@ export async function coverageOf(
 
 function hasSameOptions(
   { accounts }: TransferContext,
-  request: Approval,
+  request: FileApproval,
   { account, rows: [first] }: ParsedFile,
 ): boolean {
   const [stored, given] = [request, first].map((each) =>

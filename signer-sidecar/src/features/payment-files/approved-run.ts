@@ -7,10 +7,12 @@ import type { ApprovalHold, Caller } from '../../base/caller.ts';
 import { databaseError, type RpcError } from '../../base/errors.ts';
 import { Repeater } from '../../base/repeater.ts';
 import { lostVote } from '../approvals/admission.ts';
+import type { FileApproval } from '../approvals/approval.ts';
 import { rowsOfRequest, unsignedTotals } from '../approvals/file-rows.ts';
-import { type Approval, approvalById } from '../approvals/rows.ts';
+import { requestedTransfer } from '../approvals/requested.ts';
+import { reread } from '../approvals/rows.ts';
 import { claimRun, endRun, renewRun } from '../approvals/run-rows.ts';
-import { countedVotes, requestedTransfer } from '../approvals/state.ts';
+import { countedVotes } from '../approvals/state.ts';
 import { countOf } from '../payments/file.ts';
 import { checkRows, type FileRule } from './checks.ts';
 import { isOutage, problemOf } from './problems.ts';
@@ -37,7 +39,7 @@ export class ApprovedRun {
   /** When rows were last signed, by any gateway, in milliseconds of performance.now(). Unset during the first checks. */
   progressAt: number | undefined;
   readonly #context: SigningContext;
-  readonly #request: Approval;
+  readonly #request: FileApproval;
   readonly #payer: Caller & { hold: ApprovalHold };
   readonly #id = randomUUID();
   readonly #stopping = new AbortController();
@@ -46,7 +48,12 @@ export class ApprovedRun {
   #result: RunResult = { errors: [] };
 
   /** @param request with all of its approvals */
-  constructor(context: SigningContext, request: Approval, payer: Caller & { hold: ApprovalHold }, budget: RowBudget) {
+  constructor(
+    context: SigningContext,
+    request: FileApproval,
+    payer: Caller & { hold: ApprovalHold },
+    budget: RowBudget,
+  ) {
     this.#context = context;
     this.#request = request;
     this.#payer = { ...payer, stopWaiting: this.#stopping.signal };
@@ -139,7 +146,7 @@ export class ApprovedRun {
     if (performance.now() - (this.progressAt ?? Infinity) > MAX_STALL_MINUTES * 60_000)
       return this.stop(`no row could be signed for ${MAX_STALL_MINUTES} minutes`);
     if (this.#hasLease) this.#hasLease = await renewRun(store, id, this.#id);
-    const latest = (await approvalById(store, id))!;
+    const latest = await reread(store, this.#request);
     if (latest.state === 'signed') return;
     if (lostVote(latest, countedVotes(this.#request))) return this.stop('an approval was revoked');
     await freezes.check(requestedTransfer(this.#context, latest).account);

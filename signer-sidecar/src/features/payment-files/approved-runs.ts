@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
 import { MAX_FILE_ROWS } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Caller } from '../../base/caller.ts';
-import type { Approval } from '../approvals/rows.ts';
+import type { FileApproval } from '../approvals/approval.ts';
 import { ApprovedRun, type RunResult } from './approved-run.ts';
 import { RowBudget } from './row-budget.ts';
 import { POLL_MS, type SigningContext } from './signing.ts';
@@ -32,7 +32,7 @@ export class ApprovedRuns {
    * @param payer the requester, with the approver whose session opens the hold, if any
    * @returns undefined while rows are being signed. A stalled run has an empty result, so that its client gets the rows.
    */
-  async follow(request: Approval, payer: Caller, isOver: () => boolean): Promise<RunResult | undefined> {
+  async follow(request: FileApproval, payer: Caller, isOver: () => boolean): Promise<RunResult | undefined> {
     const run = this.#runs.get(request.id) ?? (await this.#start(request, payer));
     do {
       const result = await waitAtMost(run.done, POLL_MS);
@@ -41,7 +41,7 @@ export class ApprovedRuns {
     return performance.now() - run.progressAt > STALLED_MS ? { errors: [] } : undefined;
   }
 
-  async #start(request: Approval, payer: Caller): Promise<ApprovedRun> {
+  async #start(request: FileApproval, payer: Caller): Promise<ApprovedRun> {
     const { id } = request;
     const { identity, rules } = payer;
     const hold = await this.#context.authorization.openHold(payer.approver ?? payer, id, HOLD_MS);

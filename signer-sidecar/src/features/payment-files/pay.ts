@@ -4,8 +4,9 @@ import type { FileProblem, PaymentFile } from '@quorum-operator/common/contracts
 import type { Caller } from '../../base/caller.ts';
 import { approvalClosed, fileRefused, requesterDisabled } from '../../base/errors.ts';
 import { inOrder, unreadable } from '../../base/file-problems.ts';
+import type { FileApproval } from '../approvals/approval.ts';
 import { asRequester } from '../approvals/approvals.ts';
-import { type Approval, setRequirement } from '../approvals/rows.ts';
+import { setRequirement } from '../approvals/rows.ts';
 import { countedVotes, isFullyApproved } from '../approvals/state.ts';
 import { digestOf, totalsOf } from '../payments/file.ts';
 import { type Coverage, coverageOf, requestApproval } from './approval.ts';
@@ -156,7 +157,7 @@ async function resume(context: FileContext, file: ParsedFile, { caller, runId, a
   };
 }
 
-function closure(request: Approval | undefined): FileProblem[] {
+function closure(request: FileApproval | undefined): FileProblem[] {
   if (request === undefined || request.state === 'signed') return [];
   if (request.state === 'pending') return request.requesterEnabled ? [] : [problemOf(requesterDisabled())];
   return [

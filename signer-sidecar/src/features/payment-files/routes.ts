@@ -2,11 +2,12 @@ import { MAX_FILE_ROWS, type PaymentFile, paymentFile } from '@quorum-operator/c
 import { approvalClosed, fileRefused, RpcError, throwDatabaseError, tooManyFiles } from '../../base/errors.ts';
 import { inOrder } from '../../base/file-problems.ts';
 import { type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
+import type { FileApproval } from '../approvals/approval.ts';
 import { asRequester, vote } from '../approvals/approvals.ts';
 import { rowsOfRequest } from '../approvals/file-rows.ts';
+import { requestedTransfer } from '../approvals/requested.ts';
 import type { ApproveFile } from '../approvals/routes.ts';
-import type { Approval } from '../approvals/rows.ts';
-import { findApproval, isFullyApproved, requestedTransfer } from '../approvals/state.ts';
+import { isFullyApproved, refreshed } from '../approvals/state.ts';
 import { storedWarnings } from '../approvals/warning-rows.ts';
 import { mayLearnState } from '../payments/access.ts';
 import { countOf, totalsOf } from '../payments/file.ts';
@@ -83,14 +84,14 @@ export function paymentFileRoutes(context: FileContext): RestRoute[] {
 export function fileApprover(context: FileContext): ApproveFile {
   const approve: ApproveFile = async (found, { caller, body: { wait }, isDraining }) => {
     const options = { caller, wait, isDraining };
-    const { totals, sha256 } = found.file!;
-    const report = (request: Approval, followed?: Options['followed']): Promise<RestResponse> =>
+    const { totals, sha256 } = found.file;
+    const report = (request: FileApproval, followed?: Options['followed']): Promise<RestResponse> =>
       respond(countOf(totals), () => approverView(context, request, { ...options, followed }));
     const request = await vote(context, found, caller);
     if (request.state !== 'pending' || !isFullyApproved(request)) return report(request);
     const isOver = timerOf(options);
     const result = await context.approvedRuns.follow(request, asRequester(request, caller), isOver);
-    if (result !== undefined) return report(await findApproval(context, request.id), { result, isOver });
+    if (result !== undefined) return report(await refreshed(context, request), { result, isOver });
     const id = { digest: sha256.slice(0, 32), since: await databaseTime(context.store) };
     const account = requestedTransfer(context, request).account.address;
     return { status: STATUS.paying, body: await unattendedView(context, id, request, { account, totals }) };
@@ -98,7 +99,7 @@ export function fileApprover(context: FileContext): ApproveFile {
   return (found, request) => approve(found, request).catch(throwDatabaseError);
 }
 
-async function approverView(context: FileContext, request: Approval, options: Options): Promise<PaymentFile> {
+async function approverView(context: FileContext, request: FileApproval, options: Options): Promise<PaymentFile> {
   const shared = requestedTransfer(context, request);
   const rows = await rowsOfRequest(context.store, request.id, shared);
   const unsigned = rows.filter(({ signed }) => !signed);

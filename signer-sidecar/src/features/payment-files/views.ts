@@ -1,7 +1,7 @@
 import type { PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Caller } from '../../base/caller.ts';
+import type { FileApproval, Requirement } from '../approvals/approval.ts';
 import { unsignedTotals } from '../approvals/file-rows.ts';
-import type { Approval, Requirement } from '../approvals/rows.ts';
 import { countedVotes } from '../approvals/state.ts';
 import { countOf, type FileRow, rowView, type Totals, totalsOf, totalViews } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
@@ -16,7 +16,7 @@ export interface Run {
   readonly id: RunId;
   readonly file: ParsedFile;
   readonly caller: Caller;
-  readonly request: Approval | undefined;
+  readonly request: FileApproval | undefined;
   /** Absent if they have not been read. */
   readonly results: ReadonlyMap<FileRow, Result> | undefined;
 }
@@ -58,7 +58,7 @@ export async function progressView(
 export async function unattendedView(
   context: TransferContext,
   id: RunId,
-  request: Approval,
+  request: FileApproval,
   whole: ReturnType<typeof wholeOf>,
 ): Promise<PaymentFile> {
   const unpaid = await unsignedTotals(context.store, request.id);

@@ -17,8 +17,14 @@ import { allowanceCall, tokenCall } from '../../adapters/geth/erc20.ts';
 import { changedPayees } from '../payees/changed-addresses.ts';
 import { payeeName } from '../payees/names.ts';
 import type { ViewContext } from './context.ts';
-import type { CallRequest } from './transfer.ts';
+import type { Call, CallRequest } from './transfer.ts';
 import type { Warning } from './warnings.ts';
+
+/** A call of which a list has read only the start. It has no `data`, so it cannot be signed, hashed or reviewed. */
+export interface ListedCall extends Omit<Call, 'data'> {
+  readonly dataStart: string;
+  readonly dataBytes: number;
+}
 
 /** Some tokens store an allowance in 96 bits, and take the largest such number as unlimited. */
 const UNLIMITED = 2n ** 96n - 1n;
@@ -29,13 +35,15 @@ const signaturesOf = ({ policies }: Pick<ViewContext, 'policies'>): ReadonlyMap<
 export const callHash = ({ call, amount, privacy }: Pick<CallRequest, 'call' | 'amount' | 'privacy'>): string =>
   hash('sha256', canonicalJson({ to: call.to, data: call.data, value: String(amount), privacy }));
 
-export function decoded(
-  context: Pick<ViewContext, 'policies'>,
-  { to, data, creation }: CallRequest['call'],
-): DecodedCall {
+function decoded(context: Pick<ViewContext, 'policies'>, { to, data, creation }: Call): DecodedCall {
   return to === undefined
     ? decodeConstructor(data, creation!, signaturesOf(context))
     : decodeCall(data, signaturesOf(context));
+}
+
+/** Returns what a rejection of the call stays with: the first address among its arguments, or else its hash. */
+export function rejectionKey(context: Pick<ViewContext, 'policies'>, request: CallRequest): string {
+  return decoded(context, request.call).values.find(({ type }) => type === 'address')?.value ?? callHash(request);
 }
 
 function nameOf(context: ViewContext, address: string): string | undefined {
@@ -49,12 +57,12 @@ function nameOf(context: ViewContext, address: string): string | undefined {
     : `payee ${JSON.stringify(payee)}`;
 }
 
-/** Needs only the start of the data, which is all that a list reads. */
 export async function callSummary(
   context: ViewContext,
-  { call, amount }: Pick<CallRequest, 'call' | 'amount'>,
+  { call, amount }: { readonly call: Call | ListedCall; readonly amount: bigint },
 ): Promise<CallView> {
-  const { to, data, dataBytes = data.length / 2 - 1 } = call;
+  const { to } = call;
+  const [data, dataBytes] = 'data' in call ? [call.data, call.data.length / 2 - 1] : [call.dataStart, call.dataBytes];
   const terms = { value: String(amount), dataBytes };
   if (to === undefined) return { summary: 'creation of a contract', ...terms };
   const name = fragmentOf(data, signaturesOf(context))?.name ?? `unknown function ${data.slice(0, 10)}`;

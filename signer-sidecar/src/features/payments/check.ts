@@ -23,7 +23,7 @@ import { transactionById } from './history-rows.ts';
 import { storeOutcome } from './outcome-rows.ts';
 import { currentOutcome } from './outcomes.ts';
 import { paymentWithReference } from './references.ts';
-import { chainOf, requestOf, type Transfer, transferIntent } from './transfer.ts';
+import { type CallRequest, chainOf, requestOf, type Signable, type Transfer, transferIntent } from './transfer.ts';
 
 /**
  * Refuses a transfer that would fail, before gas is estimated. Funds are checked again under the account's lock.
@@ -32,10 +32,10 @@ import { chainOf, requestOf, type Transfer, transferIntent } from './transfer.ts
  */
 export async function checkTransfer(
   context: PaymentContext,
-  transfer: Transfer,
+  transfer: Signable,
   bounds?: GasBounds,
 ): Promise<bigint | undefined> {
-  await freeUnpaidReference(context, transfer).catch(throwDatabaseError);
+  if (transfer.call === undefined) await freeUnpaidReference(context, transfer).catch(throwDatabaseError);
   const gas = await bounds?.prove(requestOf(transfer));
   if (gas !== undefined) return gas;
   await checkExecution({ ...context, chain: chainOf(context, transfer.privacy) }, transfer).catch((error) =>
@@ -49,7 +49,7 @@ export type PricedIntent = TransactionIntent & { cost: bigint; gas: bigint };
 /** Checks a transfer that is not signed now, and returns its intent with the cost, for the caller to check. Stores no private payload. */
 export async function simulateTransfer(
   context: PaymentContext,
-  transfer: Transfer,
+  transfer: Signable,
   block?: 'latest',
 ): Promise<PricedIntent> {
   const { facts, chain, chainConfig } = context;
@@ -76,18 +76,29 @@ async function freeUnpaidReference(context: PaymentContext, { account, reference
   }
 }
 
-async function checkExecution({ chain, state, store, units }: PaymentContext, transfer: Transfer): Promise<void> {
-  const { account, token, amount } = transfer;
+async function checkExecution(context: PaymentContext, transfer: Signable): Promise<void> {
   const request = requestOf(transfer);
   const { to } = request;
-  if (request.private !== undefined && to !== undefined && (await state?.kindOf(to)) === 'public') {
+  if (request.private !== undefined && to !== undefined && (await context.state?.kindOf(to)) === 'public') {
     throw invalidParams(`privateFor: ${to} is public, and a private transaction cannot change a public contract`, {
       field: 'privateFor',
       action: 'Remove privateFor, or use a contract that was deployed with privateFor.',
     });
   }
+  await (transfer.call === undefined ? checkPayment(context, transfer) : checkCall(context, transfer));
+}
+
+async function checkCall({ chain, store, units }: PaymentContext, request: CallRequest): Promise<void> {
+  const { account, call, amount } = request;
   // A call of an address without code succeeds, and does nothing.
-  if (transfer.call && to !== undefined && !(await hasCode(chain, to, 'latest'))) throw notAContract(to);
+  if (call.to !== undefined && !(await hasCode(chain, call.to, 'latest'))) throw notAContract(call.to);
+  await new Funds(store, account.address).check(chain, { native: amount }, units);
+  const failure = await failureOf(chain, request);
+  if (failure !== undefined) throw failure;
+}
+
+async function checkPayment({ chain, store, units }: PaymentContext, transfer: Transfer): Promise<void> {
+  const { account, token, amount } = transfer;
   const outflow = token === undefined ? { native: amount } : { native: 0n, token: { address: token, amount } };
   // A mint needs no funds, but its simulation would also succeed at an address without a contract.
   if (transfer.operation === 'mint') await balanceOf(chain, token!, account.address);
@@ -101,11 +112,11 @@ async function checkExecution({ chain, state, store, units }: PaymentContext, tr
 }
 
 /** Simulates the transfer, and returns the error if the contract refuses it. */
-async function failureOf(chain: ChainClient, transfer: Transfer): Promise<Error | undefined> {
+async function failureOf(chain: ChainClient, transfer: Signable): Promise<Error | undefined> {
   const { from, to, value, data } = requestOf(transfer);
   try {
     const result = await callContract(chain, { from, to, value: hex(value), data });
-    const isFalse = transfer.token !== undefined && /^0x0{64}$/.test(result);
+    const isFalse = transfer.call === undefined && transfer.token !== undefined && /^0x0{64}$/.test(result);
     return isFalse ? wouldRevert('the token contract returned false', { kind: 'silent' }) : undefined;
   } catch (error) {
     if (!(error instanceof UpstreamRpcError)) throw error;

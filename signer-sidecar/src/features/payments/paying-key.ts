@@ -8,7 +8,7 @@ import { Funds } from '../nonces/funds.ts';
 import { useOfKey } from '../transactions/idempotency.ts';
 import { simulateTransfer } from './check.ts';
 import type { PaymentContext, ViewContext } from './context.ts';
-import type { Transfer } from './transfer.ts';
+import type { Signable, Transfer } from './transfer.ts';
 
 /** Refusals, with nothing signed, that show that another key has become the right one. */
 const OUTDATED_CHOICE = new Set(['insufficient_funds', 'idempotency_conflict', 'retired_account', 'unknown_account']);
@@ -19,11 +19,11 @@ const MAX_ATTEMPTS = 3;
  * lock, so it is made again if the funds, or a concurrent copy of the request, went to another key meanwhile.
  * @param isKeyNew whether the caller has just found the idempotency key unused
  */
-export async function withPayingKey<T>(
+export async function withPayingKey<Request extends Signable, T>(
   context: PaymentContext,
-  transfer: Transfer,
+  transfer: Request,
   caller: Caller,
-  pay: (transfer: Transfer) => Promise<T>,
+  pay: (transfer: Request) => Promise<T>,
   isKeyNew = false,
 ): Promise<T> {
   const choose = async (): Promise<Account> => {
@@ -48,10 +48,8 @@ export async function withPayingKey<T>(
 /** Returns the keys that may pay the transfer, newest first, or else the key that it names. Needs no node. */
 export function candidateKeys(
   { accounts, policies }: ViewContext,
-  { account, operation, recipient, call }: Pick<Transfer, 'account' | 'operation' | 'recipient' | 'call'>,
+  { account, operation, recipient }: Pick<Transfer, 'account' | 'operation' | 'recipient'>,
 ): Account[] {
-  // Roles, ownership and allowances belong to one address.
-  if (call !== undefined) return [account];
   // A transfer between the account's own keys moves its funds, and means exactly the key that it names.
   if (operation !== 'mint' && accounts.lineage(account).some(({ address }) => address === recipient)) return [account];
   // The policies retire a key before the gateway restarts.
@@ -64,7 +62,9 @@ export function candidateKeys(
  * Returns the newest key that can pay the transfer, so that an old key's balance stays still once its successor has
  * funds. If no key can pay, returns the one whose refusal explains the most.
  */
-export async function payingKey(context: PaymentContext, transfer: Transfer, stop?: AbortSignal): Promise<Account> {
+export async function payingKey(context: PaymentContext, transfer: Signable, stop?: AbortSignal): Promise<Account> {
+  // Roles, ownership and allowances belong to one address.
+  if (transfer.call !== undefined) return transfer.account;
   const keys = candidateKeys(context, transfer);
   if (keys.length === 1) return keys[0]!;
   const { key, shortfall } = await closestKey(context, transfer, keys);

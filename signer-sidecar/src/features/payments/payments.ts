@@ -8,22 +8,22 @@ import { type PricedIntent, simulateTransfer } from './check.ts';
 import type { PaymentContext } from './context.ts';
 import { payingKey, withPayingKey } from './paying-key.ts';
 import { awaitTransfer, type ResponseOptions, type Sent, type TransferResponse } from './response.ts';
-import { type CallRequest, requestOf, type Transfer } from './transfer.ts';
+import { type CallRequest, requestOf, type Signable, type Transfer } from './transfer.ts';
 
 /** The operations that approvals, POST /v1/transfers and POST /v1/calls build on. */
 export interface Payments {
-  payingKey(transfer: Transfer, stop?: AbortSignal): Promise<Account>;
-  withPayingKey<T>(
-    transfer: Transfer,
+  payingKey(transfer: Signable, stop?: AbortSignal): Promise<Account>;
+  withPayingKey<Request extends Signable, T>(
+    transfer: Request,
     caller: Caller,
-    pay: (transfer: Transfer) => Promise<T>,
+    pay: (transfer: Request) => Promise<T>,
     isKeyNew?: boolean,
   ): Promise<T>;
-  simulate(transfer: Transfer): Promise<PricedIntent>;
+  simulate(transfer: Signable): Promise<PricedIntent>;
   /** Repeats a failed simulation once the account's earlier transactions are mined. */
-  simulateInTurn(transfer: Transfer, caller: Caller): Promise<PricedIntent>;
+  simulateInTurn(transfer: Signable, caller: Caller): Promise<PricedIntent>;
   /** `sendTransfer` in sending/send.ts. */
-  send(transfer: Transfer, caller: Caller, approval?: TransactionIntent['approval']): Promise<Sent | NeedsApproval>;
+  send(transfer: Signable, caller: Caller, approval?: TransactionIntent['approval']): Promise<Sent | NeedsApproval>;
   awaitTransfer(transfer: Transfer, sent: Sent, options: ResponseOptions): Promise<TransferResponse>;
   awaitCall(request: CallRequest, sent: Sent, options: ResponseOptions): Promise<SignedCall>;
 }

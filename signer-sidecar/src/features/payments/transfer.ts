@@ -7,7 +7,7 @@ import type { TransactionRequest } from '../transactions/fields.ts';
 import { intentOf } from '../transactions/request.ts';
 import type { OutcomeContext } from './context.ts';
 
-/** A validated transfer, or with `call`, a contract call that sends `amount` of the coin. Addresses are in lower case. */
+/** A validated transfer or mint. Addresses are in lower case. */
 export interface Transfer {
   readonly account: Account;
   /** Absent for the native coin. */
@@ -22,38 +22,46 @@ export interface Transfer {
   readonly sendReference?: true | undefined;
   readonly privacy: PrivateArgs | undefined;
   readonly share?: FileShare | undefined;
-  readonly call?: CallRequest['call'] | undefined;
+  /** Tells a transfer from a call in `Signable`. */
+  readonly call?: undefined;
 }
 
-/** `recipient` is the first address among the arguments, or else the call's hash. Only a rejection is matched by it. */
-export interface CallRequest extends Transfer {
-  readonly call: {
-    /** Absent for a creation. */
-    readonly to?: string | undefined;
-    readonly data: string;
-    readonly creation?: TransactionIntent['creation'];
-    /** Set in a list, whose `data` is only the start, and must not be signed. */
-    readonly dataBytes?: number | undefined;
-  };
+export interface Call {
+  /** Absent for a creation. */
+  readonly to?: string | undefined;
+  /** The whole calldata, or the creation code with its arguments. Hex with 0x. */
+  readonly data: string;
+  readonly creation?: TransactionIntent['creation'];
 }
 
-export function requestOf(transfer: Transfer): TransactionRequest {
-  const { account, token, recipient, amount, privacy, call } = transfer;
+/** A validated contract call or creation. */
+export interface CallRequest {
+  readonly account: Account;
+  readonly call: Call;
+  /** The coin that the call sends, in wei. */
+  readonly amount: bigint;
+  readonly privacy: PrivateArgs | undefined;
+}
+
+/** What the REST API can sign. */
+export type Signable = Transfer | CallRequest;
+
+export function requestOf(signable: Signable): TransactionRequest {
+  const { account, amount, privacy, call } = signable;
   if (call !== undefined)
     return { from: account.address, ...(call.to && { to: call.to }), value: amount, data: call.data, private: privacy };
-  const reference = transfer.sendReference && transfer.reference;
+  const { token, recipient } = signable;
+  const reference = signable.sendReference && signable.reference;
   return token === undefined
     ? { from: account.address, to: recipient, value: amount, data: '0x' }
-    : { from: account.address, to: token, value: 0n, data: tokenCallData(transfer, reference), private: privacy };
+    : { from: account.address, to: token, value: 0n, data: tokenCallData(signable, reference), private: privacy };
 }
 
-export function transferIntent(transfer: Transfer): TransactionIntent {
-  return {
-    ...intentOf('eth_sendTransaction', requestOf(transfer)),
-    ...(transfer.call ? { isCall: true, creation: transfer.call.creation } : { isTransfer: true }),
-    reference: transfer.reference,
-    file: transfer.share,
-  };
+export function transferIntent(signable: Signable): TransactionIntent {
+  const intent = intentOf('eth_sendTransaction', requestOf(signable));
+  return signable.call === undefined
+    ? { ...intent, isTransfer: true, reference: signable.reference, file: signable.share }
+    : { ...intent, isCall: true, creation: signable.call.creation };
 }
 
 /** Returns the nodes that have the token's state. */

@@ -16,8 +16,9 @@ import type { Caller } from '../../base/caller.ts';
 import type { RpcError } from '../../base/errors.ts';
 import type { LocalMethod } from '../../base/methods.ts';
 import type { Signer } from '../../server/signer/signer.ts';
+import type { TransferApproval } from '../approvals/approval.ts';
 import { approve, close } from '../approvals/approvals.ts';
-import { findApproval } from '../approvals/state.ts';
+import { type Current, findApproval } from '../approvals/state.ts';
 import { paymentResponder } from '../approvals/views.ts';
 import { transferBody } from '../transfers/request.ts';
 import { transfer } from '../transfers/transfer.ts';
@@ -333,7 +334,7 @@ describe('one gateway', () => {
       expect(
         await approve(
           sidecar.signer.context,
-          await findApproval(sidecar.signer.context, id),
+          (await findApproval(sidecar.signer.context, id)) as Current<TransferApproval>,
           as('ben'),
           0,
           paymentResponder(sidecar.signer.context),

@@ -9,7 +9,7 @@ import { costOf } from '../gas/prepare.ts';
 import { inTurn, prepareFor, refuseLeak } from '../gas/simulate.ts';
 import { withHeadroom } from '../gas/unmined.ts';
 import { checkTransfer } from '../payments/check.ts';
-import type { Transfer } from '../payments/transfer.ts';
+import type { Signable } from '../payments/transfer.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
 import { parseTransaction, type TransactionRequest } from '../transactions/fields.ts';
 import type { SendContext } from './context.ts';
@@ -20,7 +20,7 @@ export interface SigningRequest {
   readonly caller: Caller;
   readonly intent: TransactionIntent;
   /** Set for POST /v1/transfers, POST /v1/calls and an approved request. */
-  readonly transfer?: Transfer;
+  readonly transfer?: Signable;
 }
 
 /**

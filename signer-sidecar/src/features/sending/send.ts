@@ -3,7 +3,7 @@ import type { TransactionIntent } from '../../base/intent.ts';
 import { unsignedTransaction } from '../accounts/sign.ts';
 import { auditEntry, transactionPurpose, withRules } from '../audit/entry.ts';
 import { Allocation } from '../nonces/allocation.ts';
-import { requestOf, type Transfer, transferIntent } from '../payments/transfer.ts';
+import { requestOf, type Signable, transferIntent } from '../payments/transfer.ts';
 import { approved, type NeedsApproval } from '../policies/authorizer.ts';
 import { accountOfKey, refuseRetired, repeated, sentEarlier } from '../transactions/idempotency.ts';
 import { hashOf, intentOf } from '../transactions/request.ts';
@@ -35,7 +35,7 @@ export async function sendTransaction(
 /** Like `sendTransaction`, with a transfer's checks of funds, execution and reference. */
 export function sendTransfer(
   context: SendContext,
-  transfer: Transfer,
+  transfer: Signable,
   caller: Caller,
   approval?: TransactionIntent['approval'],
 ): Promise<StoredTransaction | NeedsApproval> {

@@ -9,7 +9,7 @@ import { rethrowWithHolder } from '../payments/holder.ts';
 import { matchesField, paymentFields } from '../payments/payment-fields.ts';
 import { reviewFields } from '../payments/readable.ts';
 import { transferFields, transferResponse } from '../payments/response.ts';
-import { type Transfer, transferIntent } from '../payments/transfer.ts';
+import { type Signable, transferIntent } from '../payments/transfer.ts';
 import type { Granted } from '../policies/authorizer.ts';
 import { type TransferBody, type TransferContext, transferOf } from './request.ts';
 
@@ -75,7 +75,7 @@ export async function dryRun(context: TransferContext, body: TransferBody, calle
 /** Runs the checks of a transfer or a call without the account's lock. Signs, reserves and audits nothing. */
 export async function dryRunVerdict(
   context: TransferContext,
-  transfer: Transfer,
+  transfer: Signable,
   caller: Caller,
 ): Promise<Decision & Pick<DryRun, 'dryRun' | 'limits'>> {
   const { policies, freezes } = context;

@@ -31,8 +31,9 @@ export async function transfer(
     ? await approvalOfKey(context.store, identity, idempotencyKey!).catch(throwDatabaseError)
     : undefined;
   const repeating = earlier && (await context.accounts.find(context.store, earlier.address));
+  const earlierTransfer = earlier?.kind === 'transfer' ? earlier : undefined;
   const receiver = isKeyUsed
-    ? await repeatedReceiver(context, body.receiver, caller, earlier).catch(throwDatabaseError)
+    ? await repeatedReceiver(context, body.receiver, caller, earlierTransfer).catch(throwDatabaseError)
     : body.receiver;
   const requested = await transferOf(
     context,
