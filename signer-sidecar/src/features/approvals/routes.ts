@@ -184,7 +184,7 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
         const { caller, body } = request;
         if (found.kind === 'transfer')
           return transferResult(context, await approve(context, found, caller, body.wait, paymentResponder(context)));
-        // A released client shows a call as a payment of nothing.
+        // A client that knows no calls would show this one as a payment of nothing.
         if (body.callHash !== callHash(found)) throw callNotShown();
         return approve(context, found, caller, body.wait, callResponder(context));
       },

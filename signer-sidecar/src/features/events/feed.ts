@@ -40,7 +40,7 @@ export interface FeedQuery {
   /** A cursor, `now`, or undefined for the oldest event. */
   readonly after: string | undefined;
   readonly limit: number;
-  /** Defaults to all types but those of calls, which released readers do not expect. */
+  /** Defaults to all types but those of calls, which a reader of payments does not expect. */
   readonly types?: readonly string[] | undefined;
 }
 
