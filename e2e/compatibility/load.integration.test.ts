@@ -138,7 +138,7 @@ describe.skipIf(postgresBinaries() === undefined)('a released backup', () => {
       expect(await contentOf(openStore(embedded, log))).toEqual(inPlace);
     });
 
-    test.runIf(release.backupRows.approval_runs)('keeps the rejected payments, which rejected_before warns of', () => {
+    test.runIf(release.migration >= 39)('keeps the rejected payments, which rejected_before warns of', () => {
       expect(inPlace.rejected_payments).not.toEqual([]);
     });
 
@@ -149,9 +149,9 @@ describe.skipIf(postgresBinaries() === undefined)('a released backup', () => {
       expect(await load(server, path('truncated.ndjson'))).toMatchObject(failure('is truncated'));
       expect(await tables()).toEqual([]);
 
-      // Migration 0042 creates a table of this name.
-      await postgres.sql('CREATE VIEW own_payees AS SELECT 1', server.database);
-      expect(await load(server)).toMatchObject(failure('own_payees'));
+      // Migration 0044 needs this name.
+      await postgres.sql('CREATE VIEW approval_requests AS SELECT 1', server.database);
+      expect(await load(server)).toMatchObject(failure('approval_requests'));
       expect(await tables()).toEqual([]);
     });
 
