@@ -53,7 +53,6 @@ export const statementEntry = z
       .meta({ description: 'Set if the entry adds up this many transfers. `hash` is that of one of them.' }),
     authorization: authorization.optional(),
     acknowledgement: acknowledgement.optional(),
-    // Not `balance`, which the released CSV writer would copy into its decimal column.
     balanceAfter: described("The account's base units after the entry and all earlier `differences`.").optional(),
   })
   .meta({ id: 'StatementEntry' });

@@ -27,7 +27,7 @@ export function imagesIn(pod: PodTemplateSpec | undefined): string {
   return imagesKey({ geth: images.get('geth') ?? '', sidecar: images.get(GATEWAY) ?? '' });
 }
 
-/** Fields that do not end a rollback when they change. Moving a field in or out changes released hashes. */
+/** Fields that do not end a rollback when they change. Moving a field in or out changes stored hashes. */
 type Unhashed =
   | 'consortiumRef'
   | 'organization'

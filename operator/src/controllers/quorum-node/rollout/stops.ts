@@ -121,7 +121,7 @@ export class Stops {
     if (!reported || head === undefined) return last;
     // Even after a clean shutdown, the node can return with an empty or older volume.
     if (last && (last.headVerified === false || head < (last.block ?? 0))) {
-      // An older gateway status describes the process that exited.
+      // A status from before the exit describes the process that exited.
       if (!(Date.parse(reported.time) > Date.parse(last.time))) return last;
       return this.#verify(
         id,
