@@ -101,6 +101,27 @@ export const RELEASES: readonly Release[] = [
     ledgerDay: '2027-01-04',
     nextNonce: 20,
   },
+  {
+    name: '0.7.0',
+    migration: 42,
+    backup: 'nightly-20270105130000',
+    backupRows: {
+      transactions: 25,
+      approvals: 28,
+      approval_runs: 3,
+      approval_calls: 7,
+      approved_calls: 2,
+      rejected_payments: 7,
+      later_freezes: 1,
+      own_payees: 1,
+      changes: 11,
+    },
+    auditEntries: 182,
+    logLines: 40,
+    filteredBlock: 161,
+    ledgerDay: '2027-01-05',
+    nextNonce: 22,
+  },
 ];
 
 /** The releases that the slow tests cover in this run. */
@@ -205,8 +226,19 @@ export interface QuorumFacts extends FeedFacts {
   readonly unreviewedDebit: { readonly token: string; readonly hash: string };
 }
 
+/** Contents of test-only-facts.json for a release at migration 0042 or later. */
+export interface CallFacts extends QuorumFacts {
+  /** The ids of the calls' approval requests. `created` and `creation` create a contract, and the latter waits. */
+  readonly calls: Readonly<
+    Record<'signed' | 'pending' | 'rejected' | 'withdrawn' | 'created' | 'creation' | 'allowance', string>
+  >;
+  /** The id of the waiting request for a file that pays the coin. */
+  readonly coinFile: string;
+}
+
 export interface ApprovalAnswer {
   readonly id: string;
+  readonly state: string;
   readonly reference?: string;
   readonly expiresAt: string;
   readonly nextStep?: string;
@@ -241,6 +273,14 @@ export interface FeedAnswers extends Answers {
 export interface QuorumAnswers extends FeedAnswers {
   readonly quorum: ChangeList;
   readonly decidedChanges: ChangeView[];
+}
+
+/** Contents of answers.json for a release at migration 0042 or later. */
+export interface CallAnswers extends QuorumAnswers {
+  readonly calls: ApprovalAnswer[];
+  readonly callEvents: EventPage['events'];
+  /** bob's proposals of payees. */
+  readonly proposals: { readonly state: string; readonly expiresAt?: string; readonly nextStep?: string }[];
 }
 
 /** Runs `kubectl quorum` and returns its stdout. Throws CommandError unless it exits with 0. */

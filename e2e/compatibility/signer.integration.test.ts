@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
@@ -12,7 +12,7 @@ import { postgresClient } from '@quorum-operator/signer-sidecar/features/backup/
 import { queryReport } from '@quorum-operator/signer-sidecar/features/ledger/queries.ts';
 import { listTransactions } from '@quorum-operator/signer-sidecar/features/payments/history-rows.ts';
 import { type RunningGateway, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
-import { marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
+import { AGENT_CREATION, marketCall, marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { tokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/token.ts';
 import {
@@ -33,6 +33,8 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import {
   type Answers,
+  type CallAnswers,
+  type CallFacts,
   cli,
   type Facts,
   type FeedAnswers,
@@ -52,6 +54,9 @@ import {
 const log = pino({ level: 'silent' });
 /** PUSH1 0, PUSH1 0, LOG0. */
 const EMIT_LOG = '0x60006000a0';
+const ACME = `0x${'aa'.repeat(20)}`;
+/** The address in the payee proposal that waits. */
+const CARGO = `0x${'c1'.repeat(20)}`;
 const describeReleases = describe.skipIf(postgresBinaries() === undefined).each(RELEASES_OF_TIER);
 
 describeReleases('a gateway on the Postgres database and tokens of release $name', (release) => {
@@ -62,6 +67,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
   const hasSettlements = release.migration >= 28;
   const hasFeed = release.migration >= 34;
   const hasQuorum = release.migration >= 39;
+  const hasCalls = release.migration >= 42;
   let issuer: Awaited<ReturnType<typeof makeIssuer>>;
   let pki: TestPki;
   let postgres: TestPostgres;
@@ -100,6 +106,10 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       const [provider] = json<{ issuers: object[] }>('issuers/issuers.json').issuers;
       const issuers = [{ ...provider, jwks: issuer.config![0]!.jwks }];
       writeFileSync(path('issuers/issuers.json'), JSON.stringify({ issuers }));
+    }
+    if (hasCalls) {
+      // The upgraded operator writes the whole policies and the payees under their plain names.
+      for (const name of ['policies.json', 'payees.json']) renameSync(path(`current-${name}`), path(name));
     }
     gateway = await startOnReleasedData('alpha-member', '.');
     user = { token: await issuer.token(facts.user, 'rpc://eth_* rpc://personal_sign', { roles: ['developer'] }) };
@@ -287,6 +297,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       onTestFinished(() => replaced.stop());
       const message = hexlify(toUtf8Bytes('replaced'));
       const { body } = await call('personal_sign', [message, address], facts.session, replaced);
+      expect(body.error).toBeUndefined();
       expect(verifyMessage('replaced', body.result).toLowerCase()).toBe(address);
       const actions = await execute(
         `SELECT action FROM audit, LATERAL (SELECT entry::json #>> '{purpose,action}' AS action) AS purpose
@@ -369,7 +380,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
           ...stored,
           ...(warnings && { warnings: warnings.map(({ reason }) => ({ reason })) }),
         }));
-        const added = ['rejected_before', 'approval_revoked'];
+        const added = hasCalls ? [] : ['rejected_before', 'approval_revoked'];
         const listed: { warnings: { reason: string }[] }[] = (await as('bob', '/v1/approvals')).approvals;
         for (const each of listed) each.warnings = each.warnings.filter(({ reason }) => !added.includes(reason));
         expect(listed).toMatchObject(approvals);
@@ -403,6 +414,12 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
               ['file-rejected-1', 'reference_conflict'],
               ['file-rejected-2', 'allowed'],
             ]
+          : []),
+        ...(hasCalls
+          ? ['coin', 'mint', 'sent'].flatMap((kind) => [
+              [`${kind}-signed`, 'reference_conflict'],
+              [`${kind}-rejected`, 'allowed'],
+            ])
           : []),
       ])('paying the reference of the %s payment again is answered with %s', async (reference, expected) => {
         const { token, policyVersion } = paid();
@@ -518,7 +535,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
 
           test('the waiting transfer of the coin is signed with its value', async () => {
             const { hash } = await as('adele', approveRoute('coin-pending'), { wait: 60 });
-            const transfer = { to: `0x${'aa'.repeat(20)}`, value: toQuantity(52), input: '0x' };
+            const transfer = { to: ACME, value: toQuantity(52), input: '0x' };
             expect(await chain.rpc('eth_getTransactionByHash', [hash])).toMatchObject(transfer);
           });
         }
@@ -591,7 +608,8 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
 
           test("the feed has the released events, and continues after the release's last cursor", async () => {
             const { events, next } = recordedAnswers().feed;
-            expect((await read(`/v1/events?limit=${events.length}`, reader)).body).toMatchObject({ events, next });
+            const { body } = await read('/v1/events?limit=1000', reader);
+            expect(body.events.slice(0, events.length)).toMatchObject(events);
             const freeze = { path: '/v1/accounts/default/freeze', token: await administrator() };
             expect((await requestWithRetry({}, freeze, reader)).status).toBe(200);
             const later = (await read(`/v1/events?after=${next}&types=account`, reader)).body.events;
@@ -599,6 +617,16 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
             expect(later).toMatchObject([...acknowledged, { type: 'account.frozen' }, { type: 'account.frozen' }]);
             expect((await read(`/v1/events?after=${fed().lostCursor}`, reader)).body.reason).toBe('cursor_lost');
           });
+
+          if (hasCalls) {
+            test("the feed has the calls' released events", async () => {
+              const { callEvents } = json<CallAnswers>('answers.json');
+              expect(callEvents.map(({ type }) => type)).toEqual(
+                expect.arrayContaining(['call.signed', 'call.rejected']),
+              );
+              expect((await read('/v1/events?types=call&limit=1000', reader)).body.events).toMatchObject(callEvents);
+            });
+          }
 
           test('the released cursor file stays disabled, and resumes webhooks with the refused event', async () => {
             const deliveries: { headers: IncomingHttpHeaders; body: string }[] = [];
@@ -635,6 +663,82 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
         });
       }
 
+      if (hasCalls) {
+        const called = () => facts as CallFacts;
+        const recordedAnswers = () => json<CallAnswers>('answers.json');
+        const sent = (hash: string) => chain.rpc('eth_getTransactionByHash', [hash]) as Promise<{ input: string }>;
+
+        /** Approves the call that the gateway shows. */
+        async function approveCall(subject: 'adele' | 'carol', name: keyof CallFacts['calls']): Promise<Reply['body']> {
+          const route = `/v1/approvals/${called().calls[name]}`;
+          return as(subject, `${route}/approve`, { callHash: (await as(subject, route)).call.hash, wait: 60 });
+        }
+
+        test('calls are listed as the release listed them', async () => {
+          const calls = recordedAnswers().calls.map(({ expiresAt: _, nextStep: __, warnings, ...stored }) => ({
+            ...stored,
+            warnings: warnings!.map(({ reason }) => ({ reason })),
+          }));
+          expect(new Set(calls.map(({ state }) => state))).toEqual(
+            new Set(['pending', 'signed', 'rejected', 'withdrawn']),
+          );
+          expect((await as('bob', '/v1/approvals?kind=call')).approvals).toMatchObject(calls);
+        });
+
+        test("a call's released vote counts once, and a second approver signs its calldata", async () => {
+          expect(await approveCall('carol', 'pending')).toMatchObject({ state: 'awaiting_approval' });
+          expect(await sent((await approveCall('adele', 'pending')).hash)).toMatchObject({
+            to: called().unreviewedDebit.token,
+            input: marketCall('approve', ACME, 6),
+          });
+        });
+
+        test.each([
+          ['creation', AGENT_CREATION],
+          ['allowance', marketCall('approve', ACME, 70)],
+        ] as const)('the waiting %s is signed with its data', async (name, input) => {
+          await approveCall('carol', name);
+          expect(await sent((await approveCall('adele', name)).hash)).toMatchObject({ input });
+        });
+
+        test("the waiting file's rows were sent with their references", async () => {
+          const [{ hash }] = (await as('bob', '/v1/transactions?reference=file-waiting-2')).transactions;
+          expect(referenceIn((await sent(hash)).input)).toBe('file-waiting-2');
+        });
+
+        test('the waiting file of the coin pays its values', async () => {
+          const route = `/v1/approvals/${called().coinFile}/approve`;
+          await as('carol', route, {});
+          const { rows } = await as('adele', route, { wait: 60 });
+          expect(await Promise.all(rows.map(({ hash }: { hash: string }) => sent(hash)))).toMatchObject(
+            [1n, 2n].map((thousandths) => ({ to: ACME, value: toQuantity(thousandths * 10n ** 15n), input: '0x' })),
+          );
+        });
+
+        test.each(['rejected', 'file-rejected-2'])(
+          'a new request for the reference %s is warned',
+          async (reference) => {
+            const transfer = { account: 'default', token: paid().token, receiver: address, amount: '60', reference };
+            const { approval } = await as('bob', '/v1/transfers', transfer);
+            expect(approval.warnings).toContainEqual(expect.objectContaining({ reason: 'rejected_before' }));
+          },
+        );
+
+        test('the current policies allow a payee that the organization has confirmed, and no waiting one', async () => {
+          const { token } = answers().payments.find(({ reference }) => reference === 'settled-paid')!;
+          const dryRun = (receiver: string) =>
+            as('bob', '/v1/transfers', { account: 'default', token, receiver, amount: '1', dryRun: true });
+          expect(await dryRun('Bolt AG')).toMatchObject({ verdict: 'allowed' });
+          expect(await dryRun(CARGO)).toMatchObject({ verdict: 'refused', rule: 'recipients' });
+        });
+
+        test('payee proposals read as in the release', async () => {
+          const proposals = recordedAnswers().proposals.map(({ expiresAt: _, nextStep: __, ...stored }) => stored);
+          expect(proposals.map(({ state }) => state).sort()).toEqual(['applied', 'pending', 'rejected', 'withdrawn']);
+          expect((await as('bob', '/v1/payee-proposals')).proposals).toMatchObject(proposals);
+        });
+      }
+
       test('the frozen account stays frozen', async () => {
         const { body } = await call('personal_sign', ['0x01', tokens.keys[1]!.address]);
         expect(body.error?.data.reason).toBe('account_frozen');
@@ -652,9 +756,17 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
             const { quorum, decidedChanges } = recordedAnswers();
             // A recovery is postponed while no gateway runs.
             const changes = quorum.changes.map(({ expiresAt: _, dueAt: __, nextStep: ___, ...stored }) => stored);
-            expect(changes.map(({ kind }) => kind)).toEqual(['unfreeze', 'configuration', 'recovery']);
+            expect(changes.map(({ kind }) => kind)).toEqual([
+              'unfreeze',
+              'configuration',
+              'recovery',
+              ...(hasCalls ? ['payees'] : []),
+            ]);
             expect(await administer('adele', '/v1/changes')).toMatchObject({ ...quorum, changes });
-            expect(decidedChanges.map(({ state }) => state)).toEqual(['applied', 'applied', 'rejected', 'withdrawn']);
+            expect(decidedChanges.map(({ state }) => state)).toEqual([
+              ...['applied', 'applied', 'rejected', 'withdrawn'],
+              ...(hasCalls ? ['applied', 'rejected', 'withdrawn'] : []),
+            ]);
             for (const change of decidedChanges)
               expect(await administer('adele', `/v1/changes/${change.id}`)).toMatchObject(change);
           });
@@ -676,11 +788,31 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
             });
           });
 
+          if (hasCalls) {
+            test('the waiting payee proposal applies with the second confirmation', async () => {
+              expect(await decide('adele', 'confirm', 'payees')).toMatchObject({ state: 'pending' });
+              expect(await decide('boris', 'confirm', 'payees')).toMatchObject({ state: 'applied' });
+              expect((await as('bob', '/v1/payees')).payees.slice(-2)).toMatchObject([
+                { name: 'Bolt AG', source: 'organization' },
+                { name: 'Cargo Ltd', address: CARGO, source: 'organization' },
+              ]);
+            });
+          }
+
           test('the waiting recovery is not due, and another administrator can veto it', async () => {
             expect(await administer('boris', '/v1/quorum/recovery', {})).toMatchObject({ state: 'pending' });
             expect(await decide('adele', 'reject', 'recovery')).toMatchObject({ state: 'rejected' });
             expect(await administer('adele', '/v1/changes')).toMatchObject({ required: 2, changes: [] });
           });
+
+          if (hasCalls) {
+            test('a released veto stays with the payee that is proposed again', async () => {
+              const payees = [{ name: 'Bolt AG', address: `0x${'b1'.repeat(20)}` }];
+              const { proposal } = await as('bob', '/v1/payee-proposals', { payees });
+              const { warnings } = await administer('adele', `/v1/changes/${proposal.id}`);
+              expect(warnings).toContainEqual(expect.objectContaining({ reason: 'vetoed' }));
+            });
+          }
         });
       }
     });
@@ -704,7 +836,7 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     test('the transaction that a node accepted reads as sent, and is sent again until it is mined', async () => {
       const hash = (facts as PaymentFacts).sentTransaction;
       const stored = await execute(`SELECT status FROM transactions WHERE hash = '${hash}'`, 'untouched');
-      expect(stored).toEqual([{ status: 'signed' }]);
+      expect(stored).toEqual([{ status: hasCalls ? 'sent' : 'signed' }]);
       const store = new PostgresStore({ ...postgres.config, database: 'untouched' }, log);
       onTestFinished(() => store.close());
       await store.whenReady();
