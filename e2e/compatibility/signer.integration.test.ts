@@ -57,6 +57,8 @@ const EMIT_LOG = '0x60006000a0';
 const ACME = `0x${'aa'.repeat(20)}`;
 /** The address in the payee proposal that waits. */
 const CARGO = `0x${'c1'.repeat(20)}`;
+/** Tables without users' data, which a migration may change: the running gateways, and the progress of a backfill. */
+const BOOKKEEPING_TABLES = ['gateways', 'payments_backfill'];
 const describeReleases = describe.skipIf(postgresBinaries() === undefined).each(RELEASES_OF_TIER);
 
 describeReleases('a gateway on the Postgres database and tokens of release $name', (release) => {
@@ -207,7 +209,8 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
       const selects = tables.map((name) => `SELECT '${name}' AS "table", to_jsonb(t) AS "row" FROM ${name} t`);
       return execute<{ table: string; row: object }>(selects.join(' UNION ALL '), 'untouched');
     };
-    const inserts = readFileSync(path('signer.sql'), 'utf8').match(/(?<=^INSERT INTO public\.)\w+/gm) ?? [];
+    const dumped = readFileSync(path('signer.sql'), 'utf8').match(/(?<=^INSERT INTO public\.)\w+/gm) ?? [];
+    const inserts = dumped.filter((table) => !BOOKKEEPING_TABLES.includes(table));
     const tables = [...new Set(inserts)];
     const before = await rowsOf(tables);
     expect(before).toHaveLength(inserts.length);
