@@ -124,37 +124,14 @@ export const RELEASES: readonly Release[] = [
   },
 ];
 
+/** The only release whose interfaces and schemas are recorded. */
+export const PREVIOUS_RELEASE: Release = RELEASES.at(-1)!;
+
 /** The releases that the slow tests cover in this run. */
 export const RELEASES_OF_TIER: readonly Release[] = releasesOf(RELEASES, process.env.QUORUM_TEST_TIER);
 
 export function recorded({ name }: Release, file: string): string {
   return fileURLToPath(new URL(`./${name}/${file}`, import.meta.url));
-}
-
-/** Parses the `<kind> <name>: <words>` lines of one kind from interfaces.txt. Throws if there are none. */
-export function released(release: Release, kind: string): [name: string, words: string[]][] {
-  const text = readFileSync(recorded(release, 'interfaces.txt'), 'utf8');
-  const lines = [...text.matchAll(new RegExp(`^${kind} (.+?):(.*)$`, 'gm'))];
-  if (lines.length === 0) throw new Error(`${release.name}/interfaces.txt has no line of kind ${kind}`);
-  return lines.map(([, name, words]) => [name!, words!.match(/\S+/g) ?? []]);
-}
-
-/** Lists the released names and words of a kind that `current` lacks. Additions are allowed. */
-export function missing(
-  release: Release,
-  kind: string,
-  current: Readonly<Record<string, readonly string[]>>,
-): string[] {
-  return released(release, kind).flatMap(([name, words]) => {
-    const found = current[name];
-    return found ? words.filter((word) => !found.includes(word)).map((word) => `${name}: ${word}`) : [name];
-  });
-}
-
-/** Label names of a prom-client registry's metrics, keyed by `<metric> <type>`. */
-export function metricsOf(registry: { getMetricsAsArray(): unknown[] }): Record<string, string[]> {
-  const metrics = registry.getMetricsAsArray() as { name: string; type: string; labelNames: string[] }[];
-  return Object.fromEntries(metrics.map(({ name, type, labelNames }) => [`${name} ${type}`, labelNames]));
 }
 
 export interface Stored {

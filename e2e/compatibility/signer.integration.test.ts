@@ -40,16 +40,15 @@ import {
   type FeedAnswers,
   type FeedFacts,
   type LaterFacts,
-  metricsOf,
-  missing,
   type PaymentFacts,
+  PREVIOUS_RELEASE,
   type QuorumAnswers,
   type QuorumFacts,
   RELEASES_OF_TIER,
-  released,
   sidecar,
   useStored,
 } from './release-fixture.ts';
+import { metricsOf, missing, released } from './released-interfaces.ts';
 
 const log = pino({ level: 'silent' });
 /** PUSH1 0, PUSH1 0, LOG0. */
@@ -877,20 +876,22 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
     expect(JSON.parse(stdout).rows).toMatchObject(release.backupRows);
   });
 
-  test.each(released(release, 'route'))('the released routes exist: %s', async (name, paths) => {
-    const [port, method] = name.split(' ') as [keyof RunningGateway['ports'], string];
-    const exists = async (route: string): Promise<boolean> => {
-      if (port === 'probes') return (await fetch(`http://127.0.0.1:${gateway.ports.probes}${route}`)).status !== 404;
-      const request = { ...(port === 'ops' ? operator : user), method, path: route.replace(/\{\w+\}/, 'x') };
-      const { status, body } = await post(gateway.ports[port], pki, '', request);
-      // An existing route may return 404 for an unknown ID, but then with a specific reason.
-      return ![404, 405].includes(status) || (body.reason ?? 'http') !== 'http';
-    };
-    expect(await exists('/v1/no-such-route')).toBe(false);
-    for (const route of paths) expect(await exists(route), route).toBe(true);
-  });
+  if (release === PREVIOUS_RELEASE) {
+    test.each(released('route'))('the released routes exist: %s', async (name, paths) => {
+      const [port, method] = name.split(' ') as [keyof RunningGateway['ports'], string];
+      const exists = async (route: string): Promise<boolean> => {
+        if (port === 'probes') return (await fetch(`http://127.0.0.1:${gateway.ports.probes}${route}`)).status !== 404;
+        const request = { ...(port === 'ops' ? operator : user), method, path: route.replace(/\{\w+\}/, 'x') };
+        const { status, body } = await post(gateway.ports[port], pki, '', request);
+        // An existing route may return 404 for an unknown ID, but then with a specific reason.
+        return ![404, 405].includes(status) || (body.reason ?? 'http') !== 'http';
+      };
+      expect(await exists('/v1/no-such-route')).toBe(false);
+      for (const route of paths) expect(await exists(route), route).toBe(true);
+    });
 
-  test('the released metrics have their types and labels', () => {
-    expect(missing(release, 'gateway-metric', metricsOf(gateway.metrics.registry))).toEqual([]);
-  });
+    test('the released metrics have their types and labels', () => {
+      expect(missing('gateway-metric', metricsOf(gateway.metrics.registry))).toEqual([]);
+    });
+  }
 });
