@@ -1,5 +1,6 @@
 import { until } from '@quorum-operator/common/test/until.ts';
 import { NEWEST_MIGRATION } from '@quorum-operator/signer-sidecar/adapters/store/migrate.ts';
+import { post, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { CHAIN, Treasury } from './treasury.ts';
@@ -79,5 +80,17 @@ describe.skipIf(!postgresBinaries())(`an outdated gateway on ${CHAIN} (Postgres)
     await until(async () => (await treasury.status(0)).ready);
     for (const _ of [1, 2]) expect((await pay(2, 'fenced')).body.state).toBe('mined');
     expect(await amounts()).toEqual([1, 2]);
+  });
+
+  test("a new gateway leaves the database to the running one until a client's request", async () => {
+    await setMinWriter(NEWEST_MIGRATION - 1);
+    const restart = treasury.rollOut([{ name: 'default' }], [0]);
+    const waits = async () =>
+      (await treasury.status(0).catch(() => undefined))?.lastError?.includes('will be migrated');
+    await expect.poll(waits, { timeout: 60_000 }).toBe(true);
+    const request = { headers: await treasury.headers('alice') };
+    await post(treasury.port(0), treasury.pki, rpc('eth_blockNumber'), request);
+    await restart;
+    expect((await pay(3, 'upgraded')).body.state).toBe('mined');
   });
 });

@@ -78,6 +78,7 @@ export function createUserListener(
     log,
     drainTimes,
     isOutdated: signing?.isOutdated,
+    onClient: signing?.onClient,
     tlsPollMs,
   });
   return { listener, tracing, tenants };

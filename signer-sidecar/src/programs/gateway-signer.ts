@@ -62,6 +62,8 @@ export interface Signing {
   selfTests(all: boolean): Promise<SelfTests>;
   status(): SignerStatus;
   isOutdated(): boolean;
+  /** Call it for each request that is not another gateway's. */
+  onClient(): void;
   stop(): Promise<void>;
 }
 
@@ -145,7 +147,7 @@ export async function startSigner(
       : route;
   const written = overrides.chained && { log: overrides.chained, folder: tmpdir() };
   const demanded = (): Store => {
-    database?.demand();
+    database?.demand('cluster');
     return forBackup;
   };
   return {
@@ -165,6 +167,7 @@ export async function startSigner(
       ),
     status: statusReader(parts, signer, configuration, separation, controls),
     isOutdated: () => database?.isOutdated() === true,
+    onClient: () => database?.demand('client'),
     async stop() {
       credentials?.stop();
       separation?.stop();
@@ -271,7 +274,7 @@ function createKeyOpening(
     audit: {
       write: (entry) => {
         // The node cannot start before its Tessera.
-        database?.demand();
+        database?.demand('cluster');
         return context.audit.write(entry);
       },
     },

@@ -6,7 +6,7 @@ import type { DatabaseConfig, SignerConfig } from '@quorum-operator/common/contr
 import { DATABASE_FILE, type ExpectedDatabase } from '@quorum-operator/common/contracts/signer-database.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import { type Queries, StoreUnavailableError } from '../../adapters/store/store.ts';
@@ -101,21 +101,24 @@ describe.skipIf(postgresBinaries() === undefined)("a signer's database (Postgres
     expect(await database.store.query('SELECT address FROM accounts')).toEqual([{ address: ACCOUNT }]);
   });
 
-  test.each(['the pod can serve', 'no other gateway is left for a request'])('migrates only when %s', async (event) => {
+  test.each([
+    { canServe: true, others: false, demand: undefined, migrates: true },
+    { canServe: true, others: true, demand: 'client', migrates: true },
+    { canServe: false, others: false, demand: 'cluster', migrates: true },
+    { canServe: true, others: true, demand: undefined, migrates: false },
+    { canServe: true, others: true, demand: 'cluster', migrates: false },
+    { canServe: false, others: true, demand: 'client', migrates: false },
+    { canServe: false, others: false, demand: 'client', migrates: false },
+  ] as const)('decides whether to migrate: %j', async ({ canServe, others, demand, migrates }) => {
     const { config, id, stop } = await inUse();
     await stop();
     await postgres.sql('UPDATE database_identity SET min_writer = min_writer - 1', config.database);
-    const { database, store, reaches } = open(config, { id });
-    const canServe = vi.fn(async () => false);
-    database.canServe = canServe;
-    await postgres.sql("INSERT INTO gateways (name, server) VALUES ('other', '')", config.database);
-    if (event !== 'the pod can serve') database.demand();
-    canServe.mockClear();
-    await until(() => canServe.mock.calls.length > 2);
-    expect([store.ready(), database.fence().minWriter]).toEqual([false, undefined]);
-    if (event === 'the pod can serve') canServe.mockResolvedValue(true);
-    else await postgres.sql('DELETE FROM gateways', config.database);
-    await reaches('serving');
+    if (others) await postgres.sql("INSERT INTO gateways (name, server) VALUES ('other', '')", config.database);
+    const { database, store } = open(config, { id });
+    database.canServe = async () => canServe;
+    if (demand) database.demand(demand);
+    await until(() => store.ready() || store.lastError()?.includes('will be migrated') === true);
+    expect(store.ready()).toBe(migrates);
   });
 
   test('does not initialize its database again when it is emptied, unless it is abandoned', async () => {

@@ -35,7 +35,8 @@ const REFUSALS = {
   empty: `the database is empty, and the gateway is not allowed to initialize it. ${SEE_STATUS}`,
   foreign: `the database is not this signer's. ${SEE_STATUS}`,
   closed: `the database is closed for a move. ${SEE_STATUS}`,
-  premature: 'the database will be migrated when this pod can serve requests',
+  premature:
+    'the database will be migrated when this pod can serve, and clients come to it or the other gateways have stopped',
   uncompared:
     'the database may be behind the chain. Signing starts when a node has a new block, and the two have been compared',
 };
@@ -54,10 +55,7 @@ export class SignerDatabase {
   readonly forBackup: Store;
   /** Awaited before the gateway begins to use a database, in the transaction that checks its identity. */
   beforeUse: ((queries: Queries) => Promise<unknown>) | undefined;
-  /**
-   * Whether the pod could serve requests if it had its database. A migration waits for that, because it stops the other
-   * gateways from signing, and because a pod that never starts must be able to return to its previous image.
-   */
+  /** Whether the pod could serve if it had its database. One that never starts must be able to return to its previous image. */
   canServe: () => Promise<boolean> = async () => true;
   readonly #driver: Driver;
   readonly #expectation: Expectation;
@@ -70,7 +68,7 @@ export class SignerDatabase {
   /** Set while the database is the signer's, and migrated. */
   #own: IdentityRow | undefined;
   #failure: string | undefined;
-  #neededUntil = 0;
+  readonly #demandedAt = { client: Number.NEGATIVE_INFINITY, cluster: Number.NEGATIVE_INFINITY };
   #checked = Promise.withResolvers<void>();
 
   constructor({ database, policiesFile, accounts }: SignerConfig, log: Logger, checkMs = CHECK_MS) {
@@ -103,11 +101,11 @@ export class SignerDatabase {
   }
 
   /**
-   * Lets a migration begin although the pod cannot serve, unless another gateway runs. For requests that must succeed
-   * while the node is down, and that the caller also sends to the other gateways.
+   * Notes a request that needs the database, which may start a waiting migration.
+   * @param by `cluster` is Tessera or a backup. They try every gateway, and must succeed while the node is down.
    */
-  demand(): void {
-    this.#neededUntil = performance.now() + DEMAND_MS;
+  demand(by: 'client' | 'cluster'): void {
+    this.#demandedAt[by] = performance.now();
   }
 
   /** Returns the id of a serving database that must be compared with the chain. */
@@ -215,9 +213,11 @@ export class SignerDatabase {
     if (applied.length > 0) this.#log.info({ applied }, 'database migrated');
   }
 
+  /** A migration stops the running gateways from signing, so it waits until they have left or their clients come here. */
   async #isDue(queries: Queries): Promise<boolean> {
-    const isNeeded = performance.now() < this.#neededUntil;
-    return (await this.canServe()) || (isNeeded && !(await hasRunningGateway(queries)));
+    const waits = (by: 'client' | 'cluster'): boolean => performance.now() - this.#demandedAt[by] < DEMAND_MS;
+    if (await hasRunningGateway(queries)) return waits('client') && this.canServe();
+    return waits('cluster') || this.canServe();
   }
 
   async #use(found: IdentityRow, { file }: Expected): Promise<void> {

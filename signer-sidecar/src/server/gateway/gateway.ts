@@ -68,6 +68,7 @@ export interface GatewayParts {
   log: Logger;
   drainTimes: DrainTimes;
   isOutdated?: (() => boolean) | undefined;
+  onClient?: (() => void) | undefined;
   tlsPollMs: number | undefined;
 }
 
@@ -170,6 +171,7 @@ export class Gateway {
     const started = performance.now();
     const { socket } = request;
     let release: (() => void) | undefined;
+    let isGateway = false;
     try {
       if (client.refusal !== undefined) throw client.refusal;
       if (config.page !== undefined && isPagePath(path(request))) {
@@ -185,6 +187,7 @@ export class Gateway {
         acceptsCertificate(config, request, client),
         target?.route.issuersFor,
       );
+      isGateway = identity.isNode === true || identity.tenant !== undefined;
       if (target !== undefined && identity.tenant !== undefined) throw badCertificate('a tenant may use only JSON-RPC');
       release = this.#connections.hold(socket, identityKey(identity));
       if (target === undefined) await this.#serveRpc(request, response, client, identity);
@@ -192,6 +195,7 @@ export class Gateway {
     } catch (thrown) {
       this.#refuse(request, response, client, toRpcError(thrown));
     } finally {
+      if (!isGateway) this.#parts.onClient?.();
       if (release === undefined) this.#connections.limitPipelining(socket);
       else release();
       metrics.request(client.address, isRest(request) ? 'rest' : 'http', (performance.now() - started) / 1000);

@@ -2,7 +2,7 @@ import type { Fence } from '@quorum-operator/common/contracts/signer-database.ts
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { expect, test } from 'vitest';
 import { createdToken, knownStatus, observation, signer } from '../../../../test/hsm-signer/fixtures.ts';
-import { decideFence, excludesOutdated, fenceVerdict } from './fence.ts';
+import { decideFence, fenceVerdict, selectsWriters } from './fence.ts';
 
 interface Gateway {
   fence?: Fence;
@@ -33,7 +33,10 @@ function given(list: Gateway[], recorded: object = {}) {
 test.each<[string, Gateway[], object, string[], string | undefined, boolean]>([
   ['no gateway reports a version', [{}, {}], {}, [], undefined, false],
   ['all gateways are current', [current, current], {}, [], undefined, false],
-  ['a new gateway has not migrated yet', [current, { fence: { version: 46 } }], {}, [], undefined, false],
+  ['a new gateway has not migrated yet', [current, { fence: { version: 46 } }], {}, [], 'progressing', true],
+  ['it has not, and the others report no version', [{}, { fence: { version: 46 } }], {}, [], 'progressing', true],
+  ['it has not, and no other is Ready', [{ ready: false }, { fence: { version: 46 } }], {}, [], undefined, false],
+  ['a current gateway is starting', [current, { fence: { version: 45 } }], {}, [], undefined, false],
   ['one gateway reports no version', [{}, current], {}, ['0'], 'progressing', true],
   [
     'one has not noticed a migration',
@@ -47,9 +50,9 @@ test.each<[string, Gateway[], object, string[], string | undefined, boolean]>([
   ['every pod was rolled back', [{}, {}], { minWriter: 45 }, ['0', '1'], 'failing', false],
   ['an earlier copy of the database is back', [current], { minWriter: 46 }, [], undefined, false],
   ['a gateway is unreachable', [{ unreachable: true }, current], {}, [], undefined, false],
-  ['the newer gateway has another database', [{}, { ...current, id: 'other' }], {}, [], undefined, false],
+  ['the newer gateway has another database', [{}, { ...current, id: 'other' }], {}, [], 'progressing', true],
 ])('finds the outdated pods when %s', (_, gateways, recorded, outdated, verdict, excludes) => {
   const input = given(gateways, recorded);
   const fence = decideFence(input);
-  expect([fence.outdated, fenceVerdict(input)?.kind, excludesOutdated(fence)]).toEqual([outdated, verdict, excludes]);
+  expect([fence.outdated, fenceVerdict(input)?.kind, selectsWriters(fence)]).toEqual([outdated, verdict, excludes]);
 });

@@ -5,6 +5,7 @@ import { reasons } from '../../../domain/reasons/hsm-signer.ts';
 import { podIsReady } from '../../../domain/workload/pod-status/pod.ts';
 import type { Verdict } from '../../../runtime/conditions.ts';
 import type { SignerObservation } from '../observation.ts';
+import type { GatewayPolicies } from '../policies.ts';
 import { decideDatabase } from './decide.ts';
 
 const MAX_LISTED = 16;
@@ -14,6 +15,8 @@ export interface FenceDecision {
   readonly minWriter: number | undefined;
   /** Names of the pods whose gateways are older. */
   readonly outdated: readonly string[];
+  /** Names of the newer pods that leave the database to `writers` until clients come to them. */
+  readonly waiting: readonly string[];
   /** The Ready pods whose gateways may write. */
   readonly writers: readonly Pod[];
 }
@@ -26,20 +29,21 @@ export function decideFence(observation: SignerObservation): FenceDecision {
   // After a rollback of every pod, no gateway may be left that reports the minimum.
   const recorded = signer.status?.database?.id === id ? signer.status?.database?.minWriter : undefined;
   const minWriter = reported.length > 0 ? Math.max(...reported) : recorded;
-  const outdated = gateways
-    .filter(({ signing }) => signing !== undefined && (signing.fence?.version ?? 0) < (minWriter ?? 0))
-    .flatMap(({ pod }) => pod ?? [])
-    .sort();
+  const versionOf = ({ signing }: GatewayPolicies): number => signing?.fence?.version ?? 0;
+  const podsOf = (list: readonly GatewayPolicies[]): string[] => list.flatMap(({ pod }) => pod ?? []).sort();
+  const outdated = podsOf(gateways.filter((each) => each.signing !== undefined && versionOf(each) < (minWriter ?? 0)));
   const writers = (gatewayPods?.pods ?? []).filter(
     (pod) =>
       podIsReady(pod) && !outdated.includes(pod.metadata.name) && users.some((user) => user.pod === pod.metadata.name),
   );
-  return { minWriter, outdated, writers };
+  const newest = Math.max(...users.map(versionOf));
+  const waiting = writers.length > 0 ? podsOf(gateways.filter((each) => versionOf(each) > newest)) : [];
+  return { minWriter, outdated, waiting, writers };
 }
 
-/** Whether clients must be kept from outdated gateways. Without another gateway they stay, because reads still work. */
-export const excludesOutdated = ({ outdated, writers }: FenceDecision): boolean =>
-  outdated.length > 0 && writers.length > 0;
+/** Whether clients must be led to `writers` only. Without one, outdated gateways stay, because reads still work. */
+export const selectsWriters = ({ outdated, waiting, writers }: FenceDecision): boolean =>
+  outdated.length + waiting.length > 0 && writers.length > 0;
 
 export function fenceStatus(
   observation: SignerObservation,
@@ -52,8 +56,13 @@ export function fenceStatus(
 }
 
 export function fenceVerdict(observation: SignerObservation): Verdict | undefined {
-  const { outdated, writers } = decideFence(observation);
-  if (outdated.length === 0) return undefined;
+  const { outdated, waiting, writers } = decideFence(observation);
+  if (outdated.length === 0) {
+    if (waiting.length === 0) return undefined;
+    const older = writers.map(({ metadata }) => metadata.name).slice(0, MAX_LISTED);
+    const message = `Pods with an older gateway sign until the rollout replaces them: ${older.join(', ')}. The newer gateways then migrate the database. If this lasts, run kubectl quorum rollout status.`;
+    return { kind: 'progressing', reason: reasons.GatewayOutdated, message };
+  }
   const problem = `A newer gateway has migrated the database, so the gateways of these pods cannot sign: ${outdated.slice(0, MAX_LISTED).join(', ')}.`;
   const advice =
     'Let the rollout finish. After a rollback, set the Helm value images.sidecar to the newer image again.';

@@ -17,7 +17,7 @@ import { serviceNames } from '../../../domain/workload/networking/service-names.
 import { refreshConfigMap } from '../../../domain/workload/pod-status/annotate-pod.ts';
 import { withPodSettings } from '../../../domain/workload/pod-template/pod-settings.ts';
 import { SIGNER_SCRAPE_NAME } from '../../../domain/workload/pod-template/scrape.ts';
-import { decideFence, excludesOutdated } from '../database/fence.ts';
+import { decideFence } from '../database/fence.ts';
 import type { DeploymentObservation, SignerObservation } from '../observation.ts';
 import { parentOf, type SignerParent, signerLabels } from '../parent.ts';
 import {
@@ -69,10 +69,11 @@ export async function applyDeployment(
       deps.informers.of(SECRETS).get({ namespace, name: secret.metadata.name }) ?? null,
     ),
   ]);
+  const { outdated, writers } = decideFence(observation);
   const desired = withPodSettings(
     signerDeployment(
       parent,
-      { ...plan, hasOutdatedPods: excludesOutdated(decideFence(observation)) },
+      { ...plan, hasOutdatedPods: outdated.length > 0 && writers.length > 0 },
       secret.metadata.name,
     ),
     deps.config.podDefaults,
