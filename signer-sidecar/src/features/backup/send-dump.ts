@@ -8,7 +8,7 @@ import type { Destination } from '@quorum-operator/common/formats/backup/destina
 import type { Manifest } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { request } from 'undici';
 import { addressesOf } from '../unsealing/gateways.ts';
-import { agentOf } from './sources.ts';
+import { agentOf, atAddress } from './sources.ts';
 import { findDatabase, NAME_A_BACKUP, OLDER_BACKUP, type StoredDatabase } from './stored-database.ts';
 
 const CLOSE_FIRST = `Put the former spec.database (or the former node's signerRef) back, close the database and take a backup. Or ${NAME_A_BACKUP}, which loses everything recorded after that backup`;
@@ -60,8 +60,7 @@ async function put(
   address: string,
   dump: StoredDatabase,
 ): Promise<{ status?: number; text: string }> {
-  const url = new URL(LOAD_DATABASE_PATH, signer.url);
-  url.hostname = address.includes(':') ? `[${address}]` : address;
+  const url = atAddress(new URL(LOAD_DATABASE_PATH, signer.url), address);
   if (closed !== undefined) url.searchParams.set('closed', closed);
   const dispatcher = agentOf(signer);
   const headers = { 'content-type': 'application/x-ndjson' };

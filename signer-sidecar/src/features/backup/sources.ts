@@ -7,6 +7,7 @@ import type { BackupConfig } from '@quorum-operator/common/contracts/backup-conf
 import type { ArchiveFile } from '@quorum-operator/common/formats/backup/archive.ts';
 import { BackupError } from '@quorum-operator/common/formats/backup/failure.ts';
 import { Agent, type Dispatcher, request } from 'undici';
+import { addressesOf } from '../unsealing/gateways.ts';
 import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
 import { linesOf } from './lines.ts';
 import { postgresClient } from './postgres.ts';
@@ -126,12 +127,25 @@ export async function waitForGateways(signers: readonly SignerSource[], withinMs
   }
 }
 
+/** Returns the URL with one of its host's addresses, so that it reaches one gateway of the signer. */
+export function atAddress(url: string | URL, address: string): URL {
+  const target = new URL(url);
+  target.hostname = address.includes(':') ? `[${address}]` : address;
+  return target;
+}
+
 async function requestWhenAvailable(url: string, dispatcher: Agent): Promise<Dispatcher.ResponseData> {
   const until = performance.now() + UNAVAILABLE_MS;
   for (;;) {
     const response = await request(url, { dispatcher });
     if (response.statusCode !== 503 || performance.now() > until) return response;
     await response.body.dump();
+    // During an upgrade, only some gateways have the database.
+    for (const address of await addressesOf(url, [])) {
+      const other = await request(atAddress(url, address), { dispatcher }).catch(() => undefined);
+      if (other?.statusCode === 200) return other;
+      await other?.body.dump();
+    }
     await sleep(1_000);
   }
 }

@@ -9,8 +9,11 @@ import { StoreUnavailableError } from '../../adapters/store/store.ts';
 import { backupFiles } from '../../features/backup/sources.ts';
 import { type DumpSource, OpsServer } from './server.ts';
 
-/** Backs up a signer's database through a real ops server. `dump` stands in for the database. */
-async function backUp(dump: DumpSource, databaseId?: string): Promise<string> {
+// A stand-in for the headless Service.
+vi.mock('../../features/unsealing/gateways.ts', () => ({ addressesOf: async () => ['127.0.0.1', '127.0.0.2'] }));
+
+/** Backs up a signer's database through real ops servers. `dump` and `second` stand in for their databases. */
+async function backUp(dump: DumpSource, databaseId?: string, second?: DumpSource): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-ops-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = (name: string, text: string) => {
@@ -28,18 +31,19 @@ async function backUp(dump: DumpSource, databaseId?: string): Promise<string> {
     dnsNames: ['localhost'],
     usages: ['client', 'server'],
   });
-  const server = new OpsServer({
-    config: {
-      node: { consortium: 'demo', organization: 'alpha' },
-      listen: { ops: { host: '127.0.0.1', port: 0 } },
-      upstream: null,
-    },
-    tls: () => ({ cert, key, organizationCa: ca.certificatePem, operatorCa }),
-    dump,
-    log: pino({ level: 'silent' }),
-  } as never);
-  const url = `https://127.0.0.1:${await server.listen()}`;
-  onTestFinished(() => server.close());
+  async function listen(host: string, port: number, source: DumpSource): Promise<number> {
+    const server = new OpsServer({
+      config: { node: { consortium: 'demo', organization: 'alpha' }, listen: { ops: { host, port } }, upstream: null },
+      tls: () => ({ cert, key, organizationCa: ca.certificatePem, operatorCa }),
+      dump: source,
+      log: pino({ level: 'silent' }),
+    } as never);
+    onTestFinished(() => server.close());
+    return server.listen();
+  }
+  const port = await listen('127.0.0.1', 0, dump);
+  if (second) await listen('127.0.0.2', port, second);
+  const url = `https://127.0.0.1:${port}`;
   const tls = { caFile: file('ca', ca.certificatePem), certFile: file('cert', cert), keyFile: file('key', key) };
   const signers = [{ name: 'signer', url, serverName: 'localhost', tls, database: true, databaseId }];
   const config = { objects: [], databases: [], embedded: [], signers, resourcesFile: file('resources', '{}') };
@@ -53,6 +57,11 @@ it("a backup waits for a signer's database that is restarting", async () => {
   const dump = vi.fn<DumpSource>(async (write) => write('rows\n'));
   dump.mockRejectedValueOnce(new StoreUnavailableError('57P03'));
   expect(await backUp(dump)).toBe('rows\n');
+});
+
+it('a backup turns to another gateway while the first waits to migrate', async () => {
+  const waiting = vi.fn<DumpSource>().mockRejectedValue(new StoreUnavailableError('not migrated'));
+  expect(await backUp(waiting, undefined, async (write) => write('rows\n'))).toBe('rows\n');
 });
 
 it('a backup fails at once on any other error of the dump', async () => {
