@@ -52,7 +52,7 @@ test('no command is abbreviated', () => {
 });
 
 test('only the upgrade page names earlier releases', () => {
-  const release = /(?<![\d.])0\.[1-5]\.0(?!\.?\d)|earlier releases?/gi;
+  const release = /(?<![\d.])0\.[1-7]\.0(?!\.?\d)|earlier releases?/gi;
   expect(findings(except('compatibility.md'), (text) => text.match(release))).toEqual([]);
 });
 
