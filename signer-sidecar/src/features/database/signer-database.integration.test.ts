@@ -148,30 +148,32 @@ describe.skipIf(postgresBinaries() === undefined)("a signer's database (Postgres
     expect(await postgres.sql('SELECT address FROM accounts', config.database)).toHaveLength(1);
   });
 
-  test("closes after an older gateway's running signature, refuses its next write, and reopens", async () => {
+  test("closes after another gateway's running signature, refuses its next write, and reopens", async () => {
     const { config, id, database, store, mount, reaches } = await inUse();
     await store.query('INSERT INTO nonces VALUES ($1, 0)', [ACCOUNT]);
     const lagging = open(config, { id });
     await lagging.reaches('serving');
-    // Like a gateway of release 0.4.0, this store knows no identity.
-    const older = new PostgresStore(config, log);
-    onTestFinished(() => older.close());
-    await older.whenReady();
-    await older.transaction(async (queries) => {
+    // This store checks no identity, so only the trigger can refuse it.
+    const unaware = new PostgresStore(config, log);
+    onTestFinished(() => unaware.close());
+    await unaware.whenReady();
+    await unaware.transaction(async (queries) => {
       await queries.query('SELECT FROM nonces FOR UPDATE');
       mount({ id, closed: true });
-      await until(async () => (await older.query('SELECT FROM pg_locks WHERE NOT granted')).length > 0);
+      await until(async () => (await unaware.query('SELECT FROM pg_locks WHERE NOT granted')).length > 0);
       await queries.apart.query("INSERT INTO organizations VALUES ('alpha', 1)");
       await queries.query('UPDATE nonces SET next = 7');
     });
     await reaches('closed');
     await lagging.reaches('closed');
-    await expect(older.query('UPDATE nonces SET next = 8')).rejects.toThrow(StoreUnavailableError);
+    await expect(unaware.query('UPDATE nonces SET next = 8')).rejects.toThrow(StoreUnavailableError);
     await expect(lagging.store.query('SELECT 1')).rejects.toThrow(StoreUnavailableError);
     const dump = await dumpOf(database);
     expect(dump).toContain(`{"t":"nonces","r":{"address":"${ACCOUNT}","next":7}}`);
     expect(dump).toContainEqual(expect.stringMatching(/database_identity.*"closed":true/));
-    expect([...(await recordTables(older)), IDENTITY_TABLE].sort()).toEqual(JSON.parse(dump[0]!).header.tables.sort());
+    expect([...(await recordTables(unaware)), IDENTITY_TABLE].sort()).toEqual(
+      JSON.parse(dump[0]!).header.tables.sort(),
+    );
 
     mount({ id });
     await lagging.reaches('serving');

@@ -121,6 +121,7 @@ describe('a failed validator that holds the lock', () => {
       informers: {
         of: (type: ResourceType) => ({
           byIndex: () => [node],
+          list: () => [],
           get: () => (type === CONSORTIUMS ? demoConsortium() : get(type)),
         }),
       },
@@ -152,7 +153,7 @@ describe('a decision that is outdated when the lock is taken', () => {
     const steps: unknown[] = [];
     const deps = {
       now: () => NOW,
-      informers: { of: () => ({ get: () => undefined, byIndex: () => [] }) },
+      informers: { of: () => ({ get: () => undefined, byIndex: () => [], list: () => [] }) },
       client: { delete: async () => steps.push('delete') },
       applier: { apply: async () => steps.push('apply') },
       preconditions: {
@@ -219,7 +220,7 @@ describe('the lock of a drain', () => {
         writes.push(budget.spec.maxUnavailable);
         return { object: { ...budget, status: { disruptedPods } } };
       };
-      const informers = { of: () => ({ get: () => undefined, byIndex: () => [] }) };
+      const informers = { of: () => ({ get: () => undefined, byIndex: () => [], list: () => [] }) };
       const deps = {
         now: () => now,
         config: {},
@@ -249,7 +250,7 @@ describe('the lock of a drain', () => {
       [PODDISRUPTIONBUDGETS, { spec: { maxUnavailable } }],
     ]);
     const deps = {
-      informers: { of: (type: ResourceType) => ({ get: () => cached.get(type) }) },
+      informers: { of: (type: ResourceType) => ({ get: () => cached.get(type), list: () => [] }) },
     } as unknown as ControllerDeps;
     const other = { ...holder, node: 'demo-bravo/bravo-validator' };
     expect(replaceableHolder(deps, other, observeServing({ node })) === other).toBe(expected);
