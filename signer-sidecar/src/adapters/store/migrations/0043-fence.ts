@@ -8,9 +8,12 @@ ALTER TABLE database_identity ADD COLUMN min_writer integer NOT NULL DEFAULT 0;
 CREATE FUNCTION refuse_if_outdated() RETURNS trigger LANGUAGE plpgsql AS $$
 DECLARE
   client text := current_setting('application_name');
+  minimum integer;
 BEGIN
   IF starts_with(client, 'quorum-operator-signer') OR (client = '' AND version() LIKE '%PGlite%') THEN
-    IF coalesce(substring(client FROM '^quorum-operator-signer/([0-9]+)')::numeric, 0) < (SELECT min_writer FROM database_identity) THEN
+    SELECT min_writer INTO minimum FROM database_identity;
+    -- PgBouncer may append a space and the client's address. A regular expression would cost more than the write.
+    IF ('0' || split_part(split_part(client, '/', 2), ' ', 1))::integer < minimum THEN
       RAISE EXCEPTION 'this gateway is outdated: a newer one has migrated the database'
         USING ERRCODE = 'read_only_sql_transaction', CONSTRAINT = 'min_writer';
     END IF;
