@@ -95,6 +95,20 @@ describe.skipIf(postgresBinaries() === undefined)('the fence (Postgres)', () => 
     expect([store.ready(), await session()]).toEqual([true, before]);
   });
 
+  test('a migration may take longer than any other statement', async () => {
+    await server.sql('CREATE DATABASE large');
+    await server.sql(
+      `CREATE FUNCTION slow() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+         PERFORM pg_sleep(3) FROM pg_event_trigger_ddl_commands() WHERE object_identity = 'public.approvals'; END $$;
+       CREATE EVENT TRIGGER slow ON ddl_command_end WHEN TAG IN ('CREATE VIEW') EXECUTE FUNCTION slow()`,
+      'large',
+    );
+    const store = new PostgresStore({ ...server.config, database: 'large' }, log, { queryTimeoutMs: 2_000 });
+    onTestFinished(() => store.close());
+    await store.whenReady();
+    expect(await store.query('SHOW statement_timeout')).toEqual([{ statement_timeout: '1500ms' }]);
+  });
+
   test('a migration waits for a running write, and refuses the next one', async () => {
     await server.sql('CREATE DATABASE upgraded');
     const config = { ...server.config, database: 'upgraded' };

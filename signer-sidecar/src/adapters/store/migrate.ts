@@ -159,6 +159,8 @@ export async function migrateTo(queries: Queries, exec: Exec, target: number): P
   const rows = await queries.query<{ version: number }>('SELECT version FROM schema_migrations');
   const done = new Set(rows.map((row) => row.version));
   const pending = migrations.filter(({ version }) => version <= target && !done.has(version));
+  // A migration of a large table takes as long as it takes. With a limit, it would be retried for ever.
+  if (pending.length > 0) await exec('SET LOCAL statement_timeout = 0');
   if (done.size > 0 && pending.length > 0) await stopWriters(queries, exec);
   for (const migration of pending) {
     await exec(migration.sql);

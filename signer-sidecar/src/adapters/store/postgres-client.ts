@@ -31,6 +31,7 @@ export class PostgresClient extends pg.Client {
   #begin = 'BEGIN';
   #busy = false;
   #ticks = 0;
+  #isWatched = true;
   #unreplicated = false;
 
   /** @throws Error when a certificate or password file cannot be read */
@@ -85,6 +86,16 @@ export class PostgresClient extends pg.Client {
     return rows;
   }
 
+  /** Runs `work` without the query timeout. TCP keep-alive still detects a server that is gone. */
+  async withoutTimeout<T>(work: () => Promise<T>): Promise<T> {
+    this.#isWatched = false;
+    try {
+      return await work();
+    } finally {
+      this.#isWatched = true;
+    }
+  }
+
   /** Runs a statement as its own transaction, with the timeouts in force, in one round trip. */
   runAlone<Row extends object>(statement: pg.QueryConfig): Promise<Row[]> {
     return this.pooled ? this.#runWrapped(statement) : this.run(statement);
@@ -99,7 +110,7 @@ export class PostgresClient extends pg.Client {
 
   /** Closes the connection if the same query has been pending for more than WATCHDOG_TICKS calls. */
   tick(): void {
-    if (!this.#busy) return;
+    if (!this.#busy || !this.#isWatched) return;
     this.#ticks += 1;
     if (this.#ticks > WATCHDOG_TICKS) this.destroy(new SilenceError('the database server did not respond in time'));
   }

@@ -85,7 +85,7 @@ export class PostgresStore implements Driver {
 
   unguarded<T>(work: (queries: Queries, exec: Exec) => Promise<T>): Promise<T> {
     return this.#pools.use('main', (client) =>
-      this.#inTransaction(client, (queries) => work(queries, (sql) => queries.query(sql))),
+      this.#inTransaction(client, (queries) => work(queries, (sql) => client.withoutTimeout(() => queries.query(sql)))),
     );
   }
 

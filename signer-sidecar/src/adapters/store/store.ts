@@ -30,7 +30,7 @@ export interface Store extends Queries {
   close(): Promise<void>;
 }
 
-/** Runs several SQL statements without parameters. */
+/** Runs several SQL statements without parameters. The client waits for them without a limit. */
 export type Exec = (sql: string) => Promise<unknown>;
 
 /**
