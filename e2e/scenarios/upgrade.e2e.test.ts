@@ -148,6 +148,13 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
     expect([await identities(), await auditKey()]).toEqual(before.identities);
   });
 
+  test("the new operator could read every old pod's status", async () => {
+    const events = ['events', '-A', '--field-selector=involvedObject.kind=QuorumNode'];
+    const reasons = (await getField(cluster, events, '{.items[*].reason}')).split(' ');
+    expect(reasons).toContain('RolloutUnderway');
+    expect(reasons).not.toContain('StatusUnreadable');
+  });
+
   test('blocks were sealed throughout', async () => {
     const gap = await longestGapBetween(cluster, 'alpha', before.block, await head());
     output.line(`longest time between blocks: ${gap} s`);
@@ -182,30 +189,35 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
     });
   });
 
-  describe.each(WAITING)('at %s, with the quorum on', (name) => {
-    test.each(REQUESTS)('the waiting $kind is paid once when it is approved', async (request) => {
-      const { kind, state, receiver, amounts } = request;
-      const approve = ['approvals', 'approve', waiting[name]!.ids[kind], '--yes'];
-      expect(await received(name, receiver)).toEqual([]);
-      expect(await signers[name]!.administrators.json('boris', PROGRAM, ...approve)).toMatchObject({ state });
-      for (const plugin of [release.plugin, PROGRAM])
-        expect(await waiting[name]!.request(kind, plugin)).toMatchObject({ state });
-      await expect.poll(() => received(name, receiver), SOON).toEqual(amounts);
-    });
+  describe(`at ${WAITING.join(' and ')}, with the quorum on`, () => {
+    async function atEach(check: (name: string) => Promise<void>): Promise<void> {
+      await Promise.all(WAITING.map(check));
+    }
 
-    test('the waiting change applies with its second confirmation, and the new address is paid', async () => {
-      const { administrators, token } = signers[name]!;
-      const { changes } = waiting[name]!;
-      const as = (user: 'adele' | 'boris', ...args: string[]) => administrators.json(user, PROGRAM, ...args);
-      expect(await as('boris', 'signer', 'changes')).toMatchObject(changes);
-      expect(await as('boris', 'signer', 'confirm', changes.changes[0]!.id, '--yes')).toMatchObject({
-        state: 'applied',
-      });
-      await untilQuorumReason(cluster, name, 'ChangesConfirmed');
-      const payment = ['pay', '7', PAYEE.name, '--token', token, '--reference', 'Order-3'];
-      expect(await as('adele', ...payment)).toMatchObject({ state: 'mined' });
-      await expect.poll(() => received(name, NEW_ADDRESS), SOON).toEqual([7]);
-    });
+    test.each(REQUESTS)('the waiting $kind is paid once when it is approved', ({ kind, state, receiver, amounts }) =>
+      atEach(async (name) => {
+        const approve = ['approvals', 'approve', waiting[name]!.ids[kind], '--yes'];
+        expect(await received(name, receiver), name).toEqual([]);
+        expect(await signers[name]!.administrators.json('boris', PROGRAM, ...approve), name).toMatchObject({ state });
+        for (const plugin of [release.plugin, PROGRAM])
+          expect(await waiting[name]!.request(kind, plugin), name).toMatchObject({ state });
+        await expect.poll(() => received(name, receiver), SOON).toEqual(amounts);
+      }),
+    );
+
+    test('the waiting change applies with its second confirmation, and the new address is paid', () =>
+      atEach(async (name) => {
+        const { administrators, token } = signers[name]!;
+        const { changes } = waiting[name]!;
+        const as = (user: 'adele' | 'boris', ...args: string[]) => administrators.json(user, PROGRAM, ...args);
+        expect(await as('boris', 'signer', 'changes'), name).toMatchObject(changes);
+        const confirmed = await as('boris', 'signer', 'confirm', changes.changes[0]!.id, '--yes');
+        expect(confirmed, name).toMatchObject({ state: 'applied' });
+        await untilQuorumReason(cluster, name, 'ChangesConfirmed');
+        const payment = ['pay', '7', PAYEE.name, '--token', token, '--reference', 'Order-3'];
+        expect(await as('adele', ...payment), name).toMatchObject({ state: 'mined' });
+        await expect.poll(() => received(name, NEW_ADDRESS), SOON).toEqual([7]);
+      }));
   });
 
   test("a reader of the tenant's feed has printed each event once and in order", async () => {
