@@ -132,15 +132,17 @@ describe.skipIf(postgresBinaries() === undefined)('a released backup', () => {
       expect(await contentOf(openStore(server, log))).toEqual(inPlace);
     });
 
-    test.runIf(release === RELEASES_OF_TIER.at(-1))('equals it too in the embedded database', async () => {
-      const embedded = { kind: 'embedded', directory: path('embedded') } as const;
-      expect(await load(embedded)).toMatchObject({ code: 0 });
-      expect(await contentOf(openStore(embedded, log))).toEqual(inPlace);
-    });
+    if (release === RELEASES_OF_TIER.at(-1))
+      test('equals it too in the embedded database', async () => {
+        const embedded = { kind: 'embedded', directory: path('embedded') } as const;
+        expect(await load(embedded)).toMatchObject({ code: 0 });
+        expect(await contentOf(openStore(embedded, log))).toEqual(inPlace);
+      });
 
-    test.runIf(release.migration >= 39)('keeps the rejected payments, which rejected_before warns of', () => {
-      expect(inPlace.rejected_payments).not.toEqual([]);
-    });
+    if (release.migration >= 39)
+      test('keeps the rejected payments, which rejected_before warns of', () => {
+        expect(inPlace.rejected_payments).not.toEqual([]);
+      });
 
     test('leaves no table behind if its last line is missing, or a later migration fails', async () => {
       const server = await createDatabase('failed');
