@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { NEWEST_MIGRATION } from '@quorum-operator/signer-sidecar/adapters/store/migrate.ts';
 import { post, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
@@ -82,12 +83,18 @@ describe.skipIf(!postgresBinaries())(`an outdated gateway on ${CHAIN} (Postgres)
     expect(await amounts()).toEqual([1, 2]);
   });
 
-  test("a new gateway leaves the database to the running one until a client's request", async () => {
+  test("a new gateway leaves the database to the running one until a user's request", async () => {
     await setMinWriter(NEWEST_MIGRATION - 1);
     const restart = treasury.rollOut([{ name: 'default' }], [0]);
     const waits = async () =>
       (await treasury.status(0).catch(() => undefined))?.lastError?.includes('will be migrated');
     await expect.poll(waits, { timeout: 60_000 }).toBe(true);
+    // The checklist's probes call the gateway's own port.
+    expect((await treasury.ops(0, '/evidence')).status).toBe(200);
+    expect((await post(treasury.port(0), treasury.pki, rpc('eth_blockNumber'))).status).toBe(401);
+    // The gateway checks its database once a second, and nothing shows that it has decided against a migration.
+    await sleep(3_000);
+    expect(await waits()).toBe(true);
     const request = { headers: await treasury.headers('alice') };
     await post(treasury.port(0), treasury.pki, rpc('eth_blockNumber'), request);
     await restart;

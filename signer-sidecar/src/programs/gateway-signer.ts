@@ -62,7 +62,7 @@ export interface Signing {
   selfTests(all: boolean): Promise<SelfTests>;
   status(): SignerStatus;
   isOutdated(): boolean;
-  /** Call it for each request that is not another gateway's. */
+  /** Call it for each request by a user. */
   onClient(): void;
   stop(): Promise<void>;
 }

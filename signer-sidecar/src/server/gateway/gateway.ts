@@ -26,6 +26,7 @@ import { type ParsedBody, parseBody } from '../../base/jsonrpc.ts';
 import { InFlight, RateLimiter } from '../../base/limits.ts';
 import type { Charge } from '../../base/memory-pool.ts';
 import type { Metrics } from '../../base/metrics.ts';
+import { isProbeAddress } from '../../base/probe-addresses.ts';
 import { ResponseBudget, responseMemory } from '../../base/response-budget.ts';
 import { checkQuery } from '../../base/rest-input.ts';
 import { ReaderGoneError, writeStream } from '../../base/streamed-response.ts';
@@ -171,7 +172,6 @@ export class Gateway {
     const started = performance.now();
     const { socket } = request;
     let release: (() => void) | undefined;
-    let isGateway = false;
     try {
       if (client.refusal !== undefined) throw client.refusal;
       if (config.page !== undefined && isPagePath(path(request))) {
@@ -187,15 +187,17 @@ export class Gateway {
         acceptsCertificate(config, request, client),
         target?.route.issuersFor,
       );
-      isGateway = identity.isNode === true || identity.tenant !== undefined;
+      if (identity.kind !== 'certificate') this.#parts.onClient?.();
       if (target !== undefined && identity.tenant !== undefined) throw badCertificate('a tenant may use only JSON-RPC');
       release = this.#connections.hold(socket, identityKey(identity));
       if (target === undefined) await this.#serveRpc(request, response, client, identity);
       else await this.#serveRest(request, response, client, identity, target);
     } catch (thrown) {
-      this.#refuse(request, response, client, toRpcError(thrown));
+      const error = toRpcError(thrown);
+      // With the administrator quorum, no token can be verified without the database.
+      if (error.data.reason === 'database_unavailable' && !isProbeAddress(client.address)) this.#parts.onClient?.();
+      this.#refuse(request, response, client, error);
     } finally {
-      if (!isGateway) this.#parts.onClient?.();
       if (release === undefined) this.#connections.limitPipelining(socket);
       else release();
       metrics.request(client.address, isRest(request) ? 'rest' : 'http', (performance.now() - started) / 1000);
