@@ -8,6 +8,7 @@ import { until } from '@quorum-operator/common/test/until.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
+import { migrateTo } from '../../adapters/store/migrate.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import { type Queries, StoreUnavailableError } from '../../adapters/store/store.ts';
 import { dumpStore, loadStore } from '../backup/store-dump.ts';
@@ -85,13 +86,13 @@ describe.skipIf(postgresBinaries() === undefined)("a signer's database (Postgres
     expect(await gateways[0]!.reaches('serving')).toBe(await gateways[1]!.reaches('serving'));
   });
 
-  test('adopts the schema of an earlier release only while no id is expected', async () => {
-    const { config, stop } = await inUse();
-    await stop();
-    const undo = `DROP FUNCTION refuse_if_closed, refuse_if_outdated CASCADE; DROP TABLE database_identity, missing_nonces;
-      ALTER TABLE gateways ADD controls_seen_at date, ADD migration integer, ADD migration_seen_at date;
-      DELETE FROM schema_migrations WHERE version IN (29, 43)`;
-    await postgres.sql(undo, config.database);
+  test('adopts a schema without an identity only while no id is expected', async () => {
+    const config = await newDatabase();
+    const unmigrated = new PostgresStore(config, log, { guard: async () => {} });
+    await unmigrated.whenReady();
+    await unmigrated.unguarded((queries, exec) => migrateTo(queries, exec, 28));
+    await register(unmigrated);
+    await unmigrated.close();
     const { database, reaches, mount } = open(config, { id: 'another' });
     expect(await reaches('foreign')).toBeUndefined();
     await expect(dumpOf(database)).rejects.toThrow(StoreUnavailableError);
