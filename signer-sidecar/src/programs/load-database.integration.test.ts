@@ -1,12 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PGlite } from '@electric-sql/pglite';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postgresBinaries, TestPostgres } from '../../test/store/postgres-fixture.ts';
 import { openStore } from '../adapters/store/open.ts';
+import { openPglite } from '../adapters/store/pglite.ts';
 import { NotEmptyError } from '../features/backup/load.ts';
 import { dumpStore } from '../features/backup/store-dump.ts';
 import { runLoadDatabase } from './load-database.ts';
@@ -40,7 +40,7 @@ beforeAll(async () => {
   const store = openStore({ kind: 'embedded', directory }, log);
   await store.whenReady();
   await store.close();
-  const database = await PGlite.create(directory);
+  const database = await openPglite(directory);
   const account = `0x${'a'.repeat(40)}`;
   await database.exec(`INSERT INTO accounts (address, name, key_id, chain_id, genesis_sha256, config_hash)
     VALUES ('${account}', 'default', '01', 83210, 'g', 'c'); INSERT INTO nonces VALUES ('${account}', 9007199254740993)`);

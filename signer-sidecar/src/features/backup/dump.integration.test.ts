@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { PGlite } from '@electric-sql/pglite';
 import pg from 'pg';
 import { afterAll, describe, expect, it } from 'vitest';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import { migrate, migrateTo } from '../../adapters/store/migrate.ts';
+import { openPglite } from '../../adapters/store/pglite.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
 import { loadDatabase, NotEmptyError } from './load.ts';
@@ -38,7 +38,7 @@ async function* stream(lines: readonly string[]): AsyncGenerator<string> {
 async function inEmbedded<T>(
   work: (queries: Queries, exec: (sql: string) => Promise<unknown>) => Promise<T>,
 ): Promise<T> {
-  const database = await PGlite.create('memory://');
+  const database = await openPglite('memory://');
   try {
     return await database.transaction((tx) =>
       work(

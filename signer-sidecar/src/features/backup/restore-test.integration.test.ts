@@ -3,7 +3,6 @@ import { createHash, randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PGlite } from '@electric-sql/pglite';
 import { ARCHIVE_FILE, type ArchiveFile, bytes, writeArchive } from '@quorum-operator/common/formats/backup/archive.ts';
 import type { Manifest } from '@quorum-operator/common/formats/backup/manifest.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
@@ -11,6 +10,7 @@ import { computeAddress, SigningKey } from 'ethers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { KEY as CHECKPOINT_KEY, TestLog } from '../../../test/audit/audit-fixture.ts';
 import { migrate } from '../../adapters/store/migrate.ts';
+import { openPglite } from '../../adapters/store/pglite.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { dumpDatabase } from './dump.ts';
 import { testRestore } from './restore-test.ts';
@@ -67,7 +67,7 @@ beforeAll(async () => {
   log.checkpoint();
   audit = `${log.lines.join('\n')}\n`;
   database = '';
-  const pglite = await PGlite.create('memory://');
+  const pglite = await openPglite('memory://');
   await pglite.transaction(async (tx) => {
     const queries: Queries = {
       query: async <Row>(sql: string, values: unknown[] = []) => (await tx.query<Row>(sql, values)).rows,
