@@ -84,6 +84,8 @@ describe.skipIf(!postgresBinaries())(`an outdated gateway on ${CHAIN} (Postgres)
   });
 
   test("a new gateway leaves the database to the running one until a user's request", async () => {
+    const running = "SELECT FROM gateways WHERE name = 'node-1' AND seen_at > now() - interval '25 seconds'";
+    await until(async () => (await treasury.store.query(running)).length === 1);
     await setMinWriter(NEWEST_MIGRATION - 1);
     const restart = treasury.rollOut([{ name: 'default' }], [0]);
     const waits = async () =>
