@@ -1,4 +1,6 @@
+import dns from 'node:dns/promises';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { bytes } from '@quorum-operator/common/formats/backup/archive.ts';
@@ -8,9 +10,6 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { StoreUnavailableError } from '../../adapters/store/store.ts';
 import { backupFiles } from '../../features/backup/sources.ts';
 import { type DumpSource, OpsServer } from './server.ts';
-
-// A stand-in for the headless Service.
-vi.mock('../../features/unsealing/gateways.ts', () => ({ addressesOf: async () => ['127.0.0.1', '127.0.0.2'] }));
 
 /** Backs up a signer's database through real ops servers. `dump` and `second` stand in for their databases. */
 async function backUp(dump: DumpSource, databaseId?: string, second?: DumpSource): Promise<string> {
@@ -60,6 +59,14 @@ it("a backup waits for a signer's database that is restarting", async () => {
 });
 
 it('a backup turns to another gateway while the first waits to migrate', async () => {
+  // A stand-in for the headless Service.
+  const addresses = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }));
+  const lookup = vi.spyOn(dns, 'lookup').mockResolvedValue(addresses as never);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    lookup.mockRestore();
+    syncBuiltinESMExports();
+  });
   const waiting = vi.fn<DumpSource>().mockRejectedValue(new StoreUnavailableError('not migrated'));
   expect(await backUp(waiting, undefined, async (write) => write('rows\n'))).toBe('rows\n');
 });
