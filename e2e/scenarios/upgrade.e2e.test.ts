@@ -228,7 +228,8 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
     const stored = followEvents(signers[TENANT]!.administrators, PROGRAM);
     onTestFinished(stored.stop);
     const ids = ({ events }: EventReader) => events().map(({ id }) => id);
-    await expect.poll(() => ids(stored), SOON).toEqual(ids(feed));
+    // Events still arrive, so both readers are read at each attempt.
+    await vi.waitFor(() => expect(ids(stored)).toEqual(ids(feed)), SOON);
     feed.stop();
   });
 
