@@ -79,7 +79,7 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
     return transfers.filter(({ receiver }) => receiver === address).map(({ amount }) => amount);
   }
 
-  /** Expects that the chain has each of the client's payments so far once, in the transaction that it was told. */
+  /** Checks that each acknowledged payment is on the chain exactly once, with the hash that the gateway returned. */
   async function expectPaidOnce(load: PaymentLoad): Promise<void> {
     const attempts = await load.untilFive('signed');
     expect(attempts.filter(({ outcome }) => outcome === 'refused')).toEqual([]);

@@ -44,7 +44,7 @@ interface Parties {
 
 export type NewApproval = Parties & (TransferTerms | FileTerms | CallTerms);
 
-/** What a stored request has, whatever its kind. */
+/** Fields that all kinds of stored request share. */
 export interface StoredRequest extends Parties {
   readonly state: ApprovalState;
   /** False if the requester has been disabled or deleted. */

@@ -43,7 +43,7 @@ export interface CallRequest {
   readonly privacy: PrivateArgs | undefined;
 }
 
-/** What the REST API can sign. */
+/** A request that the REST API can sign. */
 export type Signable = Transfer | CallRequest;
 
 export function requestOf(signable: Signable): TransactionRequest {
