@@ -8,6 +8,10 @@ import { discover, NO_POLLING } from '../../fixtures/tessera/discovery.ts';
 import { writeKeyPair } from '../../fixtures/tessera/key-pair.ts';
 import { type RunningTessera, runTessera } from '../../fixtures/tessera/run.ts';
 
+interface GroupOptions {
+  readonly privacyEnhancements?: boolean;
+}
+
 /** One organization's Tessera stand-in on loopback, with mutual TLS. */
 export class LocalTessera {
   readonly folder = mkdtempSync(join(tmpdir(), 'tessera-'));
@@ -19,7 +23,7 @@ export class LocalTessera {
   running: RunningTessera | undefined;
 
   readonly #privacyEnhancements: boolean;
-  #peer: LocalTessera | undefined;
+  #peers: LocalTessera[] = [];
 
   private constructor(name: string, privacyEnhancements = false) {
     this.name = name;
@@ -28,22 +32,25 @@ export class LocalTessera {
 
   peerUrl = '';
 
-  static async pair(
-    names: readonly [string, string],
-    { privacyEnhancements = false }: { readonly privacyEnhancements?: boolean } = {},
-  ): Promise<[LocalTessera, LocalTessera]> {
-    const [one, other] = names.map((name) => new LocalTessera(name, privacyEnhancements)) as [
-      LocalTessera,
-      LocalTessera,
-    ];
-    for (const each of [one, other]) await each.#createCertificates();
-    const trusted = [one, other].map((each) => each.tls.caFile);
-    for (const each of [one, other]) each.peerUrl = `https://127.0.0.1:${await freePort()}`;
-    await one.#writeConfig(trusted, [other.peerUrl]);
-    await other.#writeConfig(trusted, [one.peerUrl]);
-    [one.#peer, other.#peer] = [other, one];
-    for (const each of [one, other]) await each.run();
-    return [one, other];
+  static pair(names: readonly [string, string], options?: GroupOptions): Promise<[LocalTessera, LocalTessera]> {
+    return LocalTessera.group(names, options) as Promise<[LocalTessera, LocalTessera]>;
+  }
+
+  /** Starts Tesseras that are each other's peers. */
+  static async group(names: readonly string[], options: GroupOptions = {}): Promise<LocalTessera[]> {
+    const all = names.map((name) => new LocalTessera(name, options.privacyEnhancements));
+    for (const each of all) await each.#createCertificates();
+    const trusted = all.map((each) => each.tls.caFile);
+    for (const each of all) each.peerUrl = `https://127.0.0.1:${await freePort()}`;
+    for (const each of all) {
+      each.#peers = all.filter((other) => other !== each);
+      await each.#writeConfig(
+        trusted,
+        each.#peers.map(({ peerUrl }) => peerUrl),
+      );
+    }
+    for (const each of all) await each.run();
+    return all;
   }
 
   static async start(name = 'alpha-tessera'): Promise<LocalTessera> {
@@ -65,7 +72,7 @@ export class LocalTessera {
 
   async run(): Promise<void> {
     this.running = await runTessera(['-configfile', this.file('config.json')], () => {});
-    await discover([this.running, this.#peer?.running]);
+    await discover([this.running, ...this.#peers.map(({ running }) => running)]);
   }
 
   /** The flags that connect geth to this Tessera. */

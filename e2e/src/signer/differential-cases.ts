@@ -182,6 +182,7 @@ function signing({ from, token, privateToken, raw, rawWithPrice, rawPrivate }: C
     differs('gatewayMethod', HEX, same('eth_signTypedData_v4', from, typed)),
     differs('notOffered', NOT_FOUND, same('door_storePayload')),
     differs('notOffered', NOT_FOUND, same('door_holdsPayload')),
+    differs('notOffered', NOT_FOUND, same('door_payloadParties')),
     send({ nonce: '0x0' }),
     send({
       nonce: undefined,

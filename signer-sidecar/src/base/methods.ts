@@ -97,7 +97,12 @@ export const LOCAL_METHODS = [
 export type LocalMethod = (typeof LOCAL_METHODS)[number];
 
 /** Handled together with Tessera. See forward/private-route.ts. */
-export const PRIVATE_METHODS = ['eth_sendRawPrivateTransaction', 'door_storePayload', 'door_holdsPayload'] as const;
+export const PRIVATE_METHODS = [
+  'eth_sendRawPrivateTransaction',
+  'door_storePayload',
+  'door_holdsPayload',
+  'door_payloadParties',
+] as const;
 export type PrivateMethod = (typeof PRIVATE_METHODS)[number];
 
 const passed = new Set(Object.entries(reads).flatMap(([module, names]) => names.map((name) => `${module}_${name}`)));

@@ -20,8 +20,10 @@ import { dumpStore, loadStore } from '../features/backup/store-dump.ts';
 import { ChainComparison } from '../features/database/compare.ts';
 import { ReplicationWatch } from '../features/database/replication.ts';
 import { SignerDatabase } from '../features/database/signer-database.ts';
+import { PartyEvidence } from '../features/doubts/party-evidence.ts';
 import { insertUserEvent } from '../features/events/users.ts';
 import { ControlsWatch } from '../features/freezes/controls.ts';
+import { tesseraStatesFile } from '../features/ledger/network-tesseras.ts';
 import type { RepairOptions } from '../features/repair/context.ts';
 import { Tickets } from '../features/tickets/tickets.ts';
 import { KeyOpening } from '../features/unsealing/opening.ts';
@@ -205,6 +207,7 @@ function createSigner(
     chain: nodes,
     privates,
     state,
+    partyEvidence: new PartyEvidence({ store, state, privates, tesserasFile: tesseraStatesFile(config) }),
     log,
     ...(overrides.repair === undefined ? {} : { repair: overrides.repair }),
     ...(overrides.checkpoints === undefined ? {} : { checkpoints: overrides.checkpoints }),

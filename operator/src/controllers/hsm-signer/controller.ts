@@ -1,5 +1,4 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
-import { indexesLedger } from '@quorum-operator/common/api/ledger.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { isEmbedded } from '@quorum-operator/common/api/signer-database.ts';
@@ -22,6 +21,7 @@ import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-ope
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { signersNaming } from '../../domain/gateway/tenancy.ts';
 import { reportedRestoreProblem } from '../../domain/retention/restored-volumes.ts';
+import { readsTesseraStates } from '../../domain/tessera/network-states.ts';
 import { instanceKeys } from '../../domain/workload/children/labels.ts';
 import { Controller, type Watch } from '../../runtime/controller.ts';
 import { GatewayPolicyWatch } from './gateway-policies.ts';
@@ -84,7 +84,7 @@ function watches(deps: ControllerDeps): Watch[] {
           undefined,
           ({ spec }) =>
             spec.placement === 'Deployment' &&
-            indexesLedger(spec) &&
+            readsTesseraStates(spec) &&
             spec.consortiumRef.name === tessera.spec.consortiumRef.name,
         ),
     },

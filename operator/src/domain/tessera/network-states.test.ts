@@ -22,15 +22,15 @@ const directory: MemberDirectory = {
 };
 const REMOTE = 'echo/tm.example:9000';
 const local: Record<string, LocalTessera> = {
-  a: { serves: true, peers: { reachable: [REMOTE], unreachable: ['bravo/b'] } },
-  b: { serves: true, peers: { reachable: [], unreachable: ['alpha/a', REMOTE] } },
+  a: { serves: true, peers: { reachable: [REMOTE], unreachable: ['bravo/b'] }, keys: ['a1'] },
+  b: { serves: true, peers: { reachable: [], unreachable: ['alpha/a', REMOTE] }, keys: ['b2', 'b1'] },
 };
 const statesOf = (name: string, tesseras = local) => tesseraStates(directory, name, (key) => tesseras[key.name]!);
 
 test("lists the network's Tesseras as the organization's own Tessera reaches them", () => {
   expect(statesOf('alpha')).toEqual([
-    { name: 'a', organization: 'alpha', url: 'https://a.demo-alpha.svc:9101', up: true },
-    { name: 'b', organization: 'bravo', url: 'https://b.demo-bravo.svc:9000/', up: false },
+    { name: 'a', organization: 'alpha', url: 'https://a.demo-alpha.svc:9101', up: true, keys: ['a1'] },
+    { name: 'b', organization: 'bravo', url: 'https://b.demo-bravo.svc:9000/', up: false, keys: ['b2', 'b1'] },
     { name: 'tm.example', organization: 'echo', url: 'https://tm.example:9000/', up: true },
   ]);
 });
@@ -41,6 +41,7 @@ test("leaves the others unknown while the organization's own Tessera is down", (
   expect(JSON.parse(tesseraStatesFile(states)['tessera-states.json']!)).toEqual(states);
 });
 
-test("gives an organization without Tessera the view of the cluster's Tesseras", () => {
+test("gives an organization without Tessera the view of the cluster's Tesseras, and no keys", () => {
   expect(statesOf('delta').map(({ up }) => up)).toEqual([true, true, true]);
+  expect(statesOf('delta').flatMap(({ keys }) => keys ?? [])).toEqual([]);
 });

@@ -1,3 +1,5 @@
+import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
+import { indexesLedger } from '@quorum-operator/common/api/ledger.ts';
 import { TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
@@ -14,6 +16,8 @@ type Peers = NonNullable<TesseraNode['status']>['peers'];
 export interface LocalTessera {
   readonly serves: boolean;
   readonly peers: Peers;
+  /** See `TesseraState`. */
+  readonly keys: string[];
 }
 
 /** The name of a Tessera in the `status.peers` of other TesseraNodes. */
@@ -23,7 +27,8 @@ export function peerName(organization: string, { name, namespace, url }: MemberT
 
 /**
  * Lists the network's Tesseras as an organization sees them. Its own are up while a pod serves, and the others while
- * one of its own reaches them. An organization without a Tessera gets the view of this cluster's Tesseras.
+ * one of its own reaches them. An organization without a Tessera gets the view of this cluster's Tesseras, without
+ * their keys: it sends no private transactions, so a rotation need not rewrite its files.
  */
 export function tesseraStates(
   directory: MemberDirectory,
@@ -44,11 +49,14 @@ export function tesseraStates(
     ...reports.flatMap(({ unreachable }) => unreachable.map((name) => [name, false] as const)),
     ...reports.flatMap(({ reachable }) => reachable.map((name) => [name, true] as const)),
   ]);
+  const keysOf = ({ name, namespace }: MemberTessera) =>
+    namespace && own.length > 0 ? read({ name, namespace }).keys : undefined;
   return all.map(({ owner, tessera }) => ({
     name: tessera.name,
     organization: owner,
     url: owner === organization ? `https://${tessera.name}.${tessera.namespace}.svc:${ports.tesseraQ2T}` : tessera.url,
     up: observers.get(tessera)?.serves ?? reached.get(peerName(owner, tessera)),
+    keys: keysOf(tessera),
   }));
 }
 
@@ -58,10 +66,16 @@ export function readTesseraStates(
   organization: string,
 ): TesseraState[] {
   if (!directory) return [];
-  return tesseraStates(directory, organization, (key) => ({
-    serves: podsOf(deps, key).some(isServing),
-    peers: deps.informers.of(TESSERANODES).get(key)?.status?.peers,
-  }));
+  return tesseraStates(directory, organization, (key) => {
+    const { peers, publicKeys = [], keys = [] } = deps.informers.of(TESSERANODES).get(key)?.status ?? {};
+    const all = new Set([...publicKeys, ...keys.map(({ publicKey }) => publicKey)]);
+    return { serves: podsOf(deps, key).some(isServing), peers, keys: [...all] };
+  });
+}
+
+/** Whether a signer Deployment reads the states: for its ledger, or for the parties of private transactions. */
+export function readsTesseraStates(spec: HsmSigner['spec']): boolean {
+  return indexesLedger(spec) || spec.host === undefined;
 }
 
 export function tesseraStatesFile(states: readonly TesseraState[] = []): Record<string, string> {

@@ -42,6 +42,7 @@ import { sql as ownPayees } from './migrations/0042-own-payees.ts';
 import { sql as fence } from './migrations/0043-fence.ts';
 import { sql as approvalKinds } from './migrations/0044-approval-kinds.ts';
 import { step as backfill, sql as backfills } from './migrations/0045-backfills.ts';
+import { sql as privateContracts } from './migrations/0046-private-contracts.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -100,6 +101,7 @@ const migrations: Migration[] = [
   { version: 43, name: 'fence', sql: fence },
   { version: 44, name: 'approval-kinds', sql: approvalKinds },
   { version: 45, name: 'backfills', sql: backfills, step: backfill },
+  { version: 46, name: 'private-contracts', sql: privateContracts },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

@@ -21,6 +21,9 @@ const BROKEN_CONNECTION: ReadonlySet<unknown> = new Set(['UND_ERR_SOCKET', 'ECON
 /** Time for the pool's other connections to a stopped pod to close. */
 const RETRY_MS = 200;
 
+/** Without a version, Tessera's response omits `senderKey` and `managedParties` (TransactionResource3). */
+const VERSIONED_JSON = 'application/vnd.tessera-2.1+json';
+
 /** Tessera's message for a stored payload whose key it lacks. It comes with status 500, or with 404 from the Q2T relay. */
 export const KEY_MISSING = /^No suitable recipient keys found/;
 
@@ -29,6 +32,14 @@ export interface StoredPayload {
   digest: string;
   /** Name of the TesseraNode that stores the payload. */
   manager: string;
+}
+
+/** What one Tessera knows about the parties of a payload. Keys are base64. */
+export interface PayloadParties {
+  /** Whether this Tessera sent the payload. Only then does `others` name every party; otherwise it is the sender. */
+  sent: boolean;
+  own: string[];
+  others: string[];
 }
 
 /** Served by the node's own Tessera, or through another of the organization's gateways. */
@@ -129,6 +140,22 @@ export class TesseraClient implements PayloadStore {
   }
 
   /**
+   * Tessera removes the other recipients from each copy that it delivers (`EncodedPayload.Builder.forRecipient`).
+   * @returns null if this Tessera is not a party, or no longer has the key
+   * @throws RpcError if Tessera does not respond
+   */
+  async parties(digest: string): Promise<PayloadParties | null> {
+    const { status, text } = await this.#request('GET', transactionPath(digest, false), undefined, VERSIONED_JSON);
+    if (status === 404 || KEY_MISSING.test(text)) return null;
+    if (status !== 200) throw privacyUnavailable(new Error(`/transaction returned HTTP ${status}`));
+    const { senderKey, managedParties: own } = JSON.parse(text) as { senderKey: string; managedParties: string[] };
+    if (!own.includes(senderKey)) return { sent: false, own, others: [senderKey] };
+    const listed = await this.#request('GET', `${payloadPath(digest)}/participants`, undefined, 'text/plain');
+    if (listed.status !== 200) throw privacyUnavailable(new Error(`/participants returned HTTP ${listed.status}`));
+    return { sent: true, own, others: listed.text.split(',').filter((key) => key !== '' && !own.includes(key)) };
+  }
+
+  /**
    * Reads a distributed payload, charged to the current request.
    * @returns 0x and hex; `0x` if this Tessera is not a party
    * @throws RpcError `payload_unreadable`, `privacy_unavailable`, or that of the request's budget
@@ -179,12 +206,17 @@ export class TesseraClient implements PayloadStore {
     return this.#request('GET', transactionPath(digest, isRaw));
   }
 
-  async #request(method: 'GET' | 'POST', path: string, body?: object): Promise<TesseraResponse> {
+  async #request(
+    method: 'GET' | 'POST',
+    path: string,
+    body?: object,
+    accept = 'application/json',
+  ): Promise<TesseraResponse> {
     try {
       const response = await send(this.#pool, {
         method,
         path: this.#path + path,
-        headers: { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
+        headers: { accept, ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       });
       return { status: response.statusCode, text: await response.body.text() };
@@ -212,9 +244,12 @@ async function send(pool: Pool, request: Dispatcher.RequestOptions): Promise<Dis
   }
 }
 
+function payloadPath(digest: string): string {
+  return `/transaction/${encodeURIComponent(Buffer.from(digest.slice(2), 'hex').toString('base64'))}`;
+}
+
 function transactionPath(digest: string, isRaw: boolean): string {
-  const key = Buffer.from(digest.slice(2), 'hex').toString('base64');
-  return `/transaction/${encodeURIComponent(key)}?isRaw=${isRaw}`;
+  return `${payloadPath(digest)}?isRaw=${isRaw}`;
 }
 
 async function metered(body: Dispatcher.ResponseData['body']): Promise<string> {

@@ -1,6 +1,12 @@
 /** Records the changes that the operator reports for the network's Tesseras, for the `nodes` report. */
 import { readFile } from 'node:fs/promises';
-import { type TesseraState, tesseraStatesSchema } from '@quorum-operator/common/contracts/tessera-states.ts';
+import { dirname, join } from 'node:path';
+import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import {
+  TESSERA_STATES_FILE,
+  type TesseraState,
+  tesseraStatesSchema,
+} from '@quorum-operator/common/contracts/tessera-states.ts';
 import type { LineOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
 import type { Queries } from '../../adapters/store/store.ts';
@@ -44,7 +50,7 @@ export class NetworkTesseras {
   async poll(): Promise<void> {
     const { file, ownUrl, context, output, store } = this.#parts;
     if (!store.ready()) return;
-    const listed = await readStates(file);
+    const listed = await readTesseraStates(file);
     this.#recorded ??= await this.#storedAsUp();
     const recorded = this.#recorded;
     const removed = [...recorded.values()].filter(({ url, up }) => up && !listed.some((each) => each.url === url));
@@ -83,8 +89,12 @@ export class NetworkTesseras {
   }
 }
 
+export function tesseraStatesFile({ ledger: { membersFile } }: GatewayConfig): string | undefined {
+  return membersFile && join(dirname(membersFile), TESSERA_STATES_FILE);
+}
+
 /** A network without Tessera has no file. */
-async function readStates(file: string): Promise<TesseraState[]> {
+export async function readTesseraStates(file: string): Promise<TesseraState[]> {
   try {
     return tesseraStatesSchema.parse(JSON.parse(await readFile(file, 'utf8')));
   } catch (error) {

@@ -1,7 +1,5 @@
 /** The observer runs only if the gateway has a database, and the ledger is on. Peer events and metrics need none. */
-import { dirname, join } from 'node:path';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
-import { TESSERA_STATES_FILE } from '@quorum-operator/common/contracts/tessera-states.ts';
 import { type LineOutput, noOutput } from '@quorum-operator/common/formats/logs/output.ts';
 import type { Logger } from 'pino';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
@@ -15,7 +13,7 @@ import { HeadSignal } from './heads.ts';
 import { holdLease } from './lease.ts';
 import { Members } from './members.ts';
 import { LedgerMetrics } from './metrics.ts';
-import { NetworkTesseras } from './network-tesseras.ts';
+import { NetworkTesseras, tesseraStatesFile } from './network-tesseras.ts';
 import { nodeMetrics } from './node-metrics.ts';
 import { Observer } from './observer.ts';
 import { PeerWatcher } from './peers.ts';
@@ -66,7 +64,7 @@ export function startLedger({ config, chain, state, store, status, metrics, log,
   const tesseraWatcher =
     config.tessera && new TesseraWatcher({ config: config.tessera, context, output, registry, store: tables });
   tesseraWatcher?.start();
-  const file = config.ledger.membersFile && join(dirname(config.ledger.membersFile), TESSERA_STATES_FILE);
+  const file = tesseraStatesFile(config);
   const tesseras =
     file && store && tables
       ? new NetworkTesseras({ file, ownUrl: config.tessera?.url, context, output, database: store, store: tables, log })

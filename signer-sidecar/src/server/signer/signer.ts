@@ -27,6 +27,8 @@ import { wrongAccountEntry } from '../../features/audit/entry.ts';
 import { AuditLog } from '../../features/audit/log.ts';
 import { RefusalLog } from '../../features/audit/refusals.ts';
 import type { ComparisonContext } from '../../features/database/compare.ts';
+import type { PartyContext } from '../../features/doubts/parties.ts';
+import type { PartyEvidence } from '../../features/doubts/party-evidence.ts';
 import { Freezes } from '../../features/freezes/freezes.ts';
 import { ChainFactsCache } from '../../features/gas/chain-facts.ts';
 import { GasBounds } from '../../features/gas/gas-bounds.ts';
@@ -80,6 +82,8 @@ export interface SignerParts {
   /** Access to Tessera. Without it, private transactions are refused. */
   privates?: (PayloadStore & PrivateSender) | undefined;
   state?: PrivateState | undefined;
+  /** Without it, the parties of a private transaction are not checked. */
+  partyEvidence?: PartyEvidence | undefined;
   log: Logger;
   /** Without policies, every user may sign anything. */
   policies?: PolicyEngine | undefined;
@@ -105,7 +109,7 @@ export interface SignerParts {
 }
 
 /** The long-lived objects of a signer. Each feature declares the ones that it takes. */
-export type SignerServices = SendContext & FileContext & AnchorContext & ComparisonContext;
+export type SignerServices = SendContext & FileContext & AnchorContext & ComparisonContext & PartyContext;
 
 export class Signer {
   readonly accounts: Accounts;
@@ -170,6 +174,7 @@ export class Signer {
       ...{ accounts: this.accounts, audit, refusals, freezes, units, policies },
       facts: new ChainFactsCache(chain, () => ({ declared: engine?.snapshot()?.minGasPrice, isValidator })),
       gasBounds: new GasBounds(chain),
+      partyEvidence: this.#parts.partyEvidence,
       allocator: new NonceAllocator(store, chain, audit, log, onForeign, this.#recovery),
       sender: new Sender(chain, privates, store, log),
       authorization: new Authorization({ store, units, policies, authorizers, freezes, refusals, onRefusal }),

@@ -10,7 +10,7 @@ import { listAccepted } from '../../../domain/directory/accepted.ts';
 import { gatewaysOf, readDirectory, readGenesis } from '../../../domain/gateway/inputs.ts';
 import { readIssuers, signerIssuers } from '../../../domain/gateway/issuers.ts';
 import { hostNodes, mayHavePrivateState, organizationCa } from '../../../domain/gateway/tenancy.ts';
-import { readTesseraStates } from '../../../domain/tessera/network-states.ts';
+import { readsTesseraStates, readTesseraStates } from '../../../domain/tessera/network-states.ts';
 import { followNamespace } from '../../../domain/workload/children/follow.ts';
 import type { DeploymentObservation } from '../observation.ts';
 
@@ -27,14 +27,14 @@ export async function readDeployment(
   const nodes = listAccepted(deps.informers, QUORUMNODES, namespace).filter(
     ({ spec }) => spec.consortiumRef.name === consortiumRef.name,
   );
-  const directory = indexesLedger(signer.spec)
+  const directory = readsTesseraStates(signer.spec)
     ? readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumRef.name)))
     : undefined;
   return {
     genesis: readGenesis(cached(CONFIGMAPS, objectNames.genesis(consortiumRef.name))),
     issuers: await readIssuers(deps, signer, signerIssuers(signer)),
     ...(signer.spec.host ? await readHost(deps, signer) : { gateways: gatewaysOf(nodes, organization, namespace) }),
-    directory,
+    directory: indexesLedger(signer.spec) ? directory : undefined,
     tesseraStates: readTesseraStates(deps, directory, organization),
     deployment: cached(DEPLOYMENTS, name),
     pods: deps.informers

@@ -6,6 +6,7 @@ import {
   invalidParams,
   methodNotExposed,
   privacyEnhancementsDisabled,
+  privacyUnavailable,
   privateNotAvailable,
   privateRefused,
   upstreamUnavailable,
@@ -18,7 +19,7 @@ import {
   type PrivateSend,
   readPrivateArgs,
 } from '../../../base/private-args.ts';
-import type { PayloadStore, StoredPayload, TesseraClient } from '../../tessera/client.ts';
+import type { PayloadParties, PayloadStore, StoredPayload, TesseraClient } from '../../tessera/client.ts';
 import type { ChainClient, UpstreamResponse } from '../chain.ts';
 import { isUnavailable, UpstreamRpcError } from '../node-errors.ts';
 import { ENHANCEMENTS_DISABLED, outcomeOf } from '../outcome.ts';
@@ -59,6 +60,23 @@ export class PrivateRoute implements PayloadStore {
     return (await this.#callMember(this.#members(stored.manager), 'door_holdsPayload', params)) === true;
   }
 
+  /** Name of the TesseraNode that `store` would use now. */
+  sendingTessera(): string | undefined {
+    return this.#tessera?.name ?? this.#members()[0]?.tessera;
+  }
+
+  /** See `TesseraClient.parties`. */
+  async parties(stored: StoredPayload): Promise<PayloadParties | null> {
+    if (this.#tessera?.name === stored.manager) return this.#tessera.parties(stored.digest);
+    try {
+      const members = this.#members(stored.manager);
+      return (await this.#callMember(members, 'door_payloadParties', [stored])) as PayloadParties | null;
+    } catch (error) {
+      // The user did not make this call, and can only retry.
+      throw privacyUnavailable(error);
+    }
+  }
+
   /** Sends a signed private transaction to a node whose Tessera has its payload. Throws RpcError if none responds. */
   async send(raw: string, { args, manager: tesseraName }: PrivateSend): Promise<UpstreamResponse> {
     let last: unknown;
@@ -89,6 +107,7 @@ export class PrivateRoute implements PayloadStore {
     if (method === 'door_storePayload') {
       return this.#tessera.store(bytesOf(first), typeof second === 'string' ? second : undefined);
     }
+    if (method === 'door_payloadParties') return this.#tessera.parties(parseStoredPayload(first).digest);
     return this.#tessera.holds(parseStoredPayload(first), bytesOf(second));
   }
 
