@@ -124,8 +124,8 @@ const signer = z.strictObject({
       maxSeconds: z.int().min(10).max(2_592_000).default(43_200),
     })
     .prefault({}),
-  /** policies.json, reloaded on change. If absent, every user may use every account. */
-  policiesFile: path.optional(),
+  /** policies.json, reloaded on change. accounts.json and database.json must be beside it. */
+  policiesFile: path,
 });
 
 /** The node's Tessera. The TLS files are read again for each connection. */

@@ -82,7 +82,7 @@ describe.skipIf(!possible)('two signing gateways (Postgres, gcc)', () => {
     [pki, chain, database, device] = await Promise.all([
       TestPki.create(),
       TestChain.start('istanbul'),
-      TestPostgres.start(),
+      TestPostgres.start({ migrated: true }),
       NetworkHsm.create([TOKEN]),
     ]);
     replica = await Replica.of(database);

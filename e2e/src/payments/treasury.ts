@@ -176,6 +176,7 @@ export class Treasury {
     this.tenancy?.consent();
     this.#write(policiesDocument([]));
     this.declareIssuers(this.issuer.config!);
+    await this.store.whenReady();
     await Promise.all([0, 1].map((index) => this.#startGateway(index)));
     const pin = readFileSync(this.hsm.pinFile, 'utf8').trim();
     const users = await TestUsers.bootstrap(this.port(0), this.pki, this.issuer.token, pin);

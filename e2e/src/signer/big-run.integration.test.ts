@@ -63,7 +63,7 @@ describe.skipIf(postgresBinaries() === undefined)(`${USERS} users, two gateways,
   beforeAll(async () => {
     [pki, postgres, chain, token, issuer] = await Promise.all([
       TestPki.create(),
-      TestPostgres.start(),
+      TestPostgres.start({ migrated: true }),
       TestChain.start('istanbul', ['--prune-history', '1000']),
       makeTestToken(),
       makeIssuer(),

@@ -23,7 +23,11 @@ import {
 import { type TestUser, TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fixture.ts';
 import { TestEndpoint } from '@quorum-operator/signer-sidecar/test/store/endpoint-fixture.ts';
 import { hasPgBouncer, startPgBouncer } from '@quorum-operator/signer-sidecar/test/store/pgbouncer-fixture.ts';
-import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
+import {
+  migrateDatabase,
+  postgresBinaries,
+  TestPostgres,
+} from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { JsonRpcProvider, toBeHex, toQuantity } from 'ethers';
@@ -95,6 +99,7 @@ for (const { name, runs, goQuorum, silent, pool } of variants) {
       ]);
       endpoint = kept(await TestEndpoint.start(primary.config.port));
       const { config, password } = await primary.passwordLogin();
+      await migrateDatabase(config);
       const login = { config: { ...config, port: endpoint.port }, password };
       const database = pool ? kept(await startPgBouncer(primary, login, { pool_mode: pool })).config : login.config;
       const issuer = await makeIssuer();

@@ -40,7 +40,7 @@ async function expectTransfer(url: string): Promise<void> {
     TestPki.create(),
     makeIssuer(),
     makeTestToken(),
-    TestPostgres.start(),
+    TestPostgres.start({ migrated: true }),
   ]);
   const chain = new JsonRpcProvider(url, CHAIN_ID, { staticNetwork: true, polling: true, pollingInterval: 100 });
   onTestFinished(async () => {

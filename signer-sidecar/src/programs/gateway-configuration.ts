@@ -16,9 +16,8 @@ import type { SignerServices } from '../server/signer/signer.ts';
 
 export class GatewayConfiguration {
   readonly enforcement: Enforcement;
-  /** Absent without a policies file. */
-  readonly policies: PolicyEngine | undefined;
-  readonly #file: PolicyFile | undefined;
+  readonly policies: PolicyEngine;
+  readonly #file: PolicyFile;
   readonly #expectation: Expectation;
   readonly #node: string;
   #watch: ChangeWatch | undefined;
@@ -33,12 +32,11 @@ export class GatewayConfiguration {
       outsideRecord: () => this.#expectation.lastValid()?.quorum,
     });
     registerQuorumMetrics(metrics.registry, () => this.#watch?.latest());
-    if (policiesFile === undefined) return;
     const file = new PolicyFile(policiesFile, log);
     this.#file = file;
     this.policies = new PolicyEngine(() => this.enforcement.policies(file.snapshot()));
     metrics.policies(
-      () => this.#policyStatus(file),
+      () => this.#policyStatus(),
       () => file.failures(),
     );
   }
@@ -56,21 +54,19 @@ export class GatewayConfiguration {
       node,
       accounts,
       units,
-      gasHasPrice: () => this.#file?.snapshot()?.minGasPrice !== undefined,
+      gasHasPrice: () => this.#file.snapshot()?.minGasPrice !== undefined,
       formerPayees: async (queries: Queries) => (await policies?.history.payees.declarations(queries)) ?? [],
     };
     const watch = new ChangeWatch(context, enforcement, log);
     const keys = accounts.all().map(({ name, address, succeeds, retired }) => ({ name, address, succeeds, retired }));
     watch.report({ part: 'accounts', value: keys, at: configuredAt });
     const file = this.#file;
-    if (file !== undefined) {
-      file.onLoad = () => {
-        const value = file.snapshot()?.document;
-        if (value !== undefined) watch.report({ part: 'policies', value, at: file.arrivedAt });
-        policies?.history.record().catch(() => undefined);
-      };
-      file.onLoad();
-    }
+    file.onLoad = () => {
+      const value = file.snapshot()?.document;
+      if (value !== undefined) watch.report({ part: 'policies', value, at: file.arrivedAt });
+      policies?.history.record().catch(() => undefined);
+    };
+    file.onLoad();
     issuers.supervise({
       report: (value, at) => watch.report({ part: 'issuers', value, at, node: this.#node }),
       acceptedIssuers: (declared) => enforcement.acceptedIssuers(this.#node, declared),
@@ -89,28 +85,27 @@ export class GatewayConfiguration {
    * address confirmed at one gateway must not pay the former address at another.
    */
   async syncPayees(): Promise<void> {
-    if (this.policies?.snapshot()?.ownPayees) await this.#watch?.syncPayees().catch(throwDatabaseError);
+    if (this.policies.snapshot()?.ownPayees) await this.#watch?.syncPayees().catch(throwDatabaseError);
   }
 
   /** @throws RpcError while the policy file cannot be loaded, because the previous policies may be looser */
   assertCurrent(): void {
-    if (this.#file?.isCurrent() === false) throw policiesNotLoaded();
+    if (!this.#file.isCurrent()) throw policiesNotLoaded();
   }
 
   /** A signer without its current policies signs nothing, so it is not ready. */
   addTo(signer: SignerState): SignerState & Pick<SignerStatus, 'quorum'> {
     const status = { ...signer, quorum: this.#watch?.latest() ?? null };
-    if (this.#file === undefined) return status;
-    const policies = this.#policyStatus(this.#file);
+    const policies = this.#policyStatus();
     if (policies.hash !== undefined && policies.error === undefined) return { ...status, policies };
     return { ...status, policies, ready: false, lastError: policies.error ?? 'no policies are loaded' };
   }
 
-  #policyStatus(file: PolicyFile): PolicyFileStatus {
-    const enforced = this.enforcement.ofResources(file.snapshot());
-    const conflicts = this.policies?.snapshot()?.ownPayees?.conflicts ?? [];
+  #policyStatus(): PolicyFileStatus {
+    const enforced = this.enforcement.ofResources(this.#file.snapshot());
+    const conflicts = this.policies.snapshot()?.ownPayees?.conflicts ?? [];
     return {
-      ...file.status(),
+      ...this.#file.status(),
       hash: enforced?.hash,
       count: enforced?.policies.length ?? 0,
       ...(conflicts.length > 0 && { conflictingPayees: conflicts.slice(0, 8).map(({ spec }) => spec.name) }),
@@ -118,7 +113,7 @@ export class GatewayConfiguration {
   }
 
   async stop(): Promise<void> {
-    this.#file?.close();
+    this.#file.close();
     await this.#watch?.stop();
   }
 }

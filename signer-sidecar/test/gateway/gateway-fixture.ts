@@ -17,6 +17,7 @@ import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/for
 import { FetchRequest, JsonRpcProvider } from 'ethers';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { assertDocumented } from './openapi-fixture.ts';
+import { type TestSigner, withSignerFiles } from './signer-files.ts';
 
 export const CHAIN_ID = 83210;
 export const OPERATOR_URI = 'quorum-operator://operator/operator/operator/quorum-operator';
@@ -162,7 +163,10 @@ export class TestChain {
   }
 }
 
-export function testConfig(pki: TestPki, changes: Partial<GatewayConfigInput>): GatewayConfig {
+export function testConfig(
+  pki: TestPki,
+  { signer, ...changes }: Partial<Omit<GatewayConfigInput, 'signer'>> & { signer?: TestSigner | undefined },
+): GatewayConfig {
   const any = { host: '127.0.0.1', port: 0 };
   const input: GatewayConfigInput = {
     node: { name: 'alpha-member', namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' },
@@ -171,14 +175,13 @@ export function testConfig(pki: TestPki, changes: Partial<GatewayConfigInput>): 
     tls: pki.tls,
     logging: { level: 'silent' },
     ...changes,
+    ...(signer && { signer: withSignerFiles(signer, pki.directory) }),
   };
   return parseGatewayConfig(input, 'test');
 }
 
-type SignerInput = NonNullable<GatewayConfigInput['signer']>;
-
 /** A signer with a database in memory. Its HSM settings are placeholders for a gateway that is given an HSM client. */
-export function testSigner(account: SignerInput['accounts'][number], changes: Partial<SignerInput> = {}): SignerInput {
+export function testSigner(account: TestSigner['accounts'][number], changes: Partial<TestSigner> = {}): TestSigner {
   const hsm = { modulePath: 'none', tokenLabel: 'none', tokenSerial: '' };
   return {
     name: 'alpha-signer',
@@ -192,11 +195,11 @@ export function testSigner(account: SignerInput['accounts'][number], changes: Pa
 /** A signer with the first key of a test token. It has no PIN file, so users unlock it. */
 export function tokenSigner(
   token: {
-    options: SignerInput['hsm'] & { pinFile: string };
+    options: TestSigner['hsm'] & { pinFile: string };
     record: { keys: readonly { id: string; address: string }[] };
   },
-  changes: Partial<SignerInput> = {},
-): SignerInput {
+  changes: Partial<TestSigner> = {},
+): TestSigner {
   const { id, address } = token.record.keys[0]!;
   const { pinFile: _, ...hsm } = token.options;
   return testSigner({ name: 'default', address, keyId: id }, { hsm, ...changes });

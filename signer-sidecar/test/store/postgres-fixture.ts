@@ -18,6 +18,8 @@ import { promisify } from 'node:util';
 import type { DatabaseConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
+import { pino } from 'pino';
+import { PostgresStore } from '../../src/adapters/store/postgres.ts';
 import { PostgresClient } from '../../src/adapters/store/postgres-client.ts';
 import { PostgresLogin } from '../../src/adapters/store/postgres-login.ts';
 
@@ -45,6 +47,12 @@ export function serverUser(): { uid?: number; gid?: number } {
   return { uid: id('-u'), gid: id('-g') };
 }
 
+/** Creates the signer's schema, which a gateway with `testConfig` may not do in a Postgres. */
+export async function migrateDatabase(config: Config): Promise<void> {
+  const store = new PostgresStore(config, pino({ level: 'silent' }));
+  await store.whenReady().finally(() => store.close());
+}
+
 export class TestPostgres {
   readonly directory: string;
   readonly config: Config & { certFile: string; keyFile: string };
@@ -70,13 +78,14 @@ export class TestPostgres {
   }
 
   /** @param fsync whether a commit waits for the disk, as in production */
-  static async start({ fsync = false } = {}): Promise<TestPostgres> {
+  static async start({ fsync = false, migrated = false } = {}): Promise<TestPostgres> {
     const binaries = postgresBinaries();
     if (binaries === undefined) throw new Error('no Postgres server of the distribution is installed');
     const postgres = new TestPostgres(binaries, mkdtempSync(join(tmpdir(), 'quorum-pg-')), await freePort());
     postgres.#fsync = fsync;
     await postgres.#create();
     await postgres.run();
+    if (migrated) await migrateDatabase(postgres.config);
     return postgres;
   }
 

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Policy, policy } from '@quorum-operator/common/api/policies.ts';
 import { GATEWAY } from '@quorum-operator/common/base/names.ts';
@@ -10,9 +11,12 @@ import type {
   GatewayConfigInput,
 } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { ISSUERS_FILE_VARIABLE } from '@quorum-operator/common/contracts/issuers-file.ts';
-import { policiesDocument } from '@quorum-operator/common/policies/document.ts';
+import { DATABASE_FILE } from '@quorum-operator/common/contracts/signer-database.ts';
+import { POLICIES_FILE, policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { poll } from '@quorum-operator/common/test/until.ts';
+import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
+import { readIdentity } from '@quorum-operator/signer-sidecar/features/database/rows.ts';
 import {
   bootstrapAndOpenSession,
   makeIssuer,
@@ -24,6 +28,7 @@ import {
   tokenSigner,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { pino } from 'pino';
 import type { Endpoint } from './connections.ts';
 import { profilingFlags } from './profiling.ts';
 
@@ -84,6 +89,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const pki = options.through?.pki ?? (await TestPki.create());
   const [issuer, port, opsPort] = await Promise.all([makeIssuer(), freePort(), freePort()]);
   const config = signingConfig(options, pki, issuer.config, port, opsPort);
+  await recordDatabase(options.database, config.signer!.policiesFile);
   const child = spawnGateway((await options.prepare?.(config, pki)) ?? config, pki, options);
   const stop = async () => {
     await child.stop();
@@ -108,6 +114,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
       return true;
     };
     await poll(signs, { timeoutMs: 60_000, what: 'the gateway' });
+    await recordDatabase(options.database, config.signer!.policiesFile);
     const headers = [`authorization: Bearer ${bearer}`, `quorum-session: ${session}`];
     const endpoint = { port, ca: pki.organization.certificatePem, headers };
     return { pid: child.pid, port, opsPort, pki, address, bearer, session, endpoint, token: issuer.token, stop };
@@ -115,6 +122,18 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     await stop();
     throw error;
   }
+}
+
+/** Writes database.json as the operator does. The gateway creates its own schema, because it may be of another release. */
+async function recordDatabase(database: DatabaseConfig, policiesFile: string): Promise<void> {
+  // An embedded database is always new, and only its gateway can open it.
+  const store =
+    database.kind === 'postgres' && new PostgresStore(database, pino({ level: 'silent' }), { guard: async () => {} });
+  const found = store ? await store.unguarded(readIdentity).finally(() => store.close()) : 'empty';
+  const id = typeof found === 'object' ? found.id : undefined;
+  const file = join(dirname(policiesFile), DATABASE_FILE);
+  writeFileSync(`${file}.new`, JSON.stringify({ id, create: found === 'empty', closed: false }));
+  renameSync(`${file}.new`, file);
 }
 
 /** Starts the gateway of a node that has no signer. Does not wait until it listens. */
@@ -175,7 +194,7 @@ function signingConfig(
     selectors: ['transfer(address,uint256)'],
     maxValuePerTransaction: '1000000000000000000',
   });
-  const policiesFile = pki.file('policies.json');
+  const policiesFile = join(mkdtempSync(pki.file('policies-')), POLICIES_FILE);
   writeFileSync(policiesFile, policiesDocument([payments, ...policies]));
   const config = testConfig(pki, {
     issuers,

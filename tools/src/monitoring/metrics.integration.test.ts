@@ -58,7 +58,7 @@ beforeAll(async () => {
   learn(operator.registry);
   const pki = await TestPki.create();
   const hsm = new MemoryHsm(9);
-  const signer = testSigner(hsm.account, { policiesFile: '/none' });
+  const signer = testSigner(hsm.account);
   const gateway = await startGateway(
     testConfig(pki, { upstream: { http: 'http://127.0.0.1:1', ws: 'ws://127.0.0.1:1' }, signer }),
     log,

@@ -31,7 +31,7 @@ const petty = tier('petty', 0, [], { maxPerDay: '100' });
 
 function engine(list: object[]): PolicyEngine {
   const snapshot = compilePolicies(list.map((each) => policy.parse(each)));
-  return new PolicyEngine(() => snapshot);
+  return new PolicyEngine(() => ({ ...snapshot, accounts: { active: ['default'], retired: [] } }));
 }
 
 function order(list: object[]): unknown {

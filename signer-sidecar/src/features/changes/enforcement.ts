@@ -67,7 +67,7 @@ export class Enforcement {
   /** Returns the policies in force without the organization's own payees. The declared list of accounts still applies, because it can only stop an account. */
   ofResources(declared: LoadedPolicies | undefined): LoadedPolicies | undefined {
     const { state, policies } = this.#latest ?? {};
-    return state?.status.kind === 'on' ? policies && { ...declared, ...policies } : declared;
+    return state?.status.kind === 'on' ? declared && policies && { ...declared, ...policies } : declared;
   }
 
   /** Returns undefined while the confirmed issuers are needed and unknown. */

@@ -1,12 +1,16 @@
 /** The comparison's edge cases, on a chain that mines on demand. e2e/src/payments/database.integration.test.ts has the whole story. */
 import { randomUUID } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { keccak256, Wallet } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MemoryHsm } from '../../../test/accounts/memory-hsm-fixture.ts';
-import { CHAIN_ID, TestChain } from '../../../test/gateway/gateway-fixture.ts';
+import { CHAIN_ID, TestChain, testSigner } from '../../../test/gateway/gateway-fixture.ts';
+import { withSignerFiles } from '../../../test/gateway/signer-files.ts';
 import { Upstream } from '../../adapters/geth/upstream.ts';
 import { Signer } from '../../server/signer/signer.ts';
 import { readFreezes } from '../freezes/rows.ts';
@@ -17,7 +21,9 @@ import { SignerDatabase } from './signer-database.ts';
 
 const log = pino({ level: 'silent' });
 const PAYEE = `0x${'5a'.repeat(20)}`;
-const config = { database: { kind: 'embedded', directory: 'memory://' }, accounts: [] } as unknown as SignerConfig;
+const hsm = new MemoryHsm(1);
+const folder = mkdtempSync(join(tmpdir(), 'quorum-compare-'));
+const config = withSignerFiles(testSigner(hsm.account), folder) as SignerConfig;
 const database = new SignerDatabase(config, log, 20);
 const { store } = database;
 let chain: TestChain;
@@ -28,9 +34,8 @@ let wallets = 0;
 beforeAll(async () => {
   chain = await TestChain.start('istanbul', ['--no-mining']);
   node = new Upstream(chain.url);
-  const hsm = new MemoryHsm(1);
   const { context } = new Signer({
-    config: { ...config, accounts: [hsm.account] },
+    config,
     chainConfig: { chainId: CHAIN_ID, genesisSha256: 'a', configHash: 'b' },
     node: 'n1',
     organization: 'alpha',
@@ -47,6 +52,7 @@ afterAll(async () => {
   await comparison.stop();
   await store.close();
   await chain.stop();
+  rmSync(folder, { recursive: true });
 });
 
 /** An account whose backup has the next nonce `next`, or no nonce at all. */

@@ -16,7 +16,7 @@ export type Decision =
 export function decide(found: Found, { id, create, file }: Expected, addresses: readonly string[]): Decision {
   if (found === 'empty') return { kind: create && id === undefined ? 'own' : 'empty' };
   // With `create`, the operator expects no data. The database of an upgrade comes without `create`.
-  if (id === undefined) return file?.create ? { kind: 'own', compare: true } : { kind: 'own' };
+  if (id === undefined) return create ? { kind: 'own', compare: true } : { kind: 'own' };
   if (found === 'unnamed') return { kind: 'foreign' };
   if (found.id === id) return found.loaded && file?.id === id ? { kind: 'own', accept: {} } : { kind: 'own' };
   if (found.replaces === id) return { kind: 'own' };

@@ -14,39 +14,39 @@ export interface Expected {
   /** The id in the file, or else that of the database that this gateway has adopted. */
   readonly id: string | undefined;
   readonly create: boolean;
-  /** Absent if there is no database.json. `modifiedAt` is in milliseconds. */
+  /** Absent until the ConfigMap is mounted. `modifiedAt` is in milliseconds. */
   readonly file?: (ExpectedDatabase & { readonly modifiedAt: number }) | undefined;
 }
 
 export class Expectation {
-  readonly #policiesFile: string | undefined;
+  readonly #policiesFile: string;
   /** Kept if the file disappears, as the policies are. */
   #file: Expected['file'];
   #adopted: string | undefined;
   /** The file's `fileVersion` when it was last parsed. Gateways ask several times a second. */
   #version: string | undefined;
 
-  constructor(policiesFile: string | undefined) {
+  constructor(policiesFile: string) {
     this.#policiesFile = policiesFile;
   }
 
-  /** @throws Error if database.json is invalid */
+  /** @throws Error if database.json is invalid, or the mounted ConfigMap has never had it */
   read(): Expected {
-    const mount = this.#policiesFile === undefined ? 'withoutFile' : this.#readIfChanged(this.#policiesFile);
-    if (typeof mount === 'object') {
+    const mount = this.#readIfChanged();
+    if (mount !== undefined) {
       const isReset = mount.create && this.#file?.create === false;
       if (mount.id !== undefined || isReset) this.#adopted = undefined;
       this.#file = mount;
-    }
+    } else if (this.#file === undefined && existsSync(this.#policiesFile)) throw unusable('missing');
     const file = this.#file;
-    return { id: file?.id ?? this.#adopted, create: file?.create ?? mount === 'withoutFile', file };
+    return { id: file?.id ?? this.#adopted, create: file?.create ?? false, file };
   }
 
-  #readIfChanged(policiesFile: string): ReturnType<typeof readMount> {
-    const version = fileVersion(join(dirname(policiesFile), DATABASE_FILE));
-    if (version === this.#version) return this.#file!;
-    const mount = readMount(policiesFile);
-    this.#version = typeof mount === 'object' && version !== ABSENT ? version : undefined;
+  #readIfChanged(): Expected['file'] {
+    const version = fileVersion(join(dirname(this.#policiesFile), DATABASE_FILE));
+    if (version === this.#version) return this.#file;
+    const mount = readMount(this.#policiesFile);
+    this.#version = mount !== undefined && version !== ABSENT ? version : undefined;
     return mount;
   }
 
@@ -65,15 +65,15 @@ export class Expectation {
   }
 }
 
-/** `withoutFile` is a gateway that no operator manages, as in tests and benchmarks. It initializes an empty database. */
-function readMount(policiesFile: string): NonNullable<Expected['file']> | 'withoutFile' | 'missing' {
-  if (!existsSync(policiesFile)) return 'missing';
-  const policies = realpathSync.native(policiesFile);
-  const path = join(dirname(policies), DATABASE_FILE);
-  // Policies last: if the kubelet deletes this version meanwhile, database.json must not seem absent.
-  if (!existsSync(path)) return existsSync(policies) ? 'withoutFile' : 'missing';
+const unusable = (problem: string): Error =>
+  new Error(`${DATABASE_FILE} in ConfigMap <signer>-policies is ${problem}. Check that the operator is running`);
+
+function readMount(policiesFile: string): Expected['file'] {
+  if (!existsSync(policiesFile)) return undefined;
+  const path = join(dirname(realpathSync.native(policiesFile)), DATABASE_FILE);
+  if (!existsSync(path)) return undefined;
   const modifiedAt = statSync(path).mtimeMs;
   const parsed = expectedDatabaseSchema.safeParse(parseJson(readFileSync(path, 'utf8')));
   if (parsed.success) return { ...parsed.data, modifiedAt };
-  throw new Error(`${DATABASE_FILE} in ConfigMap <signer>-policies is invalid. Check that the operator is running`);
+  throw unusable('invalid');
 }

@@ -41,7 +41,7 @@ function open(config: DatabaseConfig, expected?: Partial<ExpectedDatabase>, chec
     await until(() => database.identity()?.state === state, `state ${state}`);
     return (database.identity() as { id: string }).id;
   };
-  return { database, store: database.store, mount, reaches, stop };
+  return { database, store: database.store, mount, reaches, stop, policiesFile };
 }
 
 async function dumpOf({ forBackup }: SignerDatabase): Promise<string[]> {
@@ -85,6 +85,19 @@ describe.skipIf(postgresBinaries() === undefined)("a signer's database (Postgres
     for (const { mount } of gateways) mount({ create: true });
     expect(await gateways[0]!.reaches('serving')).toBe(await gateways[1]!.reaches('serving'));
   });
+
+  test.each(['empty', 'used'])(
+    'leaves a database that is %s alone while the ConfigMap lacks database.json',
+    async (kind) => {
+      const config = kind === 'empty' ? await newDatabase() : (await inUse()).config;
+      const { database, store, policiesFile } = open(config);
+      writeFileSync(policiesFile, '{}');
+      await expect.poll(() => store.lastError()).toContain('database.json in ConfigMap <signer>-policies is missing');
+      expect(database.identity()).toBeUndefined();
+      const tables = await postgres.sql("SELECT FROM pg_tables WHERE tablename = 'accounts'", config.database);
+      expect(tables).toHaveLength(kind === 'empty' ? 0 : 1);
+    },
+  );
 
   test('adopts a schema without an identity only while no id is expected', async () => {
     const config = await newDatabase();

@@ -34,7 +34,7 @@ beforeAll(async () => {
     hsm,
     store,
     chain,
-    policies: new PolicyEngine(() => snapshot),
+    policies: new PolicyEngine(() => ({ ...snapshot, accounts: { active: ['default'], retired: [] } })),
     onForeign: (_, count) => {
       foreign += count;
     },

@@ -57,7 +57,7 @@ class TestGateway {
       store,
       chain,
       policies: new PolicyEngine(
-        () => snapshot,
+        () => snapshot && { ...snapshot, accounts: { active: ['default'], retired: [] } },
         () => now,
       ),
       onRefusal: (rule) => this.refusals.push(rule),

@@ -10,7 +10,7 @@ import { type Limit, limitsOf } from './limits.ts';
 
 /** Policies, and the accounts that they were written for. */
 export type LoadedPolicies = PolicySnapshot & {
-  readonly accounts?: DeclaredAccounts;
+  readonly accounts: DeclaredAccounts;
   /** `spec.geth.minGasPrice` of the Consortium, in wei. */
   readonly minGasPrice?: bigint;
   /** `spec.statements.tokens` of the HsmSigner, in lower case. */
@@ -37,7 +37,7 @@ export class PolicyEngine {
   ): { snapshot: PolicySnapshot; verdict: PolicyVerdict } {
     const snapshot = this.snapshot();
     if (snapshot === undefined) throw policiesNotLoaded();
-    if (snapshot.accounts !== undefined) assertDeclared(snapshot.accounts, account.name);
+    assertDeclared(snapshot.accounts, account.name);
     return { snapshot, verdict: checkPolicies(snapshot, caller, account, intent, this.#now()) };
   }
 

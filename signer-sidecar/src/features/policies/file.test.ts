@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import {
+  ACCOUNTS_FILE,
+  accountsDocument,
   POLICIES_FILE,
   policiesDocument,
   policiesHash,
@@ -23,6 +25,7 @@ class Mount {
     const version = `..version-${this.#version}`;
     mkdirSync(join(this.folder, version));
     writeFileSync(join(this.folder, version, POLICIES_FILE), text);
+    writeFileSync(join(this.folder, version, ACCOUNTS_FILE), accountsDocument([{ name: 'default' }]));
     if (tokens) writeFileSync(join(this.folder, version, STATEMENT_TOKENS_FILE), JSON.stringify(tokens));
     symlinkSync(version, join(this.folder, '..data_tmp'));
     renameSync(join(this.folder, '..data_tmp'), join(this.folder, '..data'));

@@ -4,7 +4,7 @@
  */
 
 import { existsSync, type FSWatcher, readFileSync, realpathSync, statSync, watch } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { PolicyFileStatus } from '@quorum-operator/common/contracts/status.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import {
@@ -101,7 +101,7 @@ export class PolicyFile {
       this.arrivedAt = this.#snapshot ? Date.now() : statSync(this.#file).ctimeMs;
       this.#snapshot = {
         ...next,
-        ...(accounts !== undefined && { accounts: parseAccounts(accounts) }),
+        accounts: parseAccounts(accounts),
         ...(price !== undefined && { minGasPrice: BigInt(price) }),
         ...(tokens !== undefined && { statementTokens: parseStatementTokens(tokens) }),
       };
@@ -129,18 +129,21 @@ export class PolicyFile {
 /** Reads all files from the same version of the mount. */
 function read(
   file: string,
-): { policies: string } & Record<'accounts' | 'price' | 'tokens' | 'payees', string | undefined> {
+): Record<'policies' | 'accounts', string> & Record<'price' | 'tokens' | 'payees', string | undefined> {
   try {
     const resolved = realpathSync(file);
-    // Policies last: if the kubelet deletes this version meanwhile, the accounts must not seem absent.
-    const [accounts, price, tokens, payees] = [ACCOUNTS_FILE, MIN_GAS_PRICE_FILE, STATEMENT_TOKENS_FILE, PAYEES_FILE]
-      .map((name) => join(dirname(resolved), name))
+    const beside = (name: string): string => join(dirname(resolved), name);
+    // Required files last: if the kubelet deletes this version meanwhile, the optional ones must not seem absent.
+    const [price, tokens, payees] = [MIN_GAS_PRICE_FILE, STATEMENT_TOKENS_FILE, PAYEES_FILE]
+      .map(beside)
       .map((path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
+    const accounts = readFileSync(beside(ACCOUNTS_FILE), 'utf8');
     return { policies: readFileSync(resolved, 'utf8'), accounts, price, tokens, payees };
   } catch (error) {
-    const code = (error as NodeJS.ErrnoException).code ?? 'unreadable';
+    const { code = 'unreadable', path = file } = error as NodeJS.ErrnoException;
+    const failed = basename(path) === ACCOUNTS_FILE ? join(dirname(file), ACCOUNTS_FILE) : file;
     throw new Error(
-      `cannot read ${file}: ${code}. The file is mounted from ConfigMap <signer>-policies, which the operator creates`,
+      `cannot read ${failed}: ${code}. The file is mounted from ConfigMap <signer>-policies, which the operator creates`,
     );
   }
 }

@@ -38,11 +38,11 @@ let issuer: Awaited<ReturnType<typeof makeIssuer>>;
 let gateway: RunningGateway;
 
 /** Updates the mount as kubelet does, by swapping the `..data` symlink. */
-function put(text: string, accounts?: string): void {
+function put(text: string, accounts: string | null = accountsDocument([hsm.account])): void {
   version += 1;
   mkdirSync(join(mount, `..${version}`));
   writeFileSync(join(mount, `..${version}`, POLICIES_FILE), text);
-  if (accounts !== undefined) writeFileSync(join(mount, `..${version}`, ACCOUNTS_FILE), accounts);
+  if (accounts !== null) writeFileSync(join(mount, `..${version}`, ACCOUNTS_FILE), accounts);
   symlinkSync(`..${version}`, join(mount, '..data_tmp'));
   renameSync(join(mount, '..data_tmp'), join(mount, '..data'));
   if (version === 1) symlinkSync(join('..data', POLICIES_FILE), join(mount, POLICIES_FILE));
@@ -122,6 +122,13 @@ test('signs nothing while the file is invalid, and reports the error in status a
   declare();
   await until(async () => (await sign()).result !== undefined);
   expect((await ops('/metrics')).text).toMatch(/^quorum_signer_policies_stale 0$/m);
+});
+
+test('signs nothing and names the file while accounts.json is missing', async () => {
+  put(policiesDocument([]), null);
+  await until(async () => (await sign()).error?.data.reason === 'policies_not_loaded');
+  const lastError = expect.stringContaining(`cannot read ${join(mount, ACCOUNTS_FILE)}: ENOENT`);
+  expect((await ops('/status')).body.signer).toMatchObject({ ready: false, lastError });
 });
 
 test.each([

@@ -43,7 +43,7 @@ function engine(list: object[], settings?: PolicySettings): PolicyEngine {
     list.map((each) => policy.parse(each)),
     settings,
   );
-  return new PolicyEngine(() => snapshot);
+  return new PolicyEngine(() => ({ ...snapshot, accounts: { active: ['default'], retired: [] } }));
 }
 
 function outcome(list: object[], intent: Intent, settings?: PolicySettings): string {

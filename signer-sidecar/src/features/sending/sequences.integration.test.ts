@@ -1,5 +1,6 @@
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
+import { accountsDocument, parseAccounts } from '@quorum-operator/common/policies/document.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { Transaction, toQuantity } from 'ethers';
 import { pino } from 'pino';
@@ -50,13 +51,14 @@ async function setUp(gasPrice: bigint) {
     if (state.hasAccess) return [];
     throw new RpcError(-32000, 'no session', { reason: 'session_invalid', action: 'Open a session.' });
   };
-  async function start(accounts: object[]): Promise<Signer> {
+  async function start(accounts: { name: string; retired?: boolean }[]): Promise<Signer> {
     const signer = await readySigner(hsm.account, {
       ...{ node: `n${seed}-${accounts.length}`, hsm, store, chain },
       config: { accounts } as never,
-      policies: new PolicyEngine(() =>
-        compilePolicies([policy.parse({ name: 'all', everyone: true, ...state.rules })]),
-      ),
+      policies: new PolicyEngine(() => ({
+        ...compilePolicies([policy.parse({ name: 'all', everyone: true, ...state.rules })]),
+        accounts: parseAccounts(accountsDocument(accounts)),
+      })),
       authorizers: [{ authorize }],
       checkpoints: noCheckpoints,
     });

@@ -16,7 +16,11 @@ let pki: TestPki;
 let gateway: RunningGateway | undefined;
 
 beforeAll(async () => {
-  [token, postgres, pki] = await Promise.all([makeTestToken(), TestPostgres.start(), TestPki.create()]);
+  [token, postgres, pki] = await Promise.all([
+    makeTestToken(),
+    TestPostgres.start({ migrated: true }),
+    TestPki.create(),
+  ]);
 });
 afterAll(async () => {
   await gateway?.stop();

@@ -43,7 +43,7 @@ describe.skipIf(postgresBinaries() === undefined)('secret leaks', () => {
     home = mkdtempSync(join(tmpdir(), 'quorum-doors-'));
     [pki, postgres, chain, token, issuer] = await Promise.all([
       TestPki.create(),
-      TestPostgres.start(),
+      TestPostgres.start({ migrated: true }),
       TestChain.start('istanbul'),
       makeTestToken(['default'], PIN),
       makeIssuer(),

@@ -1,6 +1,5 @@
 import { rmSync } from 'node:fs';
 import { Agent } from 'node:https';
-import type { GatewayConfigInput } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import {
   makeIssuer,
@@ -23,7 +22,7 @@ const issuer = await makeIssuer();
 let pki: TestPki;
 let port: number;
 
-async function start(changes: Partial<GatewayConfigInput>): Promise<number> {
+async function start(changes: Parameters<typeof testConfig>[1]): Promise<number> {
   const config = testConfig(pki, { issuers: issuer.config, upstream: null, ...changes });
   const gateway = await startGateway(config, createLogger('silent', 'door'), { ledger: false });
   stack.defer(() => gateway.stop());

@@ -63,7 +63,7 @@ describe.skipIf(postgresBinaries() === undefined)('gateway process', () => {
     let issuer: Awaited<ReturnType<typeof makeIssuer>>;
     [pki, postgres, chain, token, issuer] = await Promise.all([
       TestPki.create(),
-      TestPostgres.start(),
+      TestPostgres.start({ migrated: true }),
       TestChain.start('istanbul'),
       makeTestToken(),
       makeIssuer(),

@@ -1,6 +1,5 @@
 import { writeFileSync } from 'node:fs';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
-import { DATABASE_FILE } from '@quorum-operator/common/contracts/signer-database.ts';
 import { type BoundCa, TENANTS_FILE } from '@quorum-operator/common/contracts/tenants.ts';
 import { nodeUri, type TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
@@ -46,8 +45,6 @@ export async function startOrganization(
     policies: [limitedPolicy(chain.contract)],
     prepare: async (config, pki) => withServiceToken((await options.prepare?.(config, pki)) ?? config, pki, token),
   });
-  const [identity] = await postgres.sql('SELECT id, false AS create, closed FROM database_identity');
-  writeFileSync(gateway.pki.file(DATABASE_FILE), JSON.stringify(identity));
   return { chain, postgres, gateway: { ...gateway, endpoint: await enrolPayer(gateway) } };
 }
 
