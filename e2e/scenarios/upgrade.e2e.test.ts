@@ -20,6 +20,7 @@ import {
 import { ORGANIZATIONS, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { findParts, type Parts } from '@quorum-operator/tools/demo/parts.ts';
+import { PREVIOUS_VERSION } from '@quorum-operator/tools/release/checkout.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Unsealing } from '../fixtures/client/unseal.ts';
 import { BackupVolume } from '../src/scenario/backup-volume.ts';
@@ -33,7 +34,7 @@ import { type EventReader, followEvents } from '../src/scenario/upgrade/event-re
 import { applyNetwork, PLACEMENTS, signerOf, signerTarget, TENANT } from '../src/scenario/upgrade/network.ts';
 import { type PaymentLoad, startPaymentLoad } from '../src/scenario/upgrade/payment-load.ts';
 import { podsWith } from '../src/scenario/upgrade/pods.ts';
-import { buildRelease, installRelease, PREVIOUS_VERSION, type Release } from '../src/scenario/upgrade/release.ts';
+import { buildRelease, installRelease, type Release } from '../src/scenario/upgrade/release.ts';
 import { outdatedReport, pauseOtherNodes, runRemedy, setSidecarImage } from '../src/scenario/upgrade/roll-back.ts';
 import { PAYEE, type SignerSetup, setUpSigner, untilQuorumReason } from '../src/scenario/upgrade/signer-setup.ts';
 import { longestPause } from '../src/scenario/upgrade/signing-pause.ts';

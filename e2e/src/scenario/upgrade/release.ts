@@ -12,9 +12,7 @@ import {
 } from '@quorum-operator/tools/demo/install.ts';
 import type { Parts } from '@quorum-operator/tools/demo/parts.ts';
 import type { BuiltImage } from '@quorum-operator/tools/images/build.ts';
-import { runInRelease } from '@quorum-operator/tools/release/checkout.ts';
-
-export const PREVIOUS_VERSION = '0.7.0';
+import { runInPreviousRelease } from '@quorum-operator/tools/release/checkout.ts';
 
 export interface Release {
   readonly chart: string;
@@ -29,7 +27,7 @@ export interface Release {
 /** Builds the released images with the release's own scripts. */
 export async function buildRelease(): Promise<Release> {
   const build = [join('tools', 'src', 'images', 'main.ts'), 'operator', 'signer-sidecar'];
-  const { checkout, stdout } = await runInRelease(REPOSITORY, PREVIOUS_VERSION, build);
+  const { checkout, stdout } = await runInPreviousRelease(REPOSITORY, build);
   const built = (name: BuiltImage['name']): BuiltImage => {
     const [, image, file] = new RegExp(`^(\\S+/${name}:\\S+) (.+)$`, 'm').exec(stdout) ?? [];
     if (!image || !file) throw new Error(`the release's build reported no image ${name}:\n${stdout}`);

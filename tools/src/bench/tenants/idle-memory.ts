@@ -1,11 +1,11 @@
-/** The memory of idle tenants' gateways, as the images bundle them, against those of release 0.6.0. */
+/** The memory of idle tenants' gateways, as the images bundle them, against those of the previous release. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
-import { runInRelease } from '../../release/checkout.ts';
+import { PREVIOUS_VERSION, runInPreviousRelease } from '../../release/checkout.ts';
 import type { Bench } from '../bench.ts';
 import { settled } from '../gateway/mining.ts';
 import { inTurns, medians, type Pair, pairText } from '../gateway/rounds.ts';
@@ -39,7 +39,7 @@ export const idleMemoryBench: Bench = {
     );
     const bundle = (side: string): string[] => ['scripts/bundle.mjs', '--out', join(folder, side), 'signer-sidecar'];
     await run(process.execPath, bundle('ours'), { cwd: repository });
-    await runInRelease(repository, '0.6.0', bundle('baseline'));
+    await runInPreviousRelease(repository, bundle('baseline'));
     const { chain, tokens } = await startChain(testBed, 2 * TENANTS_PER_SIDE, 1);
     const host = await startHost(testBed, (await chain.members())[0]!);
     const start = async (side: string): Promise<Bed[]> => {
@@ -57,11 +57,13 @@ export const idleMemoryBench: Bench = {
     for (let round = 0; round < ROUNDS; round += 1) {
       await sleep(PAUSE_MS);
       const sides = { ours: samplerOf(ours), baseline: samplerOf(baseline) };
-      pairs.push(...(await inTurns(TENANTS_PER_SIDE, sides, (pair) => log(`idle, now/0.6.0: ${pairText(pair)}`))));
+      pairs.push(
+        ...(await inTurns(TENANTS_PER_SIDE, sides, (pair) => log(`idle, now/${PREVIOUS_VERSION}: ${pairText(pair)}`))),
+      );
     }
     const [memory, latency] = [medians(pairs, 'mib'), medians(pairs, 'ms')];
     return [
-      { name: name.memory, value: memory.ratio, goal: { comparison: '<=', value: 0.67 } },
+      { name: name.memory, value: memory.ratio, goal: { comparison: '<=', value: 1.1 } },
       { name: name.mib, value: memory.ours },
       { name: name.latency, value: latency.ratio },
       { name: name.ms, value: latency.ours },

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inParallel } from '@quorum-operator/common/base/parallel.ts';
-import { runInRelease } from '../../release/checkout.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { runInPreviousRelease } from '../../release/checkout.ts';
 import type { Bench } from '../bench.ts';
 import type { Figure } from '../figures.ts';
 import { settled } from '../gateway/mining.ts';
@@ -31,7 +32,7 @@ const name = {
 
 /**
  * Measures four members of one chain at the same time: hosts of no, few and many tenants, and one whose gateway is a
- * signer of release 0.5.0. Every signer has paid once, and has open sessions.
+ * signer of the previous release. Every signer has paid once, and has open sessions.
  */
 export const idleTenantsBench: Bench = {
   figures: [name.idle, name.growth],
@@ -118,11 +119,9 @@ export const tenantTransferBench: Bench = {
   },
 };
 
-/** Returns the main file of release 0.5.0. Its launcher installs the dependencies before it runs any program. */
+/** Returns the main file of the previous release. Its launcher installs the dependencies before it runs any program. */
 async function releasedGateway(): Promise<string> {
-  const { checkout } = await runInRelease(join(import.meta.dirname, '../../../..'), '0.5.0', [
-    'scripts/prerequisites.mjs',
-  ]);
+  const { checkout } = await runInPreviousRelease(repository, ['scripts/prerequisites.mjs']);
   return join(checkout, 'signer-sidecar/src/main.ts');
 }
 
