@@ -28,7 +28,7 @@ const CA_FILE = pki.file('organization-ca.crt');
 const CA = ['--ca-file', CA_FILE];
 const ACCESS = ['--url', gateway.url, '--token-file', file('jwt', unsignedToken(9e9))];
 const PROOF = ['--password-file', file('password', 'words'), '-o', 'json'];
-const PAY = ['pay', '1', PAYEE, ...ACCESS, ...PROOF];
+const PAY = ['pay', '1', PAYEE, '--token=native', '--units=base', ...ACCESS, ...PROOF];
 const mined = (response: ServerResponse): void => reply(response, 200, { state: 'mined', amount: '1' });
 
 beforeEach(() => {

@@ -49,7 +49,7 @@ const jwtOf = (user: string): Promise<string> =>
 const access = (user: string): string[] => ['--url', SIGNER_URL, ...trust.flags, '--token-file', `${user}.jwt`];
 const transfer = (amount: string, wait = 60): object => ({ token, receiver: RECEIVER, amount, wait });
 const payment = (amount: string): string[] => [
-  ...['pay', amount, RECEIVER, '--token', token],
+  ...['pay', amount, RECEIVER, '--token', token, '--units', 'base'],
   ...['--wait', '60', '--password-file', 'password'],
 ];
 

@@ -116,7 +116,17 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
     );
     const { administrators, token } = signers.bravo!;
     firstPayment = { payer: administrators.payer, token, payee: PAYEE.address, amount: 10, reference: 'First' };
-    const pay = ['pay', '10', PAYEE.address, '--token', token, '--reference', firstPayment.reference];
+    const pay = [
+      'pay',
+      '10',
+      PAYEE.address,
+      '--token',
+      token,
+      '--units',
+      'base',
+      '--reference',
+      firstPayment.reference,
+    ];
     await administrators.run('adele', release.plugin, ...pay);
     feed = followEvents(signers[TENANT]!.administrators, release.plugin);
 
@@ -215,7 +225,7 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
         const confirmed = await as('boris', 'signer', 'confirm', changes.changes[0]!.id, '--yes');
         expect(confirmed, name).toMatchObject({ state: 'applied' });
         await untilQuorumReason(cluster, name, 'ChangesConfirmed');
-        const payment = ['pay', '7', PAYEE.name, '--token', token, '--reference', 'Order-3'];
+        const payment = ['pay', '7', PAYEE.name, '--token', token, '--units', 'base', '--reference', 'Order-3'];
         expect(await as('adele', ...payment), name).toMatchObject({ state: 'mined' });
         await expect.poll(() => received(name, NEW_ADDRESS), SOON).toEqual([7]);
       }));

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { PassThrough } from 'node:stream';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { policiesDocument, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
@@ -8,7 +7,8 @@ import { namedTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/n
 import { CHAIN_ID } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { noonZone } from '@quorum-operator/signer-sidecar/test/gateway/noon-zone.ts';
 import { getCreateAddress, parseEther, toBeHex, Wallet, ZeroAddress } from 'ethers';
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { answerAtTerminal } from '../../test/payments/terminal.ts';
 import { type Name, PAYEE, quorum, startTreasury, type Treasury } from '../../test/payments/treasury.ts';
 
 const stack = new AsyncDisposableStack();
@@ -25,6 +25,7 @@ const json = async (user: Name, ...args: string[]) => JSON.parse((await as(user,
 const session = (user: Name) => ['--session-file', treasury.pki.file(`${user}.session`)];
 const pay = (amount: string, token = eurt, to = PAYEE) => ['pay', amount, to, '--token', token, ...session('paula')];
 const TOKENS = ['--units', 'token'];
+const BASE = ['--units', 'base'];
 
 async function deploy(supply: bigint, unit: { symbol: string; decimals?: number }): Promise<string> {
   const wallet = Wallet.createRandom();
@@ -50,7 +51,9 @@ beforeAll(async () => {
   ];
   const policies = [policy.parse({ name: 'payments', roles: ['payer'], tokens, timeZone: noonZone() })];
   treasury.file('policies.json', policiesDocument(policies));
-  await until(async () => (await json('paula', ...pay('1'), '--dry-run')).policyVersion === policiesHash(policies));
+  await until(
+    async () => (await json('paula', ...pay('1'), ...BASE, '--dry-run')).policyVersion === policiesHash(policies),
+  );
 });
 afterAll(() => stack.disposeAsync());
 
@@ -92,7 +95,7 @@ test('names readable amounts and the token when a limit or the funds refuse a pa
 });
 
 test('uses base units for a token without decimals, and never guesses them', async () => {
-  const dryRun = await json('paula', ...pay('1,250,000', bare), '--dry-run');
+  const dryRun = await json('paula', ...pay('1,250,000', bare), ...BASE, '--dry-run');
   expect(dryRun).toMatchObject({ verdict: 'allowed', amountText: '1,250,000 base units', warnings: [] });
   const refused = await json('paula', ...pay('1', bare), ...TOKENS);
   expect(refused).toMatchObject({ reason: 'not_a_token', action: expect.stringContaining('base units') });
@@ -149,23 +152,12 @@ test.each([
   ['a script with --fail-on-warning', false, ['--fail-on-warning'], 1],
   ['a script at a terminal', true, [], 4],
 ])('warns %s of dust, and uses up the reference only if it pays', async (_, hasTerminal, flags, exit) => {
-  if (hasTerminal) atTerminal();
-  const args = [...pay('500'), '--reference', randomUUID(), '--wait', '0'];
+  if (hasTerminal) answerAtTerminal();
+  const args = [...pay('500'), ...BASE, '--reference', randomUUID(), '--wait', '0'];
   const { code, stderr } = await as('paula', ...args, ...flags);
   expect([code, stderr.match(new RegExp(`Warning: .*${DUST}`, 'g'))?.length]).toEqual([exit, 1]);
   expect((await json('paula', ...args, '--dry-run')).reason).toBe(exit === 1 ? undefined : 'reference_conflict');
 });
-
-function atTerminal(): void {
-  const terminal = Object.assign(new PassThrough().end(), { isTTY: true });
-  const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(terminal as never);
-  const { isTTY } = process.stdout;
-  process.stdout.isTTY = true;
-  onTestFinished(() => {
-    stdin.mockRestore();
-    process.stdout.isTTY = isTTY;
-  });
-}
 
 test('shows what an unmined payment will take from the balance', async () => {
   await treasury.chain.rpc('evm_setIntervalMining', [0]);

@@ -1,22 +1,29 @@
 /** `pay --file`. The gateway reads the file, so that every client gets the same rows. */
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { MAX_FILE_BYTES, type PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
+import { type FileProblem, MAX_FILE_BYTES, type PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { ValuesOf } from '../base/command-line.ts';
 import { printableJson } from '../base/printable.ts';
 import { fileError } from '../base/secrets.ts';
-import { explainMissingRoute, type GatewayClient } from '../gateway/client.ts';
+import { explainMissingRoute, type GatewayClient, GatewayError } from '../gateway/client.ts';
 import { type proofOptions, withProof } from '../gateway/proof.ts';
-import { confirm } from './confirm.ts';
+import { canAsk, confirm } from './confirm.ts';
 import { followFile, postFile, reportFile, reportRefusal } from './file-run.ts';
 import { renderProblems, renderRows, renderSummary } from './file-text.ts';
 import { withPayeeHint } from './payee-hint.ts';
 import { EXIT, WarningError } from './send.ts';
+import { stated } from './typed-amount.ts';
 
 const PATH = '/v1/payment-files';
 
 type Values = ValuesOf<typeof proofOptions> &
   Record<'dry-run' | 'fail-on-warning' | 'yes', boolean> & { output: 'text' | 'json' };
+
+interface FileBody {
+  readonly file: string;
+  readonly token: string | undefined;
+  readonly wait: number;
+}
 
 /** Returns the file in base64. */
 export async function readPaymentFile(path: string): Promise<string> {
@@ -29,7 +36,16 @@ export async function readPaymentFile(path: string): Promise<string> {
   );
 }
 
-async function checkFile(gateway: GatewayClient, body: object, values: Values): Promise<PaymentFile> {
+const lacksAsset = (error: unknown): boolean =>
+  error instanceof GatewayError &&
+  ((error.problem.errors ?? []) as FileProblem[]).some(({ reason }) => reason === 'no_asset');
+
+/** Returns the dry run, and the token that it used. Only the gateway knows whether the rows name their tokens. */
+async function checkFile(
+  gateway: GatewayClient,
+  body: FileBody,
+  values: Values,
+): Promise<PaymentFile & Pick<FileBody, 'token'>> {
   try {
     const checked = await postFile(gateway, PATH, { ...body, dryRun: true }).catch(
       explainMissingRoute('payment files'),
@@ -37,20 +53,18 @@ async function checkFile(gateway: GatewayClient, body: object, values: Values): 
     process.stderr.write(renderProblems('Warning', checked.warnings));
     const warnings = checked.warnings.filter(({ reason }) => reason !== 'ignored_columns');
     if (values['fail-on-warning'] && warnings.length > 0) throw new WarningError(warnings);
-    return checked;
+    return { ...checked, token: body.token };
   } catch (error) {
+    if (lacksAsset(error) && canAsk())
+      return checkFile(gateway, { ...body, ...(await stated('the file', { token: undefined })) }, values);
     return reportRefusal(error, values.output, values['dry-run'] ? { dryRun: true, verdict: 'refused' } : {});
   }
 }
 
 /** Checks the file, asks, and pays. Returns the exit code. */
-export async function payFile(
-  gateway: GatewayClient,
-  body: { file: string; fileName: string | undefined; wait: number },
-  values: Values,
-): Promise<number> {
+export async function payFile(gateway: GatewayClient, body: FileBody, values: Values): Promise<number> {
   const { output } = values;
-  const checked = await withPayeeHint(gateway, undefined, checkFile(gateway, body, values));
+  const { token, ...checked } = await withPayeeHint(gateway, undefined, checkFile(gateway, body, values));
   if (values['dry-run']) {
     const { state: verdict, rows } = checked;
     process.stdout.write(
@@ -64,7 +78,7 @@ export async function payFile(
   if (checked.unpaid.length > 0 && !values.yes) await confirm('pay this file', 'this run paid nothing');
   return reportFile(
     withProof(values, (proof) =>
-      followFile((wait, run = checked.run) => postFile(gateway, PATH, { ...body, run, wait }, proof), body.wait),
+      followFile((wait, run = checked.run) => postFile(gateway, PATH, { ...body, token, run, wait }, proof), body.wait),
     ),
     output,
   );

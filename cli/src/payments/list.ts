@@ -10,6 +10,7 @@ import { amountColumns, amountOf, gasFeeOf, inTokenUnits } from './amounts.ts';
 import { partiesOf, withName } from './parties.ts';
 import { nameColumns, peopleText } from './people.ts';
 import { type Listing, listOutputOption, renderList } from './rows.ts';
+import { numberOf, stated } from './typed-amount.ts';
 
 export const payments: Runnable = command({
   name: 'payments',
@@ -33,10 +34,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     '--amount <N>': 'Select payments of exactly this amount',
     '--min-amount <N>': 'Select payments of at least this amount',
     '--max-amount <N>': 'Select payments of at most this amount',
-    '--units <UNITS>': {
-      help: 'Unit of the three amount options. Token units need --token',
-      choices: ['base', 'token'],
-    },
+    '--units <UNITS>': 'Unit of the three amount options: token or base. They need this option and --token',
     '--operation <NAME>': 'Select only transfer or only mint',
     '--policy-version <HASH>': 'Select payments that this version of the policies allowed',
     '--state <STATE>': 'Select transactions in this state: signed, sent, mined, replaced or failed',
@@ -54,20 +52,19 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     'recipient',
     'reference',
     'amount',
+    'units',
     'operation',
     'policy-version',
     'state',
   ],
   async run(values) {
-    const { user, approver, account, token, recipient, reference, amount, state, since, until } = values;
+    const { user, approver, account, token, recipient, reference, state, since, until } = values;
     const filters = {
       payments: 'true',
       all: String(values.all || user !== undefined),
-      ...{ user, approver, account, token, recipient, reference, amount, state },
+      ...{ user, approver, account, token, recipient, reference, state },
       operation: values.operation,
-      amountUnits: values.units === 'token' ? 'token' : undefined,
-      minAmount: values['min-amount'],
-      maxAmount: values['max-amount'],
+      ...(await amountFilters(values)),
       policyVersion: values['policy-version'],
       ...timeRange({ since, until }, new Date()),
     };
@@ -78,6 +75,21 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     return 0;
   },
 });
+
+const AMOUNT_OPTIONS = ['amount', 'min-amount', 'max-amount'] as const;
+
+/** A filter in another unit than the user meant finds nothing, and a paid invoice then looks unpaid. */
+async function amountFilters(
+  values: Record<(typeof AMOUNT_OPTIONS)[number] | 'token' | 'units', string | undefined>,
+): Promise<Record<string, string | undefined>> {
+  const first = AMOUNT_OPTIONS.find((name) => values[name] !== undefined);
+  if (first === undefined) return {};
+  const [amount, minAmount, maxAmount] = AMOUNT_OPTIONS.map(
+    (name) => values[name] && numberOf(`--${name}`, values[name]),
+  );
+  const { token, units } = await stated(`--${first}`, { token: values.token, units: values.units });
+  return { amount, minAmount, maxAmount, token, amountUnits: units };
+}
 
 export const paymentListing: Listing<Payment> = {
   name: 'payments',

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { DECIMAL_MARKS, type DecimalMark, readingsOf } from '@quorum-operator/common/formats/decimal-mark.ts';
+import { DECIMAL_MARKS, type DecimalMark } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { command, INCOMPLETE, oneOf, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
@@ -23,6 +23,7 @@ import {
   waitOf,
   waitOption,
 } from './send.ts';
+import { NATIVE, numberOf, stated, UNITS } from './typed-amount.ts';
 
 const PATH = '/v1/transfers';
 
@@ -30,9 +31,12 @@ const options = {
   '-f, --file <FILE>':
     'Pay the unpaid rows of a CSV file with the columns recipient, amount (in token units), reference and optionally token',
   '-y, --yes': 'With --file: do not ask for confirmation',
-  '--token <ADDRESS>': "Address of the ERC-20 contract or, with --file, native. Default: the chain's coin",
-  '--units <UNITS>': { help: 'Unit of AMOUNT. Token units allow decimal places', choices: ['base', 'token'] },
-  '--decimal-mark <MARK>': 'Decimal mark of the amounts: point or comma. Settles whether 1.250 is 1.25 or 1250',
+  '--token <ADDRESS>':
+    "Address of the ERC-20 contract, or native for the chain's coin. Required, unless each row of --file names its token",
+  '--units <UNITS>':
+    'Unit of AMOUNT: token for whole tokens or coins, as in 12.50, or base for the smallest unit. Required',
+  '--decimal-mark <MARK>':
+    'Decimal mark of the amounts: point or comma. Without it, an amount such as 1.250 is refused',
   '--account <ACCOUNT>': 'Name or address of the paying account. Default: the only account',
   '--reference <TEXT>': 'Reference, such as an invoice number. An account pays each reference once',
   '--send-reference':
@@ -50,10 +54,10 @@ const options = {
 
 export const pay: Runnable = command({
   name: 'pay',
-  usage: ['AMOUNT RECIPIENT [options]', '--file FILE [options]'],
-  description: `Transfer ERC-20 tokens or the chain's coin from a signer's account to RECIPIENT, an address or a payee's name. See docs/payments.md.
+  usage: ['AMOUNT RECIPIENT --token ADDRESS|native --units token|base [options]', '--file FILE [options]'],
+  description: `Transfer ERC-20 tokens or the chain's coin from a signer's account to RECIPIENT, an address or a payee's name. At a terminal, the command asks for a missing asset or unit. See docs/payments.md.
 
-The command warns of dust, of an amount with two readings, of a reference that resembles a paid one, of a payee whose address has changed, and of paying the token contract, the zero address, the account itself or an address that is not among the declared payees. At a terminal, the warning comes before the password prompt.
+The command warns of dust, of a reference that resembles a paid one, of a payee whose address has changed, and of paying the token contract, the zero address, the account itself or an address that is not among the declared payees. At a terminal, the warning comes before the password prompt.
 
 Exit codes: ${EXIT_HELP}. After 4 or 5, repeat the command with the same idempotency key. ${FILE_EXIT_HELP}. A dry run exits with 0 (allowed), 1 (refused) or 3 (needs approval).
 
@@ -62,19 +66,20 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     'Pay an invoice':
       '12.50 "$PAYEE" --units token --token "$ERC20" --reference acme/invoice-4711 -n demo-alpha --token-file token.jwt',
     'Pay from a workstation without a kubeconfig':
-      '500000 "$PAYEE" --token "$ERC20" --url https://signer.bank.example --token-file token.jwt',
+      '500 "$PAYEE" --units token --token "$ERC20" --url https://signer.bank.example --token-file token.jwt',
     'Pay a spreadsheet of invoices': '--file invoices.csv --token "$ERC20" -n demo-alpha --token-file token.jwt',
     'Check a payment against the limits':
-      '500000 "$PAYEE" --token "$ERC20" --dry-run -n demo-alpha --token-file token.jwt',
+      '500 "$PAYEE" --units token --token "$ERC20" --dry-run -n demo-alpha --token-file token.jwt',
   },
   arguments: '[amount] [recipient]',
-  once: ['file'],
+  once: ['file', 'token', 'units', 'decimal-mark'],
   options,
-  async run(values, [amount, recipient], args) {
+  async run(values, [amount, recipient]) {
     if (values.file !== undefined) {
-      refuseBesideFile(values, amount, args);
+      refuseBesideFile(values, amount);
       const body = {
         ...sharedFields(values),
+        token: values.token,
         decimalMark: decimalMarkOf(values),
         file: await readPaymentFile(values.file),
         fileName: values.file === '-' ? undefined : printable(basename(values.file)),
@@ -83,7 +88,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     }
     if (amount === undefined || recipient === undefined) return INCOMPLETE;
     const { output } = values;
-    const body = transferBody(values, amount, recipient);
+    const body = await transferBody(values, amount, recipient);
     const idempotencyKey = idempotencyKeyOf(values);
     if (values['dry-run']) {
       const result = await withGateway(values, (gateway) =>
@@ -131,43 +136,32 @@ function refuseWarnings({ warnings }: DryRun): void {
   if (warnings.length > 0) throw new WarningError(warnings);
 }
 
-function refuseBesideFile(values: ValuesOf<typeof options>, amount: string | undefined, args: readonly string[]): void {
+function refuseBesideFile(values: ValuesOf<typeof options>, amount: string | undefined): void {
   const other = (['reference', 'mint', 'idempotency-key'] as const).find((name) => values[name]);
   if (amount !== undefined || other !== undefined)
     throw new Error(
       `--file cannot be combined with ${other ? `--${other}` : 'AMOUNT and RECIPIENT'}. Each row is a transfer that its reference identifies`,
     );
-  if (values.units === 'base' && args.some((arg) => /^--units(=|$)/.test(arg)))
+  if (oneOf('units', values.units ?? 'token', UNITS) === 'base')
     throw new Error("--file cannot be combined with --units base. A file's amounts are in token units");
 }
 
 const decimalMarkOf = ({ 'decimal-mark': mark }: ValuesOf<typeof options>): DecimalMark | undefined =>
   mark === undefined ? undefined : oneOf('decimal-mark', mark, DECIMAL_MARKS);
 
-function amountFields(text: string, mark: DecimalMark | undefined): { amount: string; amountTyped?: true } {
-  if (mark === undefined) return { amount: text, amountTyped: true };
-  const amount = readingsOf(text)[mark];
-  if (amount === undefined)
-    throw new Error(`AMOUNT is not a number with a decimal ${mark}. Correct it, or --decimal-mark`);
-  return { amount };
-}
-
-function transferBody(values: ValuesOf<typeof options>, amount: string, receiver: string) {
-  const { token, reference, units: amountUnits } = values;
+async function transferBody(values: ValuesOf<typeof options>, text: string, receiver: string) {
+  const { reference } = values;
+  const shared = sharedFields(values);
+  const amount = numberOf('AMOUNT', text, decimalMarkOf(values));
+  const { token: asset, units: amountUnits } = await stated('AMOUNT', { token: values.token, units: values.units });
+  const token = asset.toLowerCase() === NATIVE ? undefined : asset;
   if (values['send-reference'] && (reference === undefined || token === undefined))
-    throw new Error('--send-reference needs --reference and --token');
-  return {
-    ...sharedFields(values),
-    ...amountFields(amount, decimalMarkOf(values)),
-    receiver,
-    reference,
-    amountUnits,
-    operation: values.mint ? 'mint' : undefined,
-  };
+    throw new Error('--send-reference needs --reference and --token ADDRESS');
+  return { ...shared, token, amount, amountUnits, receiver, reference, operation: values.mint ? 'mint' : undefined };
 }
 
 /** The fields that a transfer and a payment file have in common. */
 function sharedFields(values: ValuesOf<typeof options>) {
-  const { token, account, 'send-reference': sendReference } = values;
-  return { token, account, sendReference, wait: waitOf(values.wait), ...partyFields(values) };
+  const { account, 'send-reference': sendReference } = values;
+  return { account, sendReference, wait: waitOf(values.wait), ...partyFields(values) };
 }

@@ -16,7 +16,8 @@ const as = (user: Name, ...args: string[]) => quorum(...args, ...treasury.route(
 const signed = (user: Name, ...args: string[]) =>
   as(user, ...args, '--session-file', treasury.pki.file(`${user}.session`));
 const json = async (...args: string[]) => JSON.parse((await signed('paula', ...args, '-o', 'json')).stdout);
-const pay = (...args: string[]) => signed('paula', 'pay', ...args, '--token', treasury.token);
+const pay = (...args: string[]) =>
+  signed('paula', 'pay', ...args, '--token', treasury.token, '--units', args[0] === '--file' ? 'token' : 'base');
 const waiting = async () =>
   (await json('payees', 'proposals')).proposals.filter(({ state }: { state: string }) => state === 'pending');
 const confirm = (change: string) => signed('adele', 'signer', 'confirm', change, '--yes');

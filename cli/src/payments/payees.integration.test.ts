@@ -16,7 +16,15 @@ const as = (user: Name, ...args: string[]) => quorum(...args, ...treasury.route(
 const text = async (user: Name, ...args: string[]) => (await as(user, ...args)).stdout;
 const json = async (user: Name, ...args: string[]) => JSON.parse(await text(user, ...args, '-o', 'json'));
 const session = (user: Name) => ['--session-file', treasury.pki.file(`${user}.session`)];
-const pay = (amount: number, to: string) => ['pay', `${amount}`, to, '--token', treasury.token, ...session('paula')];
+const pay = (amount: number, to: string) => [
+  'pay',
+  `${amount}`,
+  to,
+  '--units=base',
+  '--token',
+  treasury.token,
+  ...session('paula'),
+];
 const dryRun = (to: string) => json('paula', ...pay(SMALL, to), '--dry-run');
 const approve = (id: string) => as('anna', 'approvals', 'approve', id, '--yes', ...session('anna'));
 

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { PassThrough } from 'node:stream';
 import { post } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { answerAtTerminal } from '../../test/payments/terminal.ts';
 import { faultyLink, type Name, PAYEE, quorum, startTreasury, type Treasury } from '../../test/payments/treasury.ts';
 import { type Output, PLUGIN } from '../../test/plugin.ts';
 
@@ -18,7 +18,7 @@ afterAll(() => stack.disposeAsync());
 const as = (user: Name, ...args: string[]) => quorum(...args, ...treasury.route(user));
 const session = (user: Name) => ['--session-file', treasury.pki.file(`${user}.session`)];
 const password = () => ['--password-file', treasury.file('password', 'correct horse battery staple\n')];
-const payment = (amount: string) => ['pay', amount, PAYEE, '--token', treasury.token];
+const payment = (amount: string, units = 'base') => ['pay', amount, PAYEE, '--token', treasury.token, '--units', units];
 const pay = (user: Name, amount: string, ...args: string[]) => as(user, ...payment(amount), ...session(user), ...args);
 const approve = (user: Name, id: string, ...args: string[]) =>
   as(user, 'approvals', 'approve', id, ...session(user), ...args);
@@ -36,7 +36,7 @@ const nonce = async () => Number(await treasury.chain.rpc('eth_getTransactionCou
 describe('pay', () => {
   test('pays in token units with a password, and refuses the same reference from another user', async () => {
     const flags = ['--reference', 'invoice-4711', ...JSON_OUTPUT];
-    const paid = await as('paula', ...payment('0.000125'), '--units', 'token', ...password(), ...flags);
+    const paid = await as('paula', ...payment('0.000125', 'token'), ...password(), ...flags);
     expect(json(paid)).toMatchObject({ exit: 0, state: 'mined', received: '125', reference: 'invoice-4711' });
     expect(paid.stderr).toContain(json(paid).idempotencyKey);
     expect(json(await pay('peter', '125', ...flags))).toMatchObject({
@@ -107,7 +107,8 @@ describe('pay', () => {
     [['--privacy-flag', '1'], undefined],
     [['--private-from', Buffer.alloc(32, 1).toString('base64')], undefined],
     [['--reference', ''], 'invalid_params'],
-    [['--token', ''], 'invalid_params'],
+    [['--token', 'native'], undefined],
+    [['--units', 'token'], undefined],
     [['--idempotency-key', ''], undefined],
   ])('sends no public payment with %j', async (flags, reason) => {
     const before = await nonce();
@@ -142,14 +143,12 @@ describe('approvals', () => {
   });
 
   test.each([
-    ['y\n', 1],
-    ['\n', 0],
-    ['', 0],
-  ])('records the answer %j at a terminal as %i approvals', async (answer, count) => {
+    [['y'], 1],
+    [[''], 0],
+    [[], 0],
+  ])('records the answer %j at a terminal as %i approvals', async (answers, count) => {
     const id = await request();
-    const terminal = Object.assign(new PassThrough().end(answer), { isTTY: true });
-    const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(terminal as never);
-    onTestFinished(() => stdin.mockRestore());
+    answerAtTerminal(...answers);
     await approve('anna', id);
     expect(json(await as('anna', 'approvals', 'show', id, ...JSON_OUTPUT)).approvers).toHaveLength(count);
   });
@@ -204,11 +203,15 @@ test('refuses payments between freeze and unfreeze', async () => {
 describe('payments', () => {
   const list = async (user: Name, ...flags: string[]): Promise<{ id: string; amount: string; status: string }[]> =>
     json(await as(user, 'payments', ...flags, ...JSON_OUTPUT)).payments;
+  const inBaseUnits = () => ['--token', treasury.token, '--units', 'base'];
   const amounts = async (...flags: string[]) => (await list('adele', '--all', ...flags)).map(({ amount }) => amount);
 
   test('passes each filter to the gateway', async () => {
     await treasury.chain.rpc('anvil_setBalance', [treasury.account, '0xff']);
-    expect((await as('adele', 'pay', '99', `0x${'55'.repeat(20)}`, ...session('adele'))).code).toBe(0);
+    expect(
+      (await as('adele', 'pay', '99', `0x${'55'.repeat(20)}`, '--token=native', '--units=base', ...session('adele')))
+        .code,
+    ).toBe(0);
     await expect.poll(() => list('adele')).toMatchObject([{ amount: '99', status: 'paid' }]);
     expect(await amounts('--token', 'native')).toEqual(['99']);
     expect(await amounts('--recipient', PAYEE, '--account', 'default', '--since', '1h')).toEqual([
@@ -221,8 +224,8 @@ describe('payments', () => {
     ]);
     expect(await amounts('--reference', 'invoice-4711')).toEqual(['125']);
     expect(await amounts('--approver', 'anna')).toEqual(['600']);
-    expect(await amounts('--amount', '7')).toEqual(['7']);
-    expect(await amounts('--min-amount', '11', '--max-amount', '99')).toEqual(['99', '13', '11']);
+    expect(await amounts('--amount', '7', ...inBaseUnits())).toEqual(['7']);
+    expect(await amounts('--min-amount', '11', '--max-amount', '99', ...inBaseUnits())).toEqual(['13', '11']);
     for (const none of [
       ['--until', '1h'],
       ['--state', 'failed'],
@@ -263,7 +266,7 @@ describe('payments', () => {
     };
     const transfer = () => post(port, pki, { token, receiver: PAYEE, amount: '3', wait: 0 }, send);
     for (let round = 0; round < 3; round += 1) await Promise.all(Array.from({ length: 67 }, transfer));
-    expect(new Set((await list('peter', '--amount', '3')).map(({ id }) => id)).size).toBe(201);
+    expect(new Set((await list('peter', '--amount', '3', ...inBaseUnits())).map(({ id }) => id)).size).toBe(201);
     expect(await list('peter', '--limit', '201')).toHaveLength(201);
     const link = await faultyLink(treasury.port, ({ bytes }) => bytes > 50_000);
     expect(await quorum('payments', '-o', 'csv', ...treasury.route('peter', link))).toMatchObject({

@@ -161,7 +161,7 @@ const BOTH = [
   ['query accounts @adele -o json', /"from": ?"gateway"/],
   ['signer users @adele', /paula/],
   [
-    `pay 5 ${PAYEE} --token ERC20 --reference ROLE @paula --session-file USERS/paula.session -o json`,
+    `pay 5 ${PAYEE} --units base --token ERC20 --reference ROLE @paula --session-file USERS/paula.session -o json`,
     /"received": "5"/,
   ],
   ['call ERC20 pause() --dry-run @paula -o json', /"verdict": "refused"/],

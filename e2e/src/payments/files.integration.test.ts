@@ -90,7 +90,7 @@ describe.skipIf(!postgresBinaries())(`payment files on ${CHAIN} (Postgres)`, { t
 
   test('prints the rows of a dry run in base units, and pays nothing unconfirmed', async () => {
     await declare({});
-    const rows = rowsOf(['12,50', '1.250']);
+    const rows = rowsOf(['12,50', '1.250,00']);
 
     expect(JSON.parse((await payFile(rows, '--dry-run', '-o', 'json')).stdout)).toMatchObject({
       verdict: 'allowed',

@@ -52,6 +52,7 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
       'pay',
       '25',
       payee,
+      '--units=base',
       '--token',
       token,
       '--dry-run',

@@ -34,7 +34,7 @@ describe.skipIf(!postgresBinaries())(`doubtful payments on ${CHAIN} (Postgres)`,
 
   async function pay(...args: string[]) {
     const { code, stdout } = await quorum('pay', ...args, '-o', 'json', ...(await treasury.login('alice')));
-    return { code, ...JSON.parse(stdout) };
+    return { ...JSON.parse(stdout), code };
   }
   function file(...lines: string[]) {
     const path = treasury.pki.file('invoices.csv');
@@ -50,13 +50,14 @@ describe.skipIf(!postgresBinaries())(`doubtful payments on ${CHAIN} (Postgres)`,
 
   test("shows a file's warnings with payee and amount to the payer and the approver", async () => {
     const args = [...file('Acme GmbH;1.250;a', 'O’Brien Ltd;12,50;b;points'), '--token', token];
-    const warnings = [
-      { line: 2, reason: 'ambiguous_amount', message: containing('1,250.00', ACME, 'Acme GmbH', '1.25 or 1250') },
-      { line: 3, reason: 'asset_mismatch', message: containing('12.50', OBRIEN, 'points') },
-    ];
+    const warnings = [{ line: 3, reason: 'asset_mismatch', message: containing('12.50', OBRIEN, 'points') }];
 
+    expect(await pay(...args)).toMatchObject({
+      code: 1,
+      errors: [{ line: 2, reason: 'ambiguous_amount', message: containing('1.25 or 1250') }],
+    });
+    args.push('--decimal-mark', 'comma');
     expect(await pay(...args, '--fail-on-warning')).toMatchObject({ code: 1, warnings });
-    expect((await pay(...args, '--dry-run', '--decimal-mark', 'comma')).warnings).toMatchObject([warnings[1]]);
     expect((await asApprover((await pay(...args)).approval.id)).file.warnings).toMatchObject(warnings);
     expect(await paid()).toEqual([]);
   });
@@ -64,7 +65,6 @@ describe.skipIf(!postgresBinaries())(`doubtful payments on ${CHAIN} (Postgres)`,
   test('refuses a file in another asset, and a misspelt payee', async () => {
     const mismatch = expect.objectContaining({ line: 2, reason: 'asset_mismatch' });
 
-    expect((await pay(...file('Acme GmbH;48250;c;EURT'))).errors).toContainEqual(mismatch);
     expect((await pay(...file('Acme GmbH;8;c;JPY', 'Acme GmbH;1;d;EUR'), '--token', token)).errors).toContainEqual(
       mismatch,
     );
@@ -79,7 +79,7 @@ describe.skipIf(!postgresBinaries())(`doubtful payments on ${CHAIN} (Postgres)`,
   test("warns of a typed amount with two readings, but not of a program's", async () => {
     const args = ['12.500', ACME, '--token', token, '--units', 'token', '--fail-on-warning'];
 
-    expect(await pay(...args)).toMatchObject({ code: 1, warnings: [{ message: containing('12.50 or 12500') }] });
+    expect(await quorum('pay', ...args)).toMatchObject({ code: 1, stderr: containing('12.50 or 12500') });
     expect(await pay(...args, '--decimal-mark', 'comma')).toMatchObject({ code: 3, amount: '12500000000' });
     expect((await transfer('12.500', 'f')).warnings).toEqual([]);
     expect((await transfer('1,250', 'g')).action).toBe('Write 1250 or 1,25.');

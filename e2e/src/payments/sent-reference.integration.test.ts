@@ -67,7 +67,17 @@ describe.skipIf(!postgresBinaries())(`a reference that is sent on ${CHAIN} (Post
   });
 
   test('the reference stays off the chain by default', async () => {
-    const { stdout } = await run('alice', 'pay', '1', receiver, '--token', token, '--reference', 'kept');
+    const { stdout } = await run(
+      'alice',
+      'pay',
+      '1',
+      receiver,
+      '--units=base',
+      '--token',
+      token,
+      '--reference',
+      'kept',
+    );
     expect(await calldataOf(JSON.parse(stdout))).toBe(erc20.encodeFunctionData('transfer', [receiver, 1]));
   });
 
@@ -86,7 +96,7 @@ describe.skipIf(!postgresBinaries())(`a reference that is sent on ${CHAIN} (Post
   });
 
   test('the approver and the audit log learn that the reference is sent', async () => {
-    const terms = ['101', receiver, '--token', token, '--reference', 'approved', '--send-reference'];
+    const terms = ['101', receiver, '--units=base', '--token', token, '--reference', 'approved', '--send-reference'];
     const { id } = JSON.parse((await run('alice', 'pay', ...terms)).stdout);
     const { stdout, stderr } = await run('carol', 'approvals', 'approve', id, '--yes');
     expect(stderr).toMatch(/reference sent to: +all members/);

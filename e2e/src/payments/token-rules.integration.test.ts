@@ -145,7 +145,7 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
     expect(changes(await payFile(true))).toMatchObject(warned);
     expect(changes(await pay(1, acme))).toMatchObject(warned);
     for (const own of [await pay(1, { ...acme, dryRun: true }), await payFile(true)]) expect(changes(own)).toEqual([]);
-    const strict = ['pay', '9', 'Acme GmbH', '--token', token, '--fail-on-warning', '-o', 'json'];
+    const strict = ['pay', '9', 'Acme GmbH', '--units=base', '--token', token, '--fail-on-warning', '-o', 'json'];
     expect(changes(JSON.parse((await quorum(...strict, ...(await treasury.login('bob')))).stdout))).toMatchObject(
       warned,
     );

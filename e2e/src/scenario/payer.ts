@@ -68,6 +68,7 @@ export async function deployTokenThrough(plugin: string, flags: readonly string[
 export function pay(cluster: Cluster, payer: Payer, payment: Payment, ...flags: string[]): Promise<{ hash?: string }> {
   const { amount, payee, token, reference, account } = payment;
   const command = ['pay', String(amount), payee, '--token', token, '--reference', reference, '--wait', '60', ...flags];
+  command.push('--units', 'base');
   if (account !== undefined) command.push('--account', account);
   return withLogin(payer, async (login) => {
     const { stdout, stderr } = await quorum(cluster, ...command, ...login, '-o', 'json');

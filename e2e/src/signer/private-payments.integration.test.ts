@@ -50,8 +50,8 @@ test.skipIf(!binary)(
     // The HSM in memory has no users, so the gateway ignores the session.
     const session = ['--session-file', file('session', 'x'.repeat(43))];
     const fields = ['--token', token, '--private-for', party, '--private-from', tesseras[0].publicKey, ...session];
-    expect(await as('payer', 'pay', '5', PAYEE, ...fields)).toMatchObject({ code: 0 });
-    const waiting = await as('payer', 'pay', '20', PAYEE, ...fields);
+    expect(await as('payer', 'pay', '5', PAYEE, '--units=base', ...fields)).toMatchObject({ code: 0 });
+    const waiting = await as('payer', 'pay', '20', PAYEE, '--units=base', ...fields);
     expect(waiting).toMatchObject({ code: 3 });
     const approved = await as('approver', 'approvals', 'approve', JSON.parse(waiting.stdout).id, '--yes', ...session);
     expect(approved).toMatchObject({ code: 0, stderr: expect.stringContaining(party) });

@@ -100,7 +100,7 @@ const gatewayArgs = () => [
 ];
 
 const pay = (...args: string[]) =>
-  quorum('pay', ...args, '--password-file', join(folder, 'password'), ...gatewayArgs());
+  quorum('pay', ...args, '--units=base', '--password-file', join(folder, 'password'), ...gatewayArgs());
 
 const get = async () => (await client.get(HSMSIGNERS, { namespace, name }))!;
 

@@ -117,7 +117,7 @@ function payCommand(signer: HsmSigner, { from, to }: Rotation, fund: Fund): stri
   const { name, namespace } = signer.metadata;
   return [
     `kubectl quorum pay ${fund.balance} ${account(signer, to)!.address} --units base --account ${from}`,
-    ...(fund.token === undefined ? [] : [`--token ${fund.token}`]),
+    `--token ${fund.token ?? 'native'}`,
     ...(fund.private ? partyOptions(signer, from, fund) : []),
     `--signer ${name} -n ${namespace}`,
   ].join(' ');

@@ -37,7 +37,10 @@ export async function leaveWorkWaiting(cluster: Cluster, setup: SignerSetup, plu
   const file = join(folder, 'invoices.csv');
   await writeFile(file, `recipient,amount,reference\n${PAYEE.name},0.00008,Order-1\n${PAYEE.name},0.00003,Order-2`);
   const commands: Record<Kind, string[]> = {
-    payment: ['pay', '75', SUPPLIER, '--token', token, '--reference', 'Invoice-1', '--idempotency-key', 'invoice'],
+    payment: [
+      ...['pay', '75', SUPPLIER, '--token', token, '--units', 'base'],
+      ...['--reference', 'Invoice-1', '--idempotency-key', 'invoice'],
+    ],
     call: ['call', token, MINT, HOLDER, '9', '--idempotency-key', 'mint'],
     file: ['pay', '--file', file, '--token', token, '--yes'],
   };

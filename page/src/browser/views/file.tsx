@@ -74,7 +74,7 @@ export function PayFile(): VNode {
                   required
                   hint="A CSV file with the columns recipient, amount and reference. A token column overrides the token below."
                 />
-                <SourceFields assets={known} paying fallback="" />
+                <SourceFields assets={known} paying />
                 <DecimalMarkField />
                 <SendReference />
               </Form>

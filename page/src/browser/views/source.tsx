@@ -20,16 +20,15 @@ export function useAssets(): Loading<Assets> {
 interface SourceProps {
   readonly assets: Assets;
   readonly paying?: boolean;
-  /** The choice if no token is known. Empty makes the user choose. */
-  readonly fallback?: 'native' | '';
 }
 
-export function SourceFields({ assets: { accounts: all, tokens }, paying, fallback = 'native' }: SourceProps): VNode {
+export function SourceFields({ assets: { accounts: all, tokens }, paying }: SourceProps): VNode {
   const { can } = useApp();
   const accounts = [...all.filter(({ retired }) => !retired), ...all.filter(({ retired }) => retired && !paying)];
   const first = accounts.find(({ rules }) => rules.length > 0) ?? accounts[0];
   const [account, setAccount] = useState(first?.name ?? '');
-  const [token, setToken] = useState(first?.rules[0]?.token ?? tokens[0]?.token ?? fallback);
+  // If no token is known, a payer must choose. The coin is no default.
+  const [token, setToken] = useState(first?.rules[0]?.token ?? tokens[0]?.token ?? (paying ? '' : 'native'));
   const options = tokens.map(({ token, symbol = 'Token' }) => [token, `${printable(symbol)} · ${token}`] as const);
   const rules = accounts.find(({ name }) => name === account)?.rules.filter((rule) => rule.token === token) ?? [];
   const isPrivate =

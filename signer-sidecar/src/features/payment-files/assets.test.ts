@@ -5,10 +5,8 @@ import { readSheet } from './sheet.ts';
 const TOKEN = `0x${'ab'.repeat(20)}`;
 
 test.each([
-  ['currency', 'EURT', 'default', ['error 2']],
-  ['currency', 'coins', 'default', []],
-  ['note', 'urgent', 'default', ['no_asset']],
-  ['currency', 'ETH|', 'default', ['no_asset']],
+  ['currency', 'coins', 'native', []],
+  ['currency', 'ETH|', 'native', []],
   ['note', 'urgent', 'native', []],
   ['currency', 'EURT', 'native', ['warning 2']],
   ['Currency code', `EURT|eurt|EUR|€||${TOKEN}`, 'EURT', []],
@@ -27,13 +25,12 @@ test.each([
     `recipient,amount,${header},reference`,
     ...cells.split('|').map((cell, at) => `Acme,1,${cell},r${at}`),
   ];
-  const paid = { token: /^[A-Z]/.test(symbol) ? TOKEN : undefined, symbol, isDefault: symbol === 'default' };
+  const paid = { token: /^[A-Z]/.test(symbol) ? TOKEN : undefined, symbol };
   const { rows } = readSheet(Buffer.from(lines.join('\n')));
 
   const { errors, warnings } = compareAssets(rows.map(({ line, assets = [] }) => ({ line, cells: assets, ...paid })));
 
-  expect([
-    ...errors.map(({ line }) => `error ${line}`),
-    ...warnings.map(({ line, reason }) => (line ? `warning ${line}` : reason)),
-  ]).toEqual(expected);
+  expect([...errors.map(({ line }) => `error ${line}`), ...warnings.map(({ line }) => `warning ${line}`)]).toEqual(
+    expected,
+  );
 });

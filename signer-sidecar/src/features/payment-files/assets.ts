@@ -29,10 +29,11 @@ const MAX_COLUMNS = 2;
 
 const NAME_TOKEN =
   "Choose the file's token (kubectl quorum: --token), or give each row's token address in a column named token.";
-const NO_ASSET: FileProblem = {
+export const NO_ASSET: FileProblem = {
   reason: 'no_asset',
-  message: "The file names no token, so it pays the chain's coin",
-  action: `${NAME_TOKEN} For the coin, write native.`,
+  message: 'neither the file nor the request names the asset to pay',
+  action:
+    "Set token to the token's address, or to native for the chain's coin (kubectl quorum: --token ADDRESS or --token native). A column named token can name it for each row.",
 };
 
 const nameOf = (text: string): string => SIGNS.get(text.toUpperCase()) ?? text.toUpperCase();
@@ -62,8 +63,6 @@ export interface PaidAsset {
   /** Absent for the coin. */
   readonly token: string | undefined;
   readonly symbol: string | undefined;
-  /** Whether the row pays the coin only because nothing names a token. */
-  readonly isDefault: boolean;
 }
 
 function fits(text: string, { token, symbol = '' }: PaidAsset): boolean {
@@ -74,14 +73,14 @@ function fits(text: string, { token, symbol = '' }: PaidAsset): boolean {
 /** A name that merely differs from the symbol is a warning, because a token named BANK can be worth a euro. */
 export function compareAssets(rows: readonly PaidAsset[]): { errors: FileProblem[]; warnings: FileProblem[] } {
   const errors: FileProblem[] = [];
-  const warnings = rows.some(({ isDefault, cells }) => isDefault && cells.length === 0) ? [NO_ASSET] : [];
+  const warnings: FileProblem[] = [];
   const named = rows.flatMap((row) => row.cells.map((cell) => ({ row, ...cell })));
   for (const group of Map.groupBy(named, ({ row, column }) => `${row.token} ${column.at}`).values()) {
     const isMixed = new Set(group.map(({ text }) => nameOf(text))).size > 1;
     for (const { row, column, text } of group.filter((each) => !fits(each.text, each.row))) {
-      const { line, token, symbol, isDefault } = row;
+      const { line, token, symbol } = row;
       const areCurrencies = [text, symbol ?? ''].every((name) => currencyIn(nameOf(name)));
-      const isWrong = isDefault || isMixed || areCurrencies || /^0x/i.test(text) || COIN.test(text);
+      const isWrong = isMixed || areCurrencies || /^0x/i.test(text) || COIN.test(text);
       const paid = token === undefined ? "the chain's coin" : `${symbol ?? 'tokens'} (token ${token})`;
       (isWrong && column.isBinding ? errors : warnings).push({
         line,

@@ -21,7 +21,7 @@ import {
   transferBody,
   unitOf,
 } from '../transfers/request.ts';
-import { compareAssets, type PaidAsset } from './assets.ts';
+import { compareAssets, NO_ASSET, type PaidAsset } from './assets.ts';
 import type { Column } from './columns.ts';
 import { problemOf, refusal } from './problems.ts';
 import { unusualKeys } from './rows.ts';
@@ -70,13 +70,14 @@ export const fileBody = transferBody
       .preprocess(refuseTooMany, z.array(jsonRow).max(MAX_FILE_ROWS))
       .optional()
       .meta({ description: 'The payments, instead of `file`.' }),
-    token: address.or(z.literal(NATIVE)).optional().meta({
-      description:
-        "The token of the rows that name none. If no row names one, it defaults to the chain's native coin, with a warning.",
-    }),
+    token: address
+      .or(z.literal(NATIVE))
+      .optional()
+      .meta({
+        description: `The token of the rows that name none, or "${NATIVE}" for the coin. Required unless every row names one.`,
+      }),
     decimalMark: z.enum(DECIMAL_MARKS).optional().meta({
-      description:
-        'The decimal mark of the amounts in `file`. Without it, an amount such as 1.250 gets a warning or an error.',
+      description: 'The decimal mark of the amounts in `file`. Without it, an amount such as 1.250 is refused.',
     }),
     dryRun: z
       .boolean()
@@ -128,19 +129,17 @@ export async function parseFile(context: TransferContext, body: FileBody, sheet:
         return undefined;
       }
     };
-    const found = tokens.get(row.token)!;
+    const found = tokens.get(row.token);
     const terms = found instanceof RpcError ? undefined : found;
-    if (found instanceof RpcError)
-      errors.push(row.token || (row.token === '' && !body.token) ? cellProblem(found, row, 'token') : problemOf(found));
+    if (found === undefined) errors.push(row.token === undefined ? NO_ASSET : { line, column: 'token', ...NO_ASSET });
+    if (found instanceof RpcError) errors.push(row.token ? cellProblem(found, row, 'token') : problemOf(found));
     const recipient = cell('recipient', (text) =>
       recipientOf(context, text, 'recipient', errors.length - sheet.errors.length < MAX_SUGGESTIONS),
     );
     const amount = cell('amount', (text) => terms && parseAmount(text, terms.unit));
     const reference = cell('reference', referenceOf);
     if (reference !== undefined) references.push({ line, reference });
-    const isDefault = !row.token && !body.token;
-    if (terms)
-      assets.push({ line, cells: row.assets ?? [], token: terms.token, symbol: terms.unit?.symbol, isDefault });
+    if (terms) assets.push({ line, cells: row.assets ?? [], token: terms.token, symbol: terms.unit?.symbol });
     if (!terms || !recipient || !amount || !reference) continue;
     const { token, privacy, sendReference } = terms;
     rows.push({ line, account, token, recipient, amount, reference, sendReference, privacy });
@@ -176,13 +175,13 @@ function referenceOf(text: string): string {
 
 type TokenTerms = Pick<Transfer, 'token' | 'privacy' | 'sendReference'> & { unit: Unit | undefined };
 
-/** Checks each distinct cell of the token column once, as a single transfer would. */
+/** Checks each distinct cell of the token column once, as a single transfer would. Leaves out a cell without an asset. */
 async function readTokens(
   context: TransferContext,
   body: FileBody,
   rows: readonly TextRow[],
 ): Promise<Map<string | undefined, TokenTerms | RpcError>> {
-  const cells = [...new Set(rows.map(({ token }) => token))];
+  const cells = [...new Set(rows.map(({ token }) => token))].filter((cell) => cell || body.token);
   if (cells.length > MAX_TOKENS)
     throw unreadable(
       'too_many_tokens',
@@ -190,10 +189,10 @@ async function readTokens(
       'Check the token column, or split the file.',
     );
   const read = async (cell: string | undefined): Promise<TokenTerms> => {
-    const text = cell || (body.token ?? cell ?? NATIVE);
+    const text = cell || body.token!;
     const isCoin = text.toLowerCase() === NATIVE;
     if (!isCoin && !address.safeParse(text).success) {
-      throw invalidParams(text ? 'is not an address' : 'is empty, and the request has no default token', {
+      throw invalidParams('is not an address', {
         action: `Enter the token's address, or ${NATIVE} for the chain's coin.`,
       });
     }

@@ -66,11 +66,10 @@ test('counts lines as an editor does, and names other columns once', () => {
 });
 
 test.each([
-  ['1.250|12,50', '1250|12.50'],
-  ['1.250|12.50', '1.250|12.50'],
-  ['1,250|0,750', '1.250|0.750'],
-  ['1,250|1,000,000', '1250|1000000'],
-  ['1.250|1250.500', '1.250|1250.500'],
+  ['1.250,00|12,50', '1250.00|12.50'],
+  ['1,25|0,750', '1.25|0.750'],
+  ['1250|1,000,000', '1250|1000000'],
+  ['0.250|1250.500', '0.250|1250.500'],
   ['1\u202f250,5|3 EURT', '1250.5|3 EURT'],
   ["1'250.5|12,50,000|.5", '1250.5|1250000|0.5'],
 ])('reads the amounts %s as %s', (given, expected) => {
@@ -125,6 +124,7 @@ test.each([
   ],
   ['an export', `recipient,amount,reference,amount_decimal\n${A},1000000,a,1.00`, '1 base_units'],
   ['a column that says wei', `recipient,amount,unit,reference\n${A},1,wei,a`, '1 base_units'],
+  ['a column that says cents', `recipient,amount,unit,reference\n${A},1,Cents,a`, '1 base_units'],
   ['a unit in the header', `recipient,amount (wei),reference\n${A},1,a`, '1 amount invalid_header'],
   ['two recipient columns', `receiver,${HEADER}`, '1 recipient invalid_header'],
   ['no header', `${A},1,a`, 'no_header'],
@@ -154,25 +154,19 @@ test('warns of a wrong total, and keeps any other amount without a recipient as 
 });
 
 test.each([
-  ['1.250|12,50', ';', '1.25 or 1250. It was read as 1250'],
-  ['2.375|12.50', ',', '2.3750 or 2375. It was read as 2.3750'],
-  ['1,250|0,5', '\t', '1250 or 1,25. It was read as 1,25'],
-])('warns with both readings of the first amount of %s', (given, separator, readings) => {
+  ['1.250|12,50', ';', '1.25 or 1250'],
+  ['2.375|12.50', ',', '2.3750 or 2375'],
+  ['1,250|0,5', '\t', '1250 or 1,25'],
+  ['1.250|12,5', ',', '1.25 or 1250'],
+])('refuses the first amount of %s, and names both readings', (given, separator, readings) => {
   expect(read(withAmounts(given.split('|'), separator))).toMatchObject({
-    errors: [],
-    warnings: [{ line: 2, reason: 'ambiguous_amount', message: expect.stringContaining(readings) }],
+    rows: [{ amount: undefined }, {}],
+    errors: [{ line: 2, reason: 'ambiguous_amount', message: expect.stringContaining(readings) }],
+    warnings: [],
   });
 });
 
-test.each([
-  ['1.250|12,5', ','],
-  ['1.250|12.5', ';'],
-  ['1.250|12,5|13,5|14.5', ';'],
-])('refuses the first amount of %s with the separator %s', (given, separator) => {
-  expect(errorsOf(withAmounts(given.split('|'), separator))[0]).toBe('2 amount ambiguous_amount');
-});
-
-test('reads by a stated decimal mark without a warning, and refuses an amount that contradicts it', () => {
+test('reads by a stated decimal mark, and refuses an amount that contradicts it', () => {
   const file = Buffer.from(withAmounts(['1.250', '12,5'], ','));
 
   expect(readSheet(file, 'comma')).toMatchObject({

@@ -36,7 +36,6 @@ export function readSheet(bytes: Buffer, decimalMark?: DecimalMark): Sheet {
   const formatOf = (rows: readonly Cells[]): NumberFormat =>
     numberFormat(
       rows.map(({ amount }) => amount),
-      table.delimiter,
       decimalMark,
     );
   const cellsOf = ({ line, cells }: TableRecord): Cells => {
@@ -58,7 +57,7 @@ export function readSheet(bytes: Buffer, decimalMark?: DecimalMark): Sheet {
     else (isTotal(row, record, payments, format) ? totals : payments).push(row);
   }
   if (payments.length > MAX_FILE_ROWS) throw tooManyRows();
-  const { read, doubt } = formatOf(payments);
+  const read = formatOf(payments);
   const rows = payments.map((row) => {
     const taken = (column: Column, value: string | FileProblem): string | undefined => {
       if (typeof value === 'string') return value;
@@ -71,24 +70,22 @@ export function readSheet(bytes: Buffer, decimalMark?: DecimalMark): Sheet {
       reference: taken('reference', intact(row.reference)),
     };
   });
-  const doubts = payments.flatMap(({ line, amount }, at) => {
-    const warning = rows[at]!.amount && doubt(amount);
-    return warning ? { line, column: 'amount', ...warning } : [];
-  });
   const ignored = table.header.cells.filter((_, at) => !columns[at] && !assetColumns.some((each) => each.at === at));
-  return { rows, errors, warnings: [...ignoredColumns(ignored), ...doubts, ...wrongTotal(totals.at(-1), rows)] };
+  return { rows, errors, warnings: [...ignoredColumns(ignored), ...wrongTotal(totals.at(-1), rows)] };
 }
 
 function columnsOf({ header: { line, cells }, records }: Table): (Column | undefined)[] {
   const unit = cells.findIndex((cell) => /^(amount)?units?$/.test(plainName(cell)));
-  const hasBaseUnit = records.some((record) => /^(base|g?wei)\b/i.test(record.cells[unit] ?? ''));
+  const hasBaseUnit = records.some((record) =>
+    /^(base|g?wei|cents?|minor|smallest|atomic)\b/i.test(record.cells[unit] ?? ''),
+  );
   const sign = hasBaseUnit ? cells[unit] : cells.find((cell) => EXPORT_COLUMNS.includes(plainName(cell)));
   if (sign !== undefined) {
     const action =
       'Save a file with only recipient, amount, reference and token, and amounts in token units. An export has those in amount_decimal.';
     throw unreadable(
       'base_units',
-      `the column ${quoted(sign)} marks a file whose amounts are in base units`,
+      `the column ${quoted(sign)} marks a file whose amounts are not in token units`,
       action,
       line,
     );
@@ -164,7 +161,7 @@ function isTotal(
     format !== undefined &&
     isSum(
       row.amount,
-      above.map(({ amount }) => format.read(amount)),
+      above.map(({ amount }) => format(amount)),
     )
   );
 }

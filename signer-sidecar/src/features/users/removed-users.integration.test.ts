@@ -30,7 +30,11 @@ const BODIES: Record<string, object> = {
   'POST /v1/quorum': { required: 2 },
   'POST /v1/transfers': { receiver: ADDRESS, amount: '1', dryRun: true },
   'POST /v1/calls': { to: ADDRESS, signature: 'pause()', dryRun: true },
-  'POST /v1/payment-files': { rows: [{ recipient: ADDRESS, amount: '1', reference: 'r' }], dryRun: true },
+  'POST /v1/payment-files': {
+    rows: [{ recipient: ADDRESS, amount: '1', reference: 'r' }],
+    token: 'native',
+    dryRun: true,
+  },
   'POST /v1/payee-proposals': { payees: [{ name: 'Acme', address: ADDRESS }], dryRun: true },
   'POST /v1/transactions/{id}/settle': { paid: true, reason: 'statement' },
   'POST /v1/statement/acknowledge': { block: 1, reason: 'interest' },
