@@ -11,14 +11,28 @@ export const DOUBT_REASONS = [
   'unrecorded_debit',
   'repeated_request',
   'wrong_parties',
+  'asset_mismatch',
+  'wrong_total',
 ] as const;
 export type DoubtReason = (typeof DOUBT_REASONS)[number];
+
+/** The request that a `repeated_request` repeats. */
+export const earlierFields = {
+  transactionId: z.uuid().optional().meta({ description: 'For repeated_request: the earlier transaction.' }),
+  approvalId: z.uuid().optional().meta({ description: 'For repeated_request: the earlier approval request.' }),
+  outcome: z.enum(['awaiting_approval', 'pending', 'moved', 'succeeded', 'unconfirmed', 'unknown']).optional().meta({
+    description: 'For repeated_request: what became of the earlier request. A call that was mined has `succeeded`.',
+  }),
+};
+
+export const acceptedField = z.literal(true).optional().meta({ description: 'Set for a doubt that was accepted.' });
 
 export const doubtSchema = z
   .strictObject({
     reason: z.enum(DOUBT_REASONS),
     message: z.string(),
     line: z.int().optional().meta({ description: "The line of a file's row." }),
+    ...earlierFields,
   })
   .meta({ id: 'Doubt' });
 export type Doubt = z.output<typeof doubtSchema>;

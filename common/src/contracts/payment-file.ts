@@ -1,5 +1,6 @@
 /** The responses for a payment file. Amounts are decimal strings in base units, and addresses are in lower case. */
 import { z } from 'zod';
+import { acceptedField } from './doubts.ts';
 
 export { MAX_FILE_BYTES } from './payment-file-size.ts';
 
@@ -18,6 +19,7 @@ export const fileProblem = z
       .string()
       .optional()
       .meta({ description: "The row's recipient, if a token rule's recipients lack it." }),
+    accepted: acceptedField,
   })
   .meta({ id: 'FileProblem' });
 export type FileProblem = z.output<typeof fileProblem>;

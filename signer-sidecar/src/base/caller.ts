@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
+import type { DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
 import { invalidRequest } from './errors.ts';
 import type { Identity } from './identity.ts';
 import type { Checkable } from './quorum-check.ts';
@@ -23,6 +24,10 @@ export interface Caller extends Checkable {
   rules: readonly string[];
   /** Requests with the same key are executed only once. */
   idempotencyKey?: string | undefined;
+  /** Set if the client generated the key for its own retries. The user's repetition of the request then has another. */
+  isKeyGenerated?: boolean | undefined;
+  /** The reasons of the doubts that the request accepts. */
+  accept?: readonly DoubtReason[] | undefined;
   access?: AccessProof | undefined;
   /** Set while an approved request is signed: the user whose session unlocks the account instead of the requester's. */
   approver?: Caller | undefined;

@@ -76,6 +76,12 @@ export function allowanceCall(data: string): TokenCall | undefined {
   return spender === undefined ? undefined : { recipient: `0x${spender}`, amount: BigInt(`0x${amount}`) };
 }
 
+/** Returns the recipient if the calldata is `transferFrom(from, recipient, amount)`. */
+export const delegatedRecipient = (data: string): string | undefined =>
+  data.startsWith(SELECTOR.transferFrom) && data.length >= CALL_LENGTH + 64
+    ? `0x${data.slice(CALL_LENGTH - 40, CALL_LENGTH)}`
+    : undefined;
+
 /** Whether the calldata is exactly `approve(spender, 0)`. */
 export const isRevocation = (data: string): boolean => allowanceCall(data)?.amount === 0n;
 

@@ -43,6 +43,7 @@ import { sql as fence } from './migrations/0043-fence.ts';
 import { sql as approvalKinds } from './migrations/0044-approval-kinds.ts';
 import { step as backfill, sql as backfills } from './migrations/0045-backfills.ts';
 import { sql as privateContracts } from './migrations/0046-private-contracts.ts';
+import { sql as acceptedDoubts } from './migrations/0047-accepted-doubts.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -102,6 +103,7 @@ const migrations: Migration[] = [
   { version: 44, name: 'approval-kinds', sql: approvalKinds },
   { version: 45, name: 'backfills', sql: backfills, step: backfill },
   { version: 46, name: 'private-contracts', sql: privateContracts },
+  { version: 47, name: 'accepted-doubts', sql: acceptedDoubts },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;
@@ -124,10 +126,12 @@ const indexes: Record<string, string> = {
   transactions_ended_keys:
     "transactions (issuer, subject, idempotency_key) WHERE status IN ('failed', 'replaced') AND idempotency_key IS NOT NULL",
   transactions_earlier_hashes: 'transactions USING gin (earlier_hashes) WHERE earlier_hashes IS NOT NULL',
+  transactions_identical: 'transactions (left(request_hash, 16), subject, created_at)',
   payments_reference_key: `payments (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
   payments_terms: `payments (coalesce(recipient, ''), coalesce(amount, 0), ${digitsOf('reference')}) WHERE reference IS NOT NULL`,
   approvals_reference_key: `approval_requests (reference_key(reference)) WHERE ${IS_UNUSUAL}`,
   statement_alerts: 'statement_entries (alerted_at) WHERE alerted_at IS NOT NULL',
+  statement_alerted_terms: 'statement_entries (counterparty, amount) WHERE alerted_at IS NOT NULL',
   statement_minor: 'statement_entries (time) WHERE quota IS NOT NULL',
   statement_unexplained: "statement_entries (address, token, block) WHERE kind = 'difference'",
 };

@@ -1,3 +1,4 @@
+import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { busy, conflict, failed, forbidden, notFound } from './kinds.ts';
 import type { RpcError } from './rpc-error.ts';
@@ -67,6 +68,26 @@ export function referenceConflict(
     `this reference already belongs to ${'approvalId' in holder ? `approval request ${holder.approvalId}` : `transaction ${holder.transactionId}`} of the account, with ${comparison}; nothing was signed`,
     `${different ? correction : 'Check whether the payment was already made.'} Only a different invoice needs a reference of its own, such as one with the supplier's name.`,
     { ...holder, matches },
+  );
+}
+
+const MAX_LISTED_DOUBTS = 100;
+
+/** @param doubts those that the request has not accepted */
+export function doubtfulPayment(doubts: readonly Doubt[]): RpcError {
+  const firsts = [...Map.groupBy(doubts, ({ reason }) => reason).values()].map(([first]) => first!);
+  const listed = new Set([...new Set([...firsts, ...doubts])].slice(0, MAX_LISTED_DOUBTS));
+  const reasons = firsts.map(({ reason }) => reason);
+  const [{ line, message }] = doubts as [Doubt];
+  const more =
+    doubts.length === 1
+      ? ''
+      : ` There ${doubts.length === 2 ? 'is 1 more doubt' : `are ${doubts.length - 1} more doubts`}.`;
+  return failed(
+    'doubtful_payment',
+    `this request looks like a mistake, and nothing was signed. ${line === undefined ? '' : `Line ${line}: `}${message}${more}`,
+    `Check it. If it is intended, add "accept": ${JSON.stringify(reasons)} (kubectl quorum: ${reasons.map((reason) => `--accept ${reason}`).join(' ')}).`,
+    { doubts: doubts.filter((doubt) => listed.has(doubt)) },
   );
 }
 

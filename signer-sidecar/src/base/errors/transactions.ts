@@ -131,9 +131,11 @@ export const privacyEnhancementsDisabled = (nodeMessage: string) =>
     'The genesis does not enable privacy enhancements at the current block: omit privacyFlag. To enable them, create the Consortium with spec.genesis.create.privacyEnhancements: true, or import a genesis that has them. The operator cannot add them to a running network.',
   );
 
-export const idempotencyConflict = () =>
+/** @param earlier what the key was used for */
+export const idempotencyConflict = (earlier: { transactionId: string } | { approvalId: string }) =>
   invalid(
     'idempotency_conflict',
-    'this Idempotency-Key was already used for a different request',
-    'Use a new key for a new transaction. To get an earlier result again, repeat that request unchanged.',
+    `this Idempotency-Key belongs to ${'approvalId' in earlier ? `approval request ${earlier.approvalId}` : `transaction ${earlier.transactionId}`}, which differs from this request; nothing was signed`,
+    `Read GET /v1/${'approvalId' in earlier ? `approvals/${earlier.approvalId}` : `transactions/${earlier.transactionId}`} first. If that is what you meant, do not send it again. Only another transaction needs a key of its own.`,
+    earlier,
   );

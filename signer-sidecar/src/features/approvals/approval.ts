@@ -1,4 +1,5 @@
 /** The kinds of approval requests. A mint is a transfer with an `operation`. */
+import type { DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor, FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
@@ -19,7 +20,7 @@ export interface Requirement {
   readonly roles: readonly string[];
 }
 
-export interface TransferTerms extends Omit<Transfer, 'account' | 'share' | 'call'> {
+export interface TransferTerms extends Omit<Transfer, 'account' | 'share' | 'doubts' | 'call'> {
   readonly kind: 'transfer';
 }
 
@@ -40,6 +41,8 @@ interface Parties {
   readonly address: string;
   readonly requester: Participant;
   readonly required: Requirement;
+  /** The reasons of the doubts that the requester or an approver has accepted. */
+  readonly accepted: readonly DoubtReason[];
 }
 
 export type NewApproval = Parties & (TransferTerms | FileTerms | CallTerms);

@@ -4,6 +4,7 @@ import type { Caller } from '../../base/caller.ts';
 import { approvalClosed, notApprover, notRequester, ownRequest, RpcError } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
 import { auditedChange } from '../audit/audited-change.ts';
+import { acceptanceRules, reasonsOf, refuseUnaccepted, unaccepted } from '../payments/acceptance.ts';
 import type { Sent } from '../payments/response.ts';
 import type { Signable } from '../payments/transfer.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
@@ -12,8 +13,9 @@ import type { ApprovalContext } from './context.ts';
 import { recordRejection } from './objections.ts';
 import { nextStepOf } from './progress.ts';
 import { approvalEntry, participantOf } from './request.ts';
+import { doubtsOfRequest } from './request-doubts.ts';
 import { requestedAccount, requestedIntent } from './requested.ts';
-import { closeApproval, lockApproval, putVote, reread, setRequirement } from './rows.ts';
+import { addAccepted, closeApproval, lockApproval, putVote, reread, setRequirement } from './rows.ts';
 import { type Current, countedVotes, findApproval, hasAnyRole, isFullyApproved, refreshed } from './state.ts';
 import type { Responder } from './views.ts';
 
@@ -70,6 +72,9 @@ export async function vote<Kind extends Approval>(
   await refuseIf(context, 'approve', found, caller, approverProblem(found, caller));
   context.assertUsable();
   const rules = await context.authorization.authenticate(caller, account, requestedIntent(context, found));
+  // The run of a file has settled its doubts, and an approver who repeats the call only follows it.
+  const doubts = found.isPaying ? [] : unaccepted(await doubtsOfRequest(context, found), found.accepted);
+  refuseUnaccepted(doubts, caller.accept);
   const rechecks = await context.authorization.rechecksOf(caller);
   return auditedChange(context, async (queries, record) => {
     // A vote with a session that was just revoked would outlast the revocation.
@@ -77,22 +82,25 @@ export async function vote<Kind extends Approval>(
     const locked = await lockApproval(queries, id);
     if (locked.state !== 'pending') return locked as Kind;
     await setRequirement(queries, id, required);
-    if (!countedVotes({ ...locked, required }).some((earlier) => isSameUser(earlier, voter))) {
-      await putVote(queries, context.organization, id, voter);
-      await record(approvalEntry(context, 'approve', found, account, caller, verdictOf(context, 'allowed', rules)));
-    }
+    const accepted = reasonsOf(unaccepted(doubts, locked.accepted));
+    await addAccepted(queries, id, accepted);
+    const isNew = !countedVotes({ ...locked, required }).some((earlier) => isSameUser(earlier, voter));
+    if (isNew) await putVote(queries, context.organization, id, voter);
+    const verdict = verdictOf(context, 'allowed', [...rules, ...acceptanceRules(accepted)]);
+    if (isNew || accepted.length > 0) await record(approvalEntry(context, 'approve', found, account, caller, verdict));
     return reread<Kind>(queries, found);
   });
 }
 
 /** The requester's policies and limits apply, and the approver's session signs. */
-export function asRequester({ id, requester }: StoredRequest, approver: Caller): Caller {
+export function asRequester({ id, requester, accepted }: StoredRequest, approver: Caller): Caller {
   const { kind, scopes, expiresAt } = approver.identity;
   return {
     identity: { kind, scopes, expiresAt, ...requester },
     rules: [...approver.rules, `approval ${id}`],
     // Makes concurrent and repeated attempts one transaction. A client's key cannot contain a space.
     idempotencyKey: `approval ${id}`,
+    accept: accepted,
     stopWaiting: approver.stopWaiting,
     approver,
   };

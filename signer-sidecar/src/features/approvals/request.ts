@@ -7,10 +7,10 @@ import { type ApprovalRule, idempotencyConflict, tooManyApprovals } from '../../
 import type { Account } from '../accounts/accounts.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { lockedChange } from '../nonces/locked.ts';
+import { acceptanceRules, reasonsOf } from '../payments/acceptance.ts';
 import { rejectionKey } from '../payments/call-view.ts';
 import { type Signable, transferIntent } from '../payments/transfer.ts';
-import type { Warning } from '../payments/warnings.ts';
-import { isKeyInUse } from '../transactions/idempotency.ts';
+import { holderOfKey } from '../transactions/idempotency.ts';
 import { checkReference } from './admission.ts';
 import {
   type Approval,
@@ -43,7 +43,6 @@ export function requestApproval<Request extends Signable>(
   transfer: Request,
   caller: Caller,
   rule: ApprovalRule,
-  warnings: readonly Warning[],
 ): Promise<ApprovalOf<Request>> {
   const { account } = transfer;
   const { identity, idempotencyKey } = caller;
@@ -51,42 +50,67 @@ export function requestApproval<Request extends Signable>(
     const rules = await context.authorization.authenticate(caller, account, transferIntent(transfer));
     await context.freezes.check(account);
     const intent = await context.payments.simulate(transfer);
+    const examination = await context.payments.examine(transfer, caller);
     return lockedChange(context, account, async (locked, record) => {
       const { queries } = locked;
       if (idempotencyKey !== undefined) {
         const concurrent = await approvalOfKey(queries, identity, idempotencyKey);
         if (concurrent !== undefined) return sameTransfer(context, concurrent, transfer);
-        if (await isKeyInUse(queries, identity, idempotencyKey)) throw idempotencyConflict();
+        const transactionId = await holderOfKey(queries, identity, idempotencyKey);
+        if (transactionId !== undefined) throw idempotencyConflict({ transactionId });
       }
       await checkReference(locked, intent);
       await locked.funds.check(context.chain, { native: intent.cost });
       const granted = await context.policies!.choose(locked, caller, account, intent);
+      const doubts = await examination.settle(locked);
       if ((await countPending(queries, identity)) >= MAX_PENDING_PER_USER) throw tooManyApprovals(MAX_PENDING_PER_USER);
       if (transfer.call && (await countPending(queries, identity, 'call')) >= MAX_PENDING_CALLS)
         throw tooManyApprovals(MAX_PENDING_CALLS, 'calls');
       const { expiresAfterMinutes, ...required } = granted.approval ?? rule;
       const parties = { address: account.address, requester: participantOf(caller) };
-      const approval = { ...termsOfRequest(transfer), ...parties, id: randomUUID(), required };
+      const approval = {
+        ...termsOfRequest(transfer),
+        ...parties,
+        id: randomUUID(),
+        required,
+        accepted: reasonsOf(doubts),
+      };
       await insertApproval(queries, context.organization, { ...approval, idempotencyKey, expiresAfterMinutes });
       if (transfer.call) await insertCall(queries, approval.id, transfer.call, rejectionKey(context, transfer));
-      await insertWarnings(queries, approval.id, warnings);
+      // Approvers find the other doubts again.
+      await insertWarnings(
+        queries,
+        approval.id,
+        doubts.filter(({ reason }) => reason === 'repeated_request'),
+      );
       const { policyVersion } = granted;
-      const verdict: Verdict = { policyVersion, result: 'allowed', rules: [...rules, granted.rule] };
+      const verdict: Verdict = {
+        policyVersion,
+        result: 'allowed',
+        rules: [...rules, granted.rule, ...acceptanceRules(approval.accepted)],
+      };
       await record(approvalEntry(context, 'request', approval, account, caller, verdict));
       return (await approvalById(queries, approval.id)) as ApprovalOf<Request>;
     });
   });
 }
 
+export function isSameRequest(
+  { accounts }: Pick<ApprovalContext, 'accounts'>,
+  approval: Approval,
+  request: Signable,
+): boolean {
+  const isSameAccount = accounts.lineage(request.account).some(({ address }) => address === approval.address);
+  return isSameAccount && approval.kind !== 'file' && textOf(approval) === textOf(termsOfRequest(request));
+}
+
 /** Returns the approval request of a repeated transfer or call. Throws RpcError if their key is all that they share. */
 export function sameTransfer<Request extends Signable>(
-  { accounts }: ApprovalContext,
+  context: ApprovalContext,
   approval: Approval,
   request: Request,
 ): ApprovalOf<Request> {
-  const isSameAccount = accounts.lineage(request.account).some(({ address }) => address === approval.address);
-  if (!isSameAccount || approval.kind === 'file' || textOf(approval) !== textOf(termsOfRequest(request)))
-    throw idempotencyConflict();
+  if (!isSameRequest(context, approval, request)) throw idempotencyConflict({ approvalId: approval.id });
   return approval as ApprovalOf<Request>;
 }
 

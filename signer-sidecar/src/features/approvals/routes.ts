@@ -1,3 +1,4 @@
+import { acceptField } from '@quorum-operator/common/contracts/doubts.ts';
 import { paymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
 import { callNotShown, noSuchApproval, throwDatabaseError } from '../../base/errors.ts';
@@ -45,6 +46,7 @@ const listQuery = z.strictObject({
 const approveBody = z
   .strictObject({
     wait: waitSeconds,
+    accept: acceptField,
     callHash: z.string().max(64).optional().meta({
       description: 'Required for a contract call: the `call.hash` of the request that the approver has read.',
     }),
@@ -180,8 +182,9 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
       },
       async handle(request) {
         const found = await findApproval(context, idOf(request));
-        if (found.kind === 'file') return approveFile(found, request);
-        const { caller, body } = request;
+        const { body } = request;
+        const caller = { ...request.caller, accept: body.accept };
+        if (found.kind === 'file') return approveFile(found, { ...request, caller });
         if (found.kind === 'transfer')
           return transferResult(context, await approve(context, found, caller, body.wait, paymentResponder(context)));
         // A client that knows no calls would show this one as a payment of nothing.

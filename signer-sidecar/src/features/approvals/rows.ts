@@ -1,3 +1,4 @@
+import type { DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor, FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
 import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users.ts';
@@ -84,6 +85,7 @@ interface Row<Data> {
   policy: string;
   required_count: number;
   required_roles: string[];
+  accepted_doubts: DoubtReason[];
   created_at: Date;
   expires_at: Date;
   closed_by_issuer: string | null;
@@ -120,6 +122,7 @@ function approvalOf<Data>(row: Row<Data>): StoredRequest & (TransferTerms | File
     ...termsOf(row),
     requester: { issuer, subject, roles },
     required: { policy: row.policy, count: row.required_count, roles: row.required_roles },
+    accepted: row.accepted_doubts,
     state,
     isPaying: state === 'pending' && row.paying === true,
     runProblem: row.run_problem ?? undefined,
@@ -216,9 +219,9 @@ export async function insertApproval(
   const transfer = approval.kind === 'transfer' ? approval : undefined;
   await queries.query(
     `INSERT INTO approval_requests (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
-       idempotency_key, policy, required_count, required_roles, expires_at, send_reference, kind)
+       idempotency_key, policy, required_count, required_roles, expires_at, send_reference, kind, accepted_doubts)
      VALUES (${USER_ID}, $2, $3, $4, $5, $6, $7, $8, $9::text::numeric, $10, $11, $12, $13, $14, $15,
-       now() + make_interval(mins => $16), $17, $18)`,
+       now() + make_interval(mins => $16), $17, $18, $19)`,
     [
       ...[organization, requester.issuer, requester.subject, requester.roles],
       ...[
@@ -232,6 +235,7 @@ export async function insertApproval(
       privacy ? JSON.stringify(privacy) : null,
       ...[approval.idempotencyKey ?? null, required.policy, required.count, required.roles],
       ...[approval.expiresAfterMinutes, payment?.sendReference ?? false, transfer?.operation ?? approval.kind],
+      approval.accepted,
     ],
   );
 }
@@ -257,6 +261,12 @@ export async function setRequirement(queries: Queries, id: string, required: Req
     'UPDATE approval_requests SET policy = $2, required_count = $3, required_roles = $4 WHERE id = $1',
     [id, required.policy, required.count, required.roles],
   );
+}
+
+export async function addAccepted(queries: Queries, id: string, reasons: readonly DoubtReason[]): Promise<void> {
+  if (reasons.length === 0) return;
+  const sql = 'UPDATE approval_requests SET accepted_doubts = accepted_doubts || $2::text[] WHERE id = $1';
+  await queries.query(sql, [id, reasons]);
 }
 
 export async function closeApproval(

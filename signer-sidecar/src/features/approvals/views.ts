@@ -6,6 +6,7 @@ import type { RestResponse } from '../../base/rest-route.ts';
 import { userSchema } from '../../base/rest-shared.ts';
 import { changedPayees } from '../payees/changed-addresses.ts';
 import { payeesOf } from '../payees/names.ts';
+import { withAccepted } from '../payments/acceptance.ts';
 import { withCreatedAddress } from '../payments/call-response.ts';
 import { callSummary, reviewCall } from '../payments/call-view.ts';
 import { countOf, rowView, totalViews } from '../payments/file.ts';
@@ -20,13 +21,13 @@ import {
   transferFields,
   transferResponse,
 } from '../payments/response.ts';
-import { similarPaymentWarnings } from '../payments/similar-payments.ts';
 import type { Signable, Transfer } from '../payments/transfer.ts';
 import type { ReviewedTransfer, Warning } from '../payments/warnings.ts';
 import {
   type AnyApproval,
   APPROVAL_STATES,
   type Approval,
+  type CallApproval,
   type FileApproval,
   type ListedApproval,
   type TransferApproval,
@@ -37,6 +38,7 @@ import { fileOutcomeOf, readFileOutcome } from './file-outcome.ts';
 import { inReadingTurn, unsignedRecipients, unsignedTotals, withRows } from './file-rows.ts';
 import { objectionsTo } from './objections.ts';
 import { fileNextStep, knownObstacleOf, obstacleOf, progressOf, progressSchema } from './progress.ts';
+import { doubtsOfRequest } from './request-doubts.ts';
 import { requestedTransfer } from './requested.ts';
 import { type Current, countedVotes, isFullyApproved, underCurrentPolicies } from './state.ts';
 import { storedWarnings } from './warning-rows.ts';
@@ -124,13 +126,15 @@ function fileDetails(context: ApprovalContext, approval: FileApproval): Promise<
     const { outcome, signed } = await readFileOutcome(context, approval);
     const byLine = new Map(signed.map(({ line, state, transactionId }) => [line, { state, transactionId }]));
     const unsigned = rows.filter(({ line }) => !byLine.has(line));
+    const file = { rows, warnings: await storedWarnings(store, approval.id) };
+    const doubts = approval.state === 'pending' ? await context.payments.doubtsOf(unsigned) : [];
     return {
       ...outcome,
       signed: signed.length,
       rows: rows.map((row) =>
         Object.assign(rowView(context, row), outcome && (byLine.get(row.line) ?? { state: 'unpaid' as const })),
       ),
-      warnings: await fileWarnings(context, { rows, warnings: await storedWarnings(store, approval.id) }, unsigned),
+      warnings: await fileWarnings(context, file, unsigned, doubts, approval.accepted),
     };
   });
 }
@@ -143,24 +147,28 @@ async function reviewed(
 ): Promise<ApprovalView> {
   const objections = await objectionsTo(context, approval).catch(throwDatabaseError);
   if (approval.kind === 'call') {
-    const { call, state } = approval;
+    const { call } = approval;
     const found =
       'data' in call
-        ? await reviewCall(context, { ...approval, call }, state === 'pending').catch(throwDatabaseError)
+        ? await reviewCall(context, { ...approval, call })
         : { call: await callSummary(context, approval), warnings: [] };
+    const doubts = 'data' in call ? await pendingDoubts(context, { ...approval, call }) : [];
     return {
       ...view,
       // A client that knows no calls shows only this text.
       amountText: found.call.summary,
       call: withCreatedAddress(found.call, approval.address, approval.transaction?.nonce),
-      warnings: [...objections, ...found.warnings],
+      warnings: [...objections, ...doubts, ...found.warnings],
     };
   }
   const { id, token, unit } = approval;
   if (approval.kind === 'transfer') {
     const { warnings, ...readable } = await review(context, { ...view, token, unit });
-    const more = await pendingWarnings(context, approval).catch(throwDatabaseError);
-    return { ...view, ...readable, warnings: [...objections, ...warnings, ...more] };
+    return {
+      ...view,
+      ...readable,
+      warnings: [...objections, ...(await pendingDoubts(context, approval)), ...warnings],
+    };
   }
   const { file } = approval;
   const totals = await totalViews(context, file.totals);
@@ -185,16 +193,13 @@ async function firstChangedPayee(context: ApprovalContext, approval: FileApprova
   const changed = await inReadingTurn(async () =>
     changedPayees(context, await unsignedRecipients(context.store, approval.id)),
   );
-  return [...changed.values()].slice(0, 1);
+  return withAccepted([...changed.values()].slice(0, 1), approval.accepted);
 }
 
-async function pendingWarnings(context: ApprovalContext, approval: TransferApproval): Promise<Warning[]> {
-  const { id, state, amount, privacy } = approval;
-  if (state !== 'pending') return [];
-  const terms = { ...approval, amount: String(amount), isPrivate: privacy !== undefined };
-  const similar = await similarPaymentWarnings(context, terms);
-  const changed = await changedPayees(context, [approval]);
-  return [...changed.values(), ...(await storedWarnings<Warning>(context.store, id)), ...similar];
+async function pendingDoubts(context: ApprovalContext, approval: TransferApproval | CallApproval): Promise<Warning[]> {
+  if (approval.state !== 'pending') return [];
+  const stored = await storedWarnings<Warning>(context.store, approval.id).catch(throwDatabaseError);
+  return withAccepted([...stored, ...(await doubtsOfRequest(context, approval))], approval.accepted);
 }
 
 /** Simulates only the payments that have all their approvals, and none after a node has failed, so that a list stays fast. */
@@ -254,12 +259,9 @@ export async function approvalResponse(
   if (transaction !== undefined)
     return context.payments.awaitTransfer(transfer, transaction, { ...options, approvalId: id });
   if (state !== 'pending') throw approvalClosed(id, state);
-  return {
-    id,
-    state: 'awaiting_approval',
-    ...transferFields(transfer),
-    approval: await approvalView(context, await underCurrentPolicies(context, approval)),
-  };
+  const view = await approvalView(context, await underCurrentPolicies(context, approval));
+  const warnings = view.warnings?.filter(({ accepted }) => accepted);
+  return { id, state: 'awaiting_approval', ...transferFields(transfer), approval: view, warnings };
 }
 
 const headers = { Location: 'The path of the transaction or approval request. Absent for a dry run.' };
@@ -275,16 +277,15 @@ export const transferResponses = {
 
 export async function transferResult(
   context: ApprovalContext,
-  response: ApprovalResponse | ({ dryRun: true } & TransferFields),
+  response: ApprovalResponse | ({ dryRun: true; warnings?: Warning[] | undefined } & TransferFields),
   amountUnits?: ReviewedTransfer['amountUnits'],
-  warnings: readonly Warning[] = [],
 ): Promise<RestResponse> {
   const body = {
     ...response,
     ...(await review(context, { ...response, recipient: response.receiver, amountUnits })),
     unit: undefined,
   };
-  body.warnings.push(...warnings);
+  body.warnings.unshift(...(response.warnings ?? []));
   if ('dryRun' in response) return { status: 200, body };
   const location = `/v1/${response.state === 'awaiting_approval' ? 'approvals' : 'transactions'}/${response.id}`;
   return { status: response.state === 'mined' ? 200 : 202, body, headers: { location } };

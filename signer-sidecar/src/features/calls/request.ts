@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { invalidParams, privateNotAvailable } from '../../base/errors.ts';
 import { privateArgs } from '../../base/private-args.ts';
 import { type Account, namedAccount } from '../accounts/accounts.ts';
-import { recipientOf, recipientText } from '../payees/names.ts';
+import { type AddressOf, recipientText } from '../payees/names.ts';
 import type { Call, CallRequest } from '../payments/transfer.ts';
 import { MAX_PUBLIC_DATA_BYTES } from '../transactions/fields.ts';
 import { type TransferContext, transferBody } from '../transfers/request.ts';
@@ -37,8 +37,15 @@ export const callBody = z
     account: transferBody.shape.account.meta({
       description: 'Name or address of the calling account. Optional if the signer has only one key.',
     }),
-    ...transferBody.pick({ privateFor: true, privateFrom: true, privacyFlag: true, mandatoryFor: true, wait: true })
-      .shape,
+    ...transferBody.pick({
+      privateFor: true,
+      privateFrom: true,
+      privacyFlag: true,
+      mandatoryFor: true,
+      accept: true,
+      keyGenerated: true,
+      wait: true,
+    }).shape,
     dryRun: z
       .boolean()
       .optional()
@@ -50,7 +57,7 @@ export type CallBody = z.output<typeof callBody>;
 const wrong = (field: string, problem: string, action: string): Error =>
   invalidParams(`${field}: ${problem}`, { field, action });
 
-function callOf(context: TransferContext, { to, code, signature, arguments: given }: CallBody): Call {
+function callOf({ to, code, signature, arguments: given }: CallBody, addressOf: AddressOf): Call {
   if ((to === undefined) === (code === undefined) || (to !== undefined && signature === undefined))
     throw wrong(
       'to',
@@ -61,20 +68,24 @@ function callOf(context: TransferContext, { to, code, signature, arguments: give
     code === undefined ? signature! : (signature ?? 'constructor()').replace(/^\s*constructor/, 'create'),
     'signature',
   );
-  const values = encodeArguments(fragment, given, (text) => recipientOf(context, text, 'arguments', true));
+  const values = encodeArguments(fragment, given, (text) => addressOf(text, 'arguments'));
   const data = (code?.toLowerCase() ?? fragment.selector) + values;
   if (data.length > 2 + 2 * MAX_PUBLIC_DATA_BYTES)
     throw wrong('arguments', `make the data longer than ${MAX_PUBLIC_DATA_BYTES} bytes`, 'Split the call.');
-  if (code === undefined) return { to: recipientOf(context, to!, 'to', true), data };
+  if (code === undefined) return { to: addressOf(to!, 'to'), data };
   return { data, creation: { codeBytes: code.length / 2 - 1, types: fragment.inputs.map((type) => type.format()) } };
 }
 
-/** @param repeating the account of the transaction or approval request that the request may repeat */
-export function callRequestOf(context: TransferContext, body: CallBody, repeating?: Account): CallRequest {
+export function callRequestOf(
+  context: TransferContext,
+  body: CallBody,
+  addressOf: AddressOf,
+  repeating?: Account,
+): CallRequest {
   const { accounts, privates } = context;
   // A contract knows each key by its own address, so a rotation's keys do not count as one account here.
   const account = namedAccount(repeating ? [repeating] : accounts.list(), body.account);
-  const call = callOf(context, body);
+  const call = callOf(body, addressOf);
   const amount = BigInt(body.value);
   const privacy = privateArgs(body);
   if (privacy && amount > 0n)

@@ -1,5 +1,5 @@
 import type { Queries } from '../../adapters/store/store.ts';
-import { earlierNotSettled, idempotencyConflict } from '../../base/errors.ts';
+import { databaseUnavailable, earlierNotSettled, idempotencyConflict } from '../../base/errors.ts';
 import type { Decision, QueuedRequest } from './nonce-batch.ts';
 
 /** Claims a batch's idempotency keys under the account's lock, and finds the repeated requests. */
@@ -42,7 +42,10 @@ export async function claimKeys(
       if (taken.length > 0) continue;
     }
     if (known?.request_hash === requestHash) repeats.set(waiting, known.transaction_id);
-    else decisions.set(waiting, { error: idempotencyConflict() });
+    // A key is missing only if its transaction was abandoned just now.
+    else if (known === undefined)
+      decisions.set(waiting, { error: databaseUnavailable(new Error('the key was freed')) });
+    else decisions.set(waiting, { error: idempotencyConflict({ transactionId: known.transaction_id }) });
   }
   return { decisions, repeats };
 }

@@ -5,7 +5,8 @@ import type { Account } from '../accounts/accounts.ts';
 import { lockLineage } from '../accounts/lineages.ts';
 import { type AuditedStore, auditedChange, type RecordEntry } from '../audit/audited-change.ts';
 import { DaySpending } from '../policies/spending.ts';
-import type { TransactionRecord } from '../transactions/rows.ts';
+import { identicalTransactions, type UnnamedRequest } from '../transactions/identical-rows.ts';
+import type { StoredTransaction, TransactionRecord } from '../transactions/rows.ts';
 import { Funds } from './funds.ts';
 import { areNewReferences } from './new-references.ts';
 import { lockNonce } from './rows.ts';
@@ -20,6 +21,10 @@ export class LockedAccount {
   readonly records = new Map<string, TransactionRecord>();
   /** See `areNewReferences`. */
   readonly newReferences = new Set<string>();
+  /** See `identicalTransactions`. */
+  readonly identical = new Map<UnnamedRequest, StoredTransaction[]>();
+  /** The ids of the batch's unnamed requests, by their user and content. */
+  readonly unnamed = new Map<string, string>();
   readonly #reads = new Map<string, Promise<unknown>>();
 
   /** @param address the account, whose row in `nonces` is locked */
@@ -34,6 +39,12 @@ export class LockedAccount {
   async findNewReferences(references: readonly string[]): Promise<void> {
     const areNew = await areNewReferences(this.queries, references);
     for (const [at, reference] of references.entries()) if (areNew[at]) this.newReferences.add(reference);
+  }
+
+  /** @param requests those of the whole batch */
+  async findIdentical(requests: readonly UnnamedRequest[]): Promise<void> {
+    const found = await identicalTransactions(this.queries, requests);
+    for (const [at, request] of requests.entries()) this.identical.set(request, found[at]!);
   }
 
   /** Reads something once for all requests of the batch. */

@@ -5,6 +5,7 @@ import { databaseUnavailable, outcomeUnknown, RpcError, transactionRejected } fr
 import type { PrivateSend } from '../../base/private-args.ts';
 import type { SignedTransaction } from '../accounts/sign.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
+import type { UnnamedRequest } from '../transactions/identical-rows.ts';
 import type { StoredTransaction } from '../transactions/rows.ts';
 import { type StoredRow, storedEarlier } from '../transactions/rows.ts';
 import type { LockedAccount } from './locked.ts';
@@ -17,6 +18,8 @@ export interface NonceRequest<Unsigned extends NeedsApproval = never> {
   requestHash: string;
   idempotencyKey?: string | undefined;
   reference?: string | undefined;
+  /** Set if the request has neither a reference nor a chosen key. */
+  unnamed?: UnnamedRequest | undefined;
   /** An explicit nonce from the client. It must be the account's next nonce. */
   nonce?: number | undefined;
   /** Arguments of a private transaction. They are stored, because resending needs them. */

@@ -213,6 +213,7 @@ export class NonceAllocator {
     const fresh = batch.filter((waiting) => !decisions.has(waiting) && !repeats.has(waiting));
     const account = new LockedAccount(queries, address);
     await account.findNewReferences(fresh.flatMap(({ request }) => request.reference ?? []));
+    await account.findIdentical(fresh.flatMap(({ request }) => request.unnamed ?? []));
     const prepared = await prepareInOrder(fresh, first, decisions, account);
     const entries = prepared.map(({ transaction }) => transaction.entry);
     await this.#audit.commit(entries, address, queries.apart);

@@ -1,27 +1,26 @@
-import type { Reviewer } from './history.ts';
+import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { PayeeContext } from './names.ts';
 
-interface ChangedAddress {
-  readonly reason: 'payee_changed';
-  readonly message: string;
-}
-
-/** Returns a warning for each recipient whose payee was last paid at another address. */
+/**
+ * Returns a doubt for each recipient whose payee was last paid at another address.
+ * @param payer absent for the approvers of a request
+ */
 export async function changedPayees(
   { policies }: PayeeContext,
   payments: readonly { readonly recipient: string }[],
-  reviewer: Reviewer = {},
-): Promise<Map<string, ChangedAddress>> {
-  const warnings = new Map<string, ChangedAddress>();
+  payer?: AuditActor,
+): Promise<Map<string, Doubt>> {
+  const doubts = new Map<string, Doubt>();
   const snapshot = policies?.engine.snapshot();
-  if (snapshot === undefined) return warnings;
+  if (snapshot === undefined) return doubts;
   for (const recipient of new Set(payments.map((payment) => payment.recipient))) {
-    const former = await policies!.history.payees.formerAddress(snapshot, recipient, reviewer);
+    const former = await policies!.history.payees.formerAddress(snapshot, recipient, payer);
     if (former === undefined) continue;
-    warnings.set(recipient, {
+    doubts.set(recipient, {
       reason: 'payee_changed',
       message: `The address of "${snapshot.payees.names.get(recipient)}" has changed from ${former}, which was paid before, to ${recipient}. Confirm the new address with the payee.`,
     });
   }
-  return warnings;
+  return doubts;
 }

@@ -42,13 +42,12 @@ export async function lastPayment(
   return last;
 }
 
-/** Whether an approved payment, or one by `payer`, was signed after `since` and mined before `transactionId` was signed. */
+/** Whether an approved payment, or one by `payer`, was signed after `since`, and is mined. */
 export async function isPaidSince(
   queries: Queries,
   { address, versions }: NamedAddress,
   since: string,
   payer: AuditActor | undefined,
-  transactionId: string | undefined,
 ): Promise<boolean> {
   const candidates = `(SELECT * FROM payments WHERE recipient = $1 AND approval_id IS NOT NULL
     UNION ALL (SELECT * FROM payments WHERE recipient = $1 AND $5::text IS NOT NULL LIMIT ${MAX_COMPARED})
@@ -58,8 +57,8 @@ export async function isPaidSince(
     `SELECT 1 FROM ${paying(candidates)} AND p.recipient = $1 AND policy_version = ANY ($2::text[])
        AND (SELECT outcome <> 'moved' FROM payment_outcomes WHERE transaction_id = p.transaction_id) IS NOT TRUE
        AND (p.approval_id IS NOT NULL OR (issuer = $4 AND subject = $5)) AND created_at > $3::text::timestamptz
-       AND ended_at < coalesce((SELECT created_at FROM transactions WHERE id = $6), 'infinity') LIMIT 1`,
-    [address, versions, since, payer?.issuer ?? null, payer?.subject ?? null, transactionId ?? null],
+       AND ended_at IS NOT NULL LIMIT 1`,
+    [address, versions, since, payer?.issuer ?? null, payer?.subject ?? null],
   );
   return found.length > 0;
 }

@@ -26,8 +26,8 @@ async function afterSteps(steps: readonly Step[]) {
   const history = new PolicyHistory(store, run, { snapshot: () => undefined });
   let snapshot = compilePolicies([]);
   const former = async (subject?: string) => {
-    const reviewer = subject === undefined ? {} : { payer: { issuer: 'i', subject } };
-    return (await history.payees.formerAddress(snapshot, [...snapshot.payees.names.keys()][0]!, reviewer))?.at(-1);
+    const payer = subject === undefined ? undefined : { issuer: 'i', subject };
+    return (await history.payees.formerAddress(snapshot, [...snapshot.payees.names.keys()][0]!, payer))?.at(-1);
   };
   await store.query("INSERT INTO accounts VALUES ($1, $1, '01', 1, '', '')", [run]);
   for (const [nonce, [address, step]] of steps.entries()) {

@@ -14,13 +14,6 @@ const MAX_ACCEPTED = 10_000;
 /** A name with a lowercase address. Bit n of `versions` is set if the nth version that was read declares both. */
 type Declaration = Payee & { versions: bigint };
 
-export interface Reviewer {
-  /** Absent for the approvers of a request. */
-  readonly payer?: AuditActor;
-  /** The payment under review, if it is signed. Only payments that were mined before it count. */
-  readonly transactionId?: string | undefined;
-}
-
 export class PayeeHistory {
   readonly #queries: Queries;
   readonly #organization: string;
@@ -40,15 +33,11 @@ export class PayeeHistory {
   }
 
   /**
-   * Returns the other address at which the payee of `recipient` was last paid, unless the reviewer's own payment or an
+   * Returns the other address at which the payee of `recipient` was last paid, unless the payer's own payment or an
    * approved one has gone to `recipient` since. A payee that never had another address costs no query of payments.
    * @throws StoreUnavailableError
    */
-  async formerAddress(
-    snapshot: PolicySnapshot,
-    recipient: string,
-    { payer, transactionId }: Reviewer,
-  ): Promise<string | undefined> {
+  async formerAddress(snapshot: PolicySnapshot, recipient: string, payer?: AuditActor): Promise<string | undefined> {
     const name = snapshot.payees.names.get(recipient);
     if (name === undefined) return undefined;
     await this.#refreshed(snapshot);
@@ -66,7 +55,7 @@ export class PayeeHistory {
       address: recipient,
       versions: [snapshot.hash, ...addresses(true).flatMap(({ versions }) => versions)],
     };
-    if (!(await isPaidSince(this.#queries, current, last.at, payer, transactionId))) return last.address;
+    if (!(await isPaidSince(this.#queries, current, last.at, payer))) return last.address;
     this.#accepted.set(change, true);
     return undefined;
   }

@@ -75,6 +75,14 @@ export function recipientOf(context: PayeeContext, text: string, field: string, 
   });
 }
 
+/** Returns the lower-case address for the text of a request's field. Throws RpcError that names the field. */
+export type AddressOf = (text: string, field: string) => string;
+
+export const currentAddresses =
+  (context: PayeeContext): AddressOf =>
+  (text, field) =>
+    recipientOf(context, text, field, true);
+
 /** Finds a name that differs in at most a third of its characters, or only by its ending, such as a legal form. */
 function closestPayee({ addresses, names }: PayeeBook, text: string): string | undefined {
   const given = payeeKey(text.slice(0, 100));

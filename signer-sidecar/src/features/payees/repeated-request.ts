@@ -1,14 +1,14 @@
 /**
- * Keeps the address of a repeated request whose payee was changed or removed meanwhile. The name is not stored with a request,
+ * Keeps the addresses of a repeated request whose payee was changed or removed meanwhile. A name is not stored with a request,
  * because it would reveal the recipient of a private payment. The stored policy versions show what it meant.
  */
 
 import { ADDRESS_LIKE, type Payee } from '@quorum-operator/common/api/payees.ts';
 import { payeeAddress, payeeBook } from '@quorum-operator/common/policies/payees.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import type { Caller } from '../../base/caller.ts';
+import { databaseError, RpcError } from '../../base/errors.ts';
 import { payeesOfVersion } from './history-rows.ts';
-import { type PayeeContext, payeesOf } from './names.ts';
+import { type AddressOf, currentAddresses, type PayeeContext } from './names.ts';
 
 /** Bounds the work of one request. A version has up to 2,000 payees. */
 const SEARCHED_VERSIONS = 100;
@@ -19,48 +19,55 @@ interface RepetitionContext extends PayeeContext {
 }
 
 interface FirstRequest {
-  /** Null for a private payment whose recipient is not recorded. */
-  readonly recipient: string | null;
   readonly requestedAt: Date | string;
   readonly policyVersion?: string | null;
 }
 
-/**
- * Returns the address that the name `receiver` had for the first request with the caller's idempotency key, or else `receiver`.
- * @param approval the approval request that has the key
- */
-export async function repeatedReceiver(
-  context: RepetitionContext,
-  receiver: string,
-  caller: Caller,
-  approval: FirstRequest | undefined,
-): Promise<string> {
-  if (ADDRESS_LIKE.test(receiver)) return receiver;
-  const first = approval ?? (await transactionOfKey(context.store, caller));
-  if (first === undefined) return receiver;
-  if (first.recipient === payeeAddress(payeesOf(context), receiver)) return first.recipient;
-  for await (const payees of payeesAtTheTime(context, first)) {
-    const address = payeeAddress(payeeBook(payees), receiver);
-    if (address !== undefined && address === (first.recipient ?? address)) return address;
-  }
-  return receiver;
+interface Repetition<Request> {
+  /** The transaction or approval request that has the caller's idempotency key. */
+  readonly first: FirstRequest | undefined;
+  read(addressOf: AddressOf): Promise<Request> | Request;
+  /** Whether a reading is the first request. */
+  isSame(request: Request): Promise<boolean> | boolean;
 }
 
-/** An abandoned transaction counts, because it may still be mined. */
-async function transactionOfKey(
-  queries: Queries,
-  { identity, idempotencyKey }: Caller,
-): Promise<FirstRequest | undefined> {
-  const [row] = await queries.query<FirstRequest>(
-    `SELECT p.recipient, t.created_at AS "requestedAt", t.policy_version AS "policyVersion"
-     FROM transactions t LEFT JOIN payments p ON p.transaction_id = t.id WHERE t.id IN (
-       SELECT transaction_id FROM idempotency_keys WHERE issuer = $1 AND subject = $2 AND key = $3
-       UNION ALL SELECT id FROM transactions WHERE issuer = $1 AND subject = $2 AND idempotency_key = $3
-         AND status IN ('failed', 'replaced') AND created_at > now() - interval '7 days')
-     ORDER BY t.created_at DESC LIMIT 1`,
-    [identity.issuer, identity.subject, idempotencyKey],
-  );
-  return row;
+/** Reads a request with the payees that make it the first request again, or else with the current payees. */
+export async function asFirstRead<Request>(
+  context: RepetitionContext,
+  { first, read, isSame }: Repetition<Request>,
+): Promise<Request> {
+  const current = currentAddresses(context);
+  if (first === undefined) return read(current);
+  const names = new Set<string>();
+  const attempt = async (addressOfName: (name: string) => string | undefined): Promise<Request | RpcError> => {
+    try {
+      return await read((text, field) => {
+        if (ADDRESS_LIKE.test(text)) return current(text, field);
+        names.add(text);
+        return addressOfName(text) ?? current(text, field);
+      });
+    } catch (error) {
+      if (error instanceof RpcError) return error;
+      throw error;
+    }
+  };
+  const matches = async (result: Request | RpcError): Promise<boolean> =>
+    !(result instanceof RpcError) && isSame(result);
+  const today = await attempt(() => undefined);
+  if (names.size > 0 && !(await matches(today))) {
+    const tried = new Set<string>();
+    for await (const payees of payeesAtTheTime(context, first)) {
+      const book = payeeBook(payees);
+      const addresses = [...names].map((name) => payeeAddress(book, name)).join();
+      if (tried.has(addresses)) continue;
+      tried.add(addresses);
+      const then = await attempt((name) => payeeAddress(book, name));
+      if (then instanceof RpcError && then.data.retryable) throw then;
+      if (await matches(then)) return then as Request;
+    }
+  }
+  if (today instanceof RpcError) throw today;
+  return today;
 }
 
 /** Yields the payees of the version that allowed the request, and then of those stored before the request, newest first. */
@@ -68,11 +75,15 @@ async function* payeesAtTheTime(
   { store, organization }: RepetitionContext,
   { policyVersion: allowing = null, requestedAt }: FirstRequest,
 ): AsyncGenerator<Payee[]> {
-  // The request's time is that of its database transaction, which can begin just before the version is stored.
-  const versions = await store.query<{ hash: string }>(
-    `SELECT hash FROM policies WHERE organization = $1 AND (hash = $2 OR first_used_at < $3::timestamptz + interval '1 minute')
-     ORDER BY hash = $2 DESC, first_used_at DESC LIMIT ${SEARCHED_VERSIONS}`,
-    [organization, allowing, requestedAt],
-  );
-  for (const { hash } of versions) yield payeesOfVersion(store, organization, hash);
+  try {
+    // The request's time is that of its database transaction, which can begin just before the version is stored.
+    const versions = await store.query<{ hash: string }>(
+      `SELECT hash FROM policies WHERE organization = $1 AND (hash = $2 OR first_used_at < $3::timestamptz + interval '1 minute')
+       ORDER BY hash = $2 DESC, first_used_at DESC LIMIT ${SEARCHED_VERSIONS}`,
+      [organization, allowing, requestedAt],
+    );
+    for (const { hash } of versions) yield payeesOfVersion(store, organization, hash);
+  } catch (error) {
+    throw databaseError(error);
+  }
 }

@@ -1,6 +1,7 @@
 /** Stores a file's approval request, and finds it again by the file's references. */
 import { randomUUID } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
+import type { DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Caller } from '../../base/caller.ts';
 import { noSuchApproval, tooManyApprovals } from '../../base/errors.ts';
@@ -14,6 +15,7 @@ import { approvalById, countPending, insertApproval } from '../approvals/rows.ts
 import { findApproval } from '../approvals/state.ts';
 import { insertWarnings } from '../approvals/warning-rows.ts';
 import { lockedChange } from '../nonces/locked.ts';
+import { acceptanceRules } from '../payments/acceptance.ts';
 import { digestOf, type FileRow, termsOf } from '../payments/file.ts';
 import { transferIntent } from '../payments/transfer.ts';
 import type { TransferContext } from '../transfers/request.ts';
@@ -30,6 +32,7 @@ export async function requestApproval(
   { rows, totals, payer }: Due,
   rule: FileRule,
   file: ParsedFile,
+  accepted: readonly DoubtReason[],
 ): Promise<FileApproval | undefined> {
   const { account, privacy, sendReference } = rows[0]!;
   const { address } = account;
@@ -41,6 +44,7 @@ export async function requestApproval(
     id: randomUUID(),
     requester: participantOf(payer),
     required,
+    accepted,
     file: { sha256: digestOf(rows), totals, name: file.name },
   };
   const rules = await context.authorization.authenticate(payer, account, transferIntent(rows[0]!));
@@ -67,7 +71,7 @@ export async function requestApproval(
     const verdict = {
       policyVersion: context.policies!.engine.snapshot()?.hash,
       result: 'allowed' as const,
-      rules: [...rules, `policy ${rule.policy}`],
+      rules: [...rules, `policy ${rule.policy}`, ...acceptanceRules(accepted)],
     };
     await record(approvalEntry(context, 'request', approval, account, payer, verdict));
     return (await approvalById(queries, approval.id)) as FileApproval;

@@ -15,7 +15,7 @@ import { claimRun, endRun, renewRun } from '../approvals/run-rows.ts';
 import { countedVotes } from '../approvals/state.ts';
 import { countOf } from '../payments/file.ts';
 import { checkRows, type FileRule } from './checks.ts';
-import { isOutage, problemOf } from './problems.ts';
+import { doubtProblems, isOutage, problemOf } from './problems.ts';
 import type { RowBudget } from './row-budget.ts';
 import { attemptsOf } from './rows.ts';
 import { type SigningContext, signRows } from './signing.ts';
@@ -56,7 +56,7 @@ export class ApprovedRun {
   ) {
     this.#context = context;
     this.#request = request;
-    this.#payer = { ...payer, stopWaiting: this.#stopping.signal };
+    this.#payer = { ...payer, accept: request.accepted, stopWaiting: this.#stopping.signal };
     this.done = this.#run(budget);
   }
 
@@ -110,10 +110,12 @@ export class ApprovedRun {
       approval: { id, approvers: countedVotes(this.#request) },
     };
 
-    const { errors, rule } = await checkRows(context, due, {
+    const { rule, ...checked } = await checkRows(context, due, {
       simulate: unsigned.length === stored.length,
       audit: true,
     });
+    const doubts = await context.payments.doubtsOf(rows);
+    const errors = [...checked.errors, ...doubtProblems(doubts, this.#payer.accept)];
     if (errors.length > 0 || rule !== undefined) {
       const references = new Map(rows.map(({ line, reference }) => [line, reference]));
       this.#result = { rule, errors: errors.map((error) => ({ ...error, reference: references.get(error.line!) })) };
@@ -122,7 +124,7 @@ export class ApprovedRun {
     const isOver = (): boolean => this.#stopping.signal.aborted || !this.#hasLease;
     if (isOver()) return false;
 
-    const { signed, failures } = await signRows(context, due, () => {
+    const { signed, failures } = await signRows(context, due, doubts, () => {
       this.progressAt ??= performance.now();
       return isOver();
     });

@@ -8,12 +8,14 @@ import type { FileApproval } from '../approvals/approval.ts';
 import { asRequester } from '../approvals/approvals.ts';
 import { setRequirement } from '../approvals/rows.ts';
 import { countedVotes, isFullyApproved } from '../approvals/state.ts';
+import { reasonsOf, refuseUnaccepted } from '../payments/acceptance.ts';
 import { digestOf, totalsOf } from '../payments/file.ts';
+import { withTextDoubts } from '../payments/file-warnings.ts';
 import { type Coverage, coverageOf, requestApproval } from './approval.ts';
 import type { RunResult } from './approved-run.ts';
 import type { FileContext } from './approved-runs.ts';
 import { checkRows, type Due } from './checks.ts';
-import { problemOf } from './problems.ts';
+import { doubtProblems, problemOf } from './problems.ts';
 import type { ParsedFile } from './request.ts';
 import { resultsOf } from './results.ts';
 import { attemptsOf, databaseTime, stillUnmined } from './rows.ts';
@@ -42,8 +44,8 @@ export async function payFile(context: FileContext, file: ParsedFile, options: O
   const { caller, dryRun, approved, followed } = options;
 
   // 1. Find the unpaid rows, and their approval request.
-  const { run, rows, errors: found, isStarted, isSimulated } = await resume(context, file, options);
-  const { request } = run;
+  const { run: resumed, rows, errors: found, isStarted, isSimulated } = await resume(context, file, options);
+  const { request } = resumed;
   const isApproved = request !== undefined && isFullyApproved(request);
   const due: Due = {
     rows,
@@ -58,10 +60,10 @@ export async function payFile(context: FileContext, file: ParsedFile, options: O
   if (isApproved && !dryRun && !followed && rows.length > 0 && !isRefused) {
     const isOver = timerOf(options);
     const result = await context.approvedRuns.follow(request, due.payer, isOver);
-    if (result === undefined) return unattendedView(context, run.id, request, wholeOf(file));
+    if (result === undefined) return unattendedView(context, resumed.id, request, wholeOf(file));
     return payFile(context, file, {
       ...options,
-      runId: { ...run.id, approvalId: request.id },
+      runId: { ...resumed.id, approvalId: request.id },
       followed: { result, isOver },
     });
   }
@@ -75,28 +77,36 @@ export async function payFile(context: FileContext, file: ParsedFile, options: O
   const errors = inOrder([...file.errors, ...found, ...verdict.errors, ...closure(request)]);
   const isOver = followed?.isOver ?? timerOf(options);
   if (errors.length > 0 && (dryRun || !isStarted)) throw fileRefused(errors);
-  if (errors.length > 0) return finish(context, run, due, isOver, { errors });
+  if (errors.length > 0) return finish(context, resumed, due, isOver, { errors });
+
+  // 4. Examine the rows. The doubts of a stored request are for its approvers and its run.
+  const ofRows = followed ? [] : await context.payments.doubtsOf(checked.rows, caller.identity);
+  const run = { ...resumed, doubts: ofRows };
+  const doubts = request ? [] : withTextDoubts(context, file, rows, ofRows);
+  if (dryRun || !isStarted) refuseUnaccepted(doubts, caller.accept);
+  const unsettled = doubtProblems(doubts, caller.accept);
+  if (unsettled.length > 0) return finish(context, resumed, due, isOver, { errors: unsettled });
   const waits = rows.length > 0 && (rule !== undefined || (request !== undefined && !isApproved));
   if (dryRun)
     return { dryRun, ...(await fileView(context, run, { state: waits ? 'needs_approval' : 'allowed', rule })) };
 
-  // 4. Wait for approval.
+  // 5. Wait for approval.
   if (waits) {
     if (isApproved) await setRequirement(context.store, request.id, rule!);
     const stored = isApproved
       ? { ...request, required: rule! }
-      : (request ?? (await requestApproval(context, due, rule!, file)));
+      : (request ?? (await requestApproval(context, due, rule!, file, reasonsOf(doubts))));
     if (stored === undefined) return payFile(context, file, options);
     return fileView(context, { ...run, request: stored }, { state: 'awaiting_approval' });
   }
 
-  // 5. Sign until the request's time is up.
+  // 6. Sign until the request's time is up.
   if (rows.length === 0 || followed) return finish(context, run, due, isOver, verdict);
-  const { signed, failures } = await signRows(context, due, isOver);
+  const { signed, failures } = await signRows(context, due, doubts, isOver);
   if (failures.size === 0 && signed > 0 && signed < rows.length)
     return progressView(context, run, { ...wholeOf(file), unpaid: totalsOf(rows.slice(signed)) });
 
-  // 6. Wait for the blocks, and report each row.
+  // 7. Wait for the blocks, and report each row.
   return finish(context, run, due, isOver, {
     errors,
     failures: new Map([...failures].map(([row, error]) => [row.reference, error])),

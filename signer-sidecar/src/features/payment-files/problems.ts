@@ -1,5 +1,7 @@
+import type { Doubt, DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
-import { RpcError } from '../../base/errors.ts';
+import { doubtfulPayment, RpcError } from '../../base/errors.ts';
+import { unaccepted } from '../payments/acceptance.ts';
 import { forFile } from '../payments/file.ts';
 
 export function problemOf(
@@ -17,3 +19,7 @@ export function refusal(error: unknown): RpcError {
   if (error instanceof RpcError && !isOutage(error)) return error;
   throw error;
 }
+
+/** Returns the doubts that stop a run after it has begun, as its errors. */
+export const doubtProblems = (doubts: readonly Doubt[], accept: readonly DoubtReason[] | undefined): FileProblem[] =>
+  unaccepted(doubts, accept).map((doubt) => ({ ...doubt, action: doubtfulPayment([doubt]).data.action }));

@@ -58,6 +58,7 @@ export const fileBody = transferBody
     privacyFlag: true,
     mandatoryFor: true,
     sendReference: true,
+    accept: true,
   })
   .extend({
     file: z

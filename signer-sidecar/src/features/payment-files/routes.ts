@@ -68,7 +68,7 @@ export function paymentFileRoutes(context: FileContext): RestRoute[] {
             throw fileRefused(inOrder((await checkRows(context, due, { simulate: false, audit: !dryRun })).errors));
           }
           return payFile(context, file, {
-            caller,
+            caller: { ...caller, accept: body.accept },
             dryRun,
             wait,
             isDraining,

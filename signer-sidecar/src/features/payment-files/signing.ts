@@ -1,6 +1,7 @@
 /** Sends the rows through the path of a single transfer. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inParallel } from '@quorum-operator/common/base/parallel.ts';
+import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import { POOL_ROOM } from '../../adapters/geth/pool.ts';
 import { databaseError, type RpcError } from '../../base/errors.ts';
 import type { NonceAllocator } from '../nonces/nonces.ts';
@@ -23,14 +24,20 @@ interface Signing {
   readonly failures: ReadonlyMap<FileRow, RpcError>;
 }
 
-/** Stops at the first failure, and once `isOver`. The first rows ignore `isOver`, so that every request makes progress. */
+/**
+ * Stops at the first failure, and once `isOver`. The first rows ignore `isOver`, so that every request makes progress.
+ * @param doubts those of the rows. One that has no row's line is about the whole file.
+ */
 export async function signRows(
   context: SigningContext,
   { rows, totals, payer, approval }: Due,
+  doubts: readonly Doubt[],
   isOver: () => boolean,
 ): Promise<Signing> {
   const { payments, allocator } = context;
   const failures = new Map<FileRow, RpcError>();
+  const lines = new Set<number | undefined>(rows.map(({ line }) => line));
+  const byLine = Map.groupBy(doubts, ({ line }) => (lines.has(line) ? line : undefined));
   let signed = 0;
   const nextNonces = new Map<string, number>();
   for (const { address } of candidateKeys(context, rows[0]!))
@@ -48,7 +55,8 @@ export async function signRows(
     }
     // The key limits an approved row to one transaction, even after a revert has freed its reference.
     const caller = { ...payer, idempotencyKey: approval && `approval ${approval.id} ${row.reference}` };
-    await payments.withPayingKey(asTransfer([row], totals), caller, async (transfer) => {
+    const own = [row.line, undefined].flatMap((line) => byLine.get(line) ?? []);
+    await payments.withPayingKey({ ...asTransfer([row], totals), doubts: own }, caller, async (transfer) => {
       approved(await payments.send(transfer, caller, approval));
       const { address } = transfer.account;
       nextNonces.set(address, (nextNonces.get(address) ?? 0) + 1);

@@ -1,3 +1,4 @@
+import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import type { PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { FileApproval, Requirement } from '../approvals/approval.ts';
@@ -19,6 +20,8 @@ export interface Run {
   readonly request: FileApproval | undefined;
   /** Absent if they have not been read. */
   readonly results: ReadonlyMap<FileRow, Result> | undefined;
+  /** The doubts about the rows that were unpaid when this request began. */
+  readonly doubts?: readonly Doubt[];
 }
 
 export const wholeOf = ({ account, rows }: ParsedFile): { account: string; totals: Totals } => ({
@@ -79,6 +82,6 @@ export async function fileView(
   const unpaid = file.rows.filter((row) => resultOf(row).state === 'unpaid');
   const progress = await progressView(context, run, { ...wholeOf(file), unpaid: totalsOf(unpaid) }, rule);
   const rows = file.rows.map((row) => Object.assign(rowView(context, row), resultOf(row), { problem: undefined }));
-  const warnings = await fileWarnings(context, file, unpaid, { payer: caller.identity });
+  const warnings = await fileWarnings(context, file, unpaid, run.doubts ?? [], run.request?.accepted ?? caller.accept);
   return { ...progress, state, rows, warnings, nextStep: state === 'paid' ? undefined : progress.nextStep };
 }

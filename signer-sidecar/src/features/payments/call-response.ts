@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { revertText, whyReverted } from '../../adapters/geth/revert.ts';
 import { givenUp, reverted, transactionCancelled, transactionRejected } from '../../base/errors.ts';
 import { markMined } from '../transactions/rows.ts';
+import { asAccepted } from './acceptance.ts';
 import { reviewCall } from './call-view.ts';
 import type { PaymentContext } from './context.ts';
 import { partyOf } from './outcomes.ts';
@@ -38,17 +39,17 @@ export const withCreatedAddress = (call: CallView, from: string, nonce: number |
 export async function awaitCall(
   context: PaymentContext,
   request: CallRequest,
-  { id, hash, nonce, privateSend }: Sent,
+  { id, hash, nonce, privateSend, doubts = [] }: Sent,
   { wait, stopWaiting, approvalId }: ResponseOptions,
 ): Promise<SignedCall> {
   const account = request.account.address;
-  const { call, warnings } = await reviewCall(context, request, false);
+  const { call, warnings } = await reviewCall(context, request);
   const terms = {
     id,
     approvalId,
     account,
     call: withCreatedAddress(call, account, nonce),
-    warnings,
+    warnings: [...asAccepted(doubts), ...warnings],
     ...request.privacy,
   };
   const chain = partyOf(context, privateSend?.manager);

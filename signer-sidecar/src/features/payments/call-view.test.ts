@@ -18,8 +18,7 @@ const context = {
 
 const encode = (signature: string, ...values: unknown[]) =>
   new Interface([`function ${signature}`]).encodeFunctionData(signature, values);
-const review = (data: string) =>
-  reviewCall(context, { call: { to: TOKEN, data }, amount: 0n, privacy: undefined }, false);
+const review = (data: string) => reviewCall(context, { call: { to: TOKEN, data }, amount: 0n, privacy: undefined });
 const approve = (amount: bigint) => encode('approve(address,uint256)', ACME, amount);
 const batch = (...calls: string[]) => encode('multicall(bytes[])', calls);
 

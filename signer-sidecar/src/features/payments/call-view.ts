@@ -13,8 +13,6 @@ import {
   fragmentOf,
   ROLE_NAMES,
 } from '../../adapters/geth/decode-call.ts';
-import { allowanceCall, tokenCall } from '../../adapters/geth/erc20.ts';
-import { changedPayees } from '../payees/changed-addresses.ts';
 import { payeeName } from '../payees/names.ts';
 import type { ViewContext } from './context.ts';
 import type { Call, CallRequest } from './transfer.ts';
@@ -70,11 +68,10 @@ export async function callSummary(
   return { summary: `call of ${name}`, to, toName, ...terms };
 }
 
-/** @param readsHistory also warns of a payee's changed address. Without it, the function never rejects. */
+/** Never rejects. */
 export async function reviewCall(
   context: ViewContext,
   request: Pick<CallRequest, 'call' | 'amount' | 'privacy'>,
-  readsHistory: boolean,
 ): Promise<{ call: CallView; warnings: Warning[] }> {
   const { to, data, creation } = request.call;
   const found = decoded(context, request.call);
@@ -96,9 +93,7 @@ export async function reviewCall(
     codeHash: creation && keccak256(codeOf(data, creation)),
     hash: callHash(request),
   };
-  const payment = to !== undefined && readsHistory && (tokenCall(data) ?? allowanceCall(data));
-  const changed = await changedPayees(context, payment ? [payment] : []);
-  return { call, warnings: [...warningsOf(context, call, found), ...changed.values()] };
+  return { call, warnings: warningsOf(context, call, found) };
 }
 
 /** Zero is the administrator's role only where a role is expected. */

@@ -62,13 +62,11 @@ export async function review(
   context: ViewContext,
   transfer: ReviewedTransfer & Amounts,
 ): Promise<Readable & { recipientName: string | undefined; warnings: Warning[] }> {
-  const { units, accounts } = context;
-  const unit = transfer.unit ?? (await units.read(transfer.token));
-  const retired = accounts.known().flatMap((account) => (account.retired ? [account.address] : []));
+  const unit = transfer.unit ?? (await context.units.read(transfer.token));
   return {
     ...readable(transfer, unit),
     recipientName: payeeName(context, transfer.recipient),
-    warnings: warningsOf(transfer, unit, retired, knownPayees(context)),
+    warnings: warningsOf(transfer, unit, knownPayees(context)),
   };
 }
 

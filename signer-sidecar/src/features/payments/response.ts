@@ -1,3 +1,4 @@
+import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import { strandedStepField } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { ZeroAddress } from 'ethers';
@@ -14,6 +15,7 @@ import {
 } from '../../base/errors.ts';
 import { strandedStep } from '../transactions/next-step.ts';
 import { markMined, type StoredTransaction } from '../transactions/rows.ts';
+import { asAccepted } from './acceptance.ts';
 import type { PaymentContext } from './context.ts';
 import { feeFields, feesOf } from './fees.ts';
 import { type TransactionView, transactionById } from './history-rows.ts';
@@ -57,7 +59,11 @@ export type TransferResponse = z.output<typeof transferResponse> & { unit?: Unit
 
 let waiting = 0;
 
-export type Sent = Pick<StoredTransaction, 'id' | 'hash' | 'nonce' | 'privateSend'> & { readonly fresh?: boolean };
+export type Sent = Pick<StoredTransaction, 'id' | 'hash' | 'nonce' | 'privateSend'> & {
+  readonly fresh?: boolean;
+  /** The doubts that the request accepted. Absent if it repeats an earlier one. */
+  readonly doubts?: readonly Doubt[];
+};
 
 interface Finished extends TransferOutcome {
   /** Absent for a private transfer that no party has reported. */
@@ -85,7 +91,14 @@ export async function awaitTransfer(
 ): Promise<TransferResponse> {
   const { id } = sent;
   const view = sent.fresh ? undefined : await briefly(transactionById(context.store, id));
-  const response: TransferResponse = { id, hash: sent.hash, state: 'sent', ...transferFields(transfer), approvalId };
+  const response: TransferResponse = {
+    id,
+    hash: sent.hash,
+    state: 'sent',
+    ...transferFields(transfer),
+    approvalId,
+    warnings: sent.doubts && asAccepted(sent.doubts),
+  };
   const payment = sentPayment(transfer, sent);
   const party = partyOf(context, payment.tessera);
   const finished =

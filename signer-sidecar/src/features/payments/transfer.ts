@@ -1,3 +1,4 @@
+import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { tokenCallData } from '../../adapters/geth/erc20.ts';
 import type { FileShare, TransactionIntent } from '../../base/intent.ts';
@@ -22,6 +23,8 @@ export interface Transfer {
   readonly sendReference?: true | undefined;
   readonly privacy: PrivateArgs | undefined;
   readonly share?: FileShare | undefined;
+  /** Set for a file's row that was examined together with the others. */
+  readonly doubts?: readonly Doubt[] | undefined;
   /** Tells a transfer from a call in `Signable`. */
   readonly call?: undefined;
 }

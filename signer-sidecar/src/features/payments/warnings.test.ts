@@ -11,12 +11,12 @@ test.each<[Partial<ReviewedTransfer>, Unit | undefined, string[]]>([
   [{ amount: '9999' }, SIX, ['dust']],
   [{ amount: '1' }, { decimals: 2 }, []],
   [{ amount: '1' }, {}, []],
-  [{ recipient: token }, undefined, ['unit_unavailable', 'token_contract']],
-  [{ recipient: address('4') }, SIX, ['retired_account']],
+  [{}, undefined, ['unit_unavailable']],
   [{ recipient: account }, SIX, ['own_account']],
+  [{ recipient: account, reference: 'a doubt instead' }, SIX, []],
   [{ recipient: account, operation: 'mint' }, SIX, []],
-  [{ recipient: address('0'), token: undefined }, COIN, ['dust', 'zero_address']],
+  [{ token: undefined }, COIN, ['dust']],
 ])('gives the transfer %j in the unit %j the warnings %j', (fields, unit, reasons) => {
-  const warnings = warningsOf({ account, token, recipient, amount: '10000', ...fields }, unit, [address('4')]);
+  const warnings = warningsOf({ account, token, recipient, amount: '10000', ...fields }, unit);
   expect(warnings.map(({ reason }) => reason)).toEqual(reasons);
 });

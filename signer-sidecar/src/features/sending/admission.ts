@@ -1,3 +1,4 @@
+import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import { transferredAmount } from '../../adapters/geth/erc20.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { TransactionBody } from '../../base/intent.ts';
@@ -5,6 +6,7 @@ import { checkReference, lostApproval } from '../approvals/admission.ts';
 import { costOf } from '../gas/prepare.ts';
 import type { Reserved } from '../nonces/allocation.ts';
 import type { Outflow } from '../nonces/funds.ts';
+import { acceptanceRules, reasonsOf } from '../payments/acceptance.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
 import type { TransactionRecord } from '../transactions/rows.ts';
 import type { SendContext } from './context.ts';
@@ -13,6 +15,7 @@ import type { Prepared, SigningRequest } from './preparation.ts';
 interface Admitted extends TransactionRecord {
   /** Has gas headroom where needed, unless a limit allows only the estimate. */
   readonly body: TransactionBody;
+  readonly doubts: readonly Doubt[];
   /** The rules that allowed the request, for the audit entry. */
   readonly rules: readonly string[];
 }
@@ -25,13 +28,14 @@ interface Admitted extends TransactionRecord {
 export async function admit(
   context: SendContext,
   { caller, account, intent, transfer }: SigningRequest,
-  { body: estimated, withHeadroomAt, forEmptyPayee }: Prepared,
+  { body: estimated, withHeadroomAt, forEmptyPayee, examination }: Prepared,
   { locked, id, nonce }: Reserved,
 ): Promise<Admitted | NeedsApproval> {
   await context.freezes.check(account, locked.queries);
   const lost = intent.approval && (await lostApproval(locked, intent.approval));
   if (lost) return lost;
   await checkReference(locked, intent, nonce);
+  const doubts = await examination.settle(locked, id);
   return chargeFirst([withHeadroomAt(nonce), forEmptyPayee, estimated], async (body) => {
     const outflow = outflowOf(body);
     if (transfer) await locked.funds.check(context.chain, outflow, context.units);
@@ -42,7 +46,12 @@ export async function admit(
     const record = { policy, policyVersion, approvedCall, ...context.authorization.recorded(caller, account, intent) };
     locked.funds.take(id, outflow);
     locked.record(id, record);
-    return { ...record, body, rules: granted ? [granted.rule] : [] };
+    return {
+      ...record,
+      body,
+      doubts,
+      rules: [...(granted ? [granted.rule] : []), ...acceptanceRules(reasonsOf(doubts))],
+    };
   });
 }
 

@@ -4,11 +4,13 @@ import { privateNotAvailable } from '../../base/errors.ts';
 import type { TransactionBody, TransactionIntent } from '../../base/intent.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import type { Account } from '../accounts/accounts.ts';
+import { examine } from '../doubts/doubts.ts';
 import { creditsPayee, withPayeeGas } from '../gas/payee-gas.ts';
 import { costOf } from '../gas/prepare.ts';
 import { inTurn, prepareFor, refuseLeak } from '../gas/simulate.ts';
 import { withHeadroom } from '../gas/unmined.ts';
 import { checkTransfer } from '../payments/check.ts';
+import type { Examination } from '../payments/payments.ts';
 import type { Signable } from '../payments/transfer.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
 import { parseTransaction, type TransactionRequest } from '../transactions/fields.ts';
@@ -43,6 +45,7 @@ export function requested(
 export interface Prepared {
   body: TransactionBody;
   privateSend?: PrivateSend | undefined;
+  examination: Examination;
   /** The body with extra gas, if another sender can make it costlier than its estimate (see payee-gas.ts). */
   forEmptyPayee?: TransactionBody | undefined;
   /** The body with extra gas, if its estimate may have missed transactions before this nonce. */
@@ -50,11 +53,21 @@ export interface Prepared {
 }
 
 /** @throws RpcError with nothing signed */
-export async function prepareInTurn(
+export async function prepareInTurn(context: SendContext, signing: SigningRequest): Promise<Prepared | NeedsApproval> {
+  // The node and the database are asked at the same time. The node's refusal says more.
+  const examining = examine(context, signing, signing.caller);
+  examining.catch(() => undefined);
+  const priced = await priceInTurn(context, signing);
+  return 'needsApproval' in priced ? priced : { ...priced, examination: await examining };
+}
+
+type Priced = Omit<Prepared, 'examination'>;
+
+async function priceInTurn(
   context: SendContext,
   { request, account, caller, intent, transfer }: SigningRequest,
-): Promise<Prepared | NeedsApproval> {
-  const attempt = async (mined: number, block?: 'latest'): Promise<Prepared | NeedsApproval> => {
+): Promise<Priced | NeedsApproval> {
+  const attempt = async (mined: number, block?: 'latest'): Promise<Priced | NeedsApproval> => {
     // The caller may have lost access during the wait.
     const again = block && (await context.authorization.authorize(caller, account, intent));
     if (again && 'needsApproval' in again) return again;

@@ -3,11 +3,11 @@ import type { TransactionIntent } from '../../base/intent.ts';
 import { unsignedTransaction } from '../accounts/sign.ts';
 import { auditEntry, transactionPurpose, withRules } from '../audit/entry.ts';
 import { Allocation } from '../nonces/allocation.ts';
+import type { Sent } from '../payments/response.ts';
 import { requestOf, type Signable, transferIntent } from '../payments/transfer.ts';
 import { approved, type NeedsApproval } from '../policies/authorizer.ts';
 import { accountOfKey, refuseRetired, repeated, sentEarlier } from '../transactions/idempotency.ts';
 import { hashOf, intentOf } from '../transactions/request.ts';
-import type { StoredTransaction } from '../transactions/rows.ts';
 import { admit } from './admission.ts';
 import type { SendContext } from './context.ts';
 import { deliver } from './deliver.ts';
@@ -18,12 +18,9 @@ import { prepareInTurn, requested, type SigningRequest } from './preparation.ts'
  * @returns the transaction once it is signed and stored, whether or not a node has it yet
  * @throws RpcError. No nonce was used, unless the reason is `outcome_unknown`.
  */
-export async function sendTransaction(
-  context: SendContext,
-  params: unknown,
-  caller: Caller,
-): Promise<StoredTransaction> {
-  const { request, account } = requested(context, params, await accountOfKey(context, caller));
+export async function sendTransaction(context: SendContext, params: unknown, sender: Caller): Promise<Sent> {
+  const { request, account } = requested(context, params, await accountOfKey(context, sender));
+  const caller = { ...sender, accept: request.accept };
   const intent = intentOf('eth_sendTransaction', request);
   return withExplicitNonce(context, request, caller.identity, () =>
     context.authorization.auditingRefusals(caller, account, intent, async () =>
@@ -38,7 +35,7 @@ export function sendTransfer(
   transfer: Signable,
   caller: Caller,
   approval?: TransactionIntent['approval'],
-): Promise<StoredTransaction | NeedsApproval> {
+): Promise<Sent | NeedsApproval> {
   const { account } = transfer;
   const intent = { ...transferIntent(transfer), approval };
   return context.authorization.auditingRefusals(caller, account, intent, () =>
@@ -50,7 +47,7 @@ export function sendTransfer(
  * The whole path of a parsed request: policy, nonce, audit, sign, store, send. Steps 2 to 5 hold the account's lock, in one database
  * transaction that concurrent requests share.
  */
-async function send(context: SendContext, signing: SigningRequest): Promise<StoredTransaction | NeedsApproval> {
+async function send(context: SendContext, signing: SigningRequest): Promise<Sent | NeedsApproval> {
   const { allocator, authorization } = context;
   const { request, account, caller, intent } = signing;
   const requestHash = hashOf(request, intent.reference);
@@ -63,7 +60,7 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Stor
   }
   if (account.retired) await refuseRetired(context, caller, account, requestHash);
 
-  // 1. Policy. Daily limits, funds and references need the account's lock, so `admit` checks them in step 2.
+  // 1. Policy. Daily limits, funds, references and doubts need the account's lock, so `admit` checks them in step 2.
   const origin = await authorization.authorize(caller, account, intent);
   if ('needsApproval' in origin) return origin;
   const prepared = await prepareInTurn(context, signing);
@@ -77,6 +74,7 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Stor
     requestHash,
     idempotencyKey,
     reference: intent.reference,
+    unnamed: prepared.examination.unnamed,
     nonce: request.nonce,
     privateSend: prepared.privateSend,
   };
@@ -93,7 +91,7 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Stor
     const admitted = await allocation.check(admit(context, signing, prepared, reserved));
     if ('needsApproval' in admitted) return admitted;
     const { nonce } = reserved;
-    const { body, rules, policyVersion, payment } = admitted;
+    const { body, rules, policyVersion, payment, doubts } = admitted;
     const unsigned = unsignedTransaction(body, nonce);
 
     // 3. Audit. The entry is committed before the HSM is called (ADR 0025).
@@ -107,6 +105,7 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Stor
     const stored = await allocation.store();
 
     // 6. Send, unless a long backlog is ahead. If the node refuses the transaction, its nonce is released.
-    if ((await deliver(context, account, stored, attempt, request.nonce === undefined)) === 'done') return stored;
+    if ((await deliver(context, account, stored, attempt, request.nonce === undefined)) === 'done')
+      return { ...stored, doubts };
   }
 }

@@ -7,7 +7,8 @@ import type { Account } from '../accounts/accounts.ts';
 import { signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
 import { auditEntry, transactionPurpose, withRules } from '../audit/entry.ts';
 import { costOf } from '../gas/prepare.ts';
-import { lockedChange } from '../nonces/locked.ts';
+import { lockedChange, unlockedAccount } from '../nonces/locked.ts';
+import { acceptanceRules, reasonsOf } from '../payments/acceptance.ts';
 import { approved, type Granted, unlessUnapproved } from '../policies/authorizer.ts';
 import { intentOf } from '../transactions/request.ts';
 import { insertSignedHashes } from '../transactions/rows.ts';
@@ -20,8 +21,9 @@ import { prepareInTurn, requested } from './preparation.ts';
  * eth_signTransaction. Allocates no nonce, and returns the raw transaction as hex with 0x. A private transaction has
  * its payload stored in Tessera, and must be sent with eth_sendRawPrivateTransaction.
  */
-export async function signTransactionOnly(context: SendContext, params: unknown, caller: Caller): Promise<string> {
+export async function signTransactionOnly(context: SendContext, params: unknown, sender: Caller): Promise<string> {
   const { request, account } = requested(context, params);
+  const caller = { ...sender, accept: request.accept };
   const { nonce } = request;
   if (nonce === undefined) {
     throw invalidParams('nonce: is required for eth_signTransaction', {
@@ -33,7 +35,8 @@ export async function signTransactionOnly(context: SendContext, params: unknown,
   return context.authorization.auditingRefusals(caller, account, intent, async () => {
     const origin = approved(await context.authorization.authorize(caller, account, intent));
     const prepared = approved(await prepareInTurn(context, { request, account, caller, intent }));
-    const { body: estimated, withHeadroomAt, forEmptyPayee, privateSend } = prepared;
+    const { body: estimated, withHeadroomAt, forEmptyPayee, privateSend, examination } = prepared;
+    const doubts = await examination.settle(unlockedAccount(context, account));
     const larger = withHeadroomAt(nonce);
     // The whole gas limit is charged to the daily limit without a refund, so headroom is added only where gas is free.
     const free = larger !== undefined && costOf(larger) === costOf(estimated) ? larger : undefined;
@@ -44,7 +47,8 @@ export async function signTransactionOnly(context: SendContext, params: unknown,
     const unsigned = unsignedTransaction(body, nonce);
     const { payment, unit } = context.authorization.recorded(caller, account, intent);
     const purpose = transactionPurpose(body, nonce, { payment, call: context.authorization.recordedCall(intent) });
-    const allowed = withRules(origin, granted ? [granted.rule] : [], granted?.policyVersion);
+    const rules = [...(granted ? [granted.rule] : []), ...acceptanceRules(reasonsOf(doubts))];
+    const allowed = withRules(origin, rules, granted?.policyVersion);
     const entry = auditEntry(allowed, account, unsigned.digest, purpose);
     const sign = (hsm: HsmClient) => signUnsigned(hsm, account, unsigned);
     const { raw, hash } = await context.signatures.standalone(account, entry, 'sign-transaction', sign);

@@ -26,6 +26,7 @@ const REFUSALS = new Set([
   'account_not_confirmed',
   'database_not_accepted',
   'reference_conflict',
+  'doubtful_payment',
   'requester_disabled',
 ]);
 

@@ -1,6 +1,7 @@
 /** Strictly validates a client's transaction fields. No field that affects its meaning or privacy is ignored. */
 
 import { hex } from '@quorum-operator/common/base/hex.ts';
+import { acceptField, type DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
 import { z } from 'zod';
 import { dataAndInputDiffer } from '../../adapters/geth/call-params.ts';
 import { invalidParams } from '../../base/errors.ts';
@@ -71,6 +72,7 @@ const schema = z.compile(
     accessList: optional(z.array(z.strictObject({ address, storageKeys: z.array(word).max(1024) })).max(1024)),
     /** Truffle's deployment option, which it also sends to the node. */
     overwrite: optional(z.boolean()),
+    accept: acceptField,
     ...clientPrivateFields,
   }),
 );
@@ -89,6 +91,7 @@ export interface TransactionRequest {
   accessList?: { address: string; storageKeys: string[] }[] | undefined;
   /** Set for a private transaction. `data` is then the plaintext payload, which goes to Tessera and never to a node. */
   private?: PrivateArgs | undefined;
+  accept?: DoubtReason[] | undefined;
 }
 
 /** Parses `params` of eth_sendTransaction or eth_signTransaction. Throws RpcError -32602 naming the field. */

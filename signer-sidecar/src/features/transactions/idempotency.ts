@@ -173,33 +173,77 @@ export async function refuseRetired(
 ): Promise<void> {
   const use = await useOfKey(context, caller, account);
   if (use?.request_hash === requestHash) throw earlierNotSettled(use.id, use.hash);
-  if (use !== undefined && context.accounts.payers(account).length > 0) throw idempotencyConflict();
+  if (use !== undefined && context.accounts.payers(account).length > 0)
+    throw idempotencyConflict({ transactionId: use.id });
   context.accounts.get(account.address);
 }
 
-export async function isKeyInUse(queries: Queries, { issuer, subject }: Identity, key: string): Promise<boolean> {
-  const rows = await queries.query(
-    `SELECT 1 FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
+/** Returns the id of the stored transaction that has the key. */
+export async function holderOfKey(
+  queries: Queries,
+  { issuer, subject }: Identity,
+  key: string,
+): Promise<string | undefined> {
+  const [row] = await queries.query<{ id: string }>(
+    `SELECT t.id FROM idempotency_keys k JOIN transactions t ON t.id = k.transaction_id
      WHERE k.issuer = $1 AND k.subject = $2 AND k.key = $3`,
     [issuer, subject, key],
   );
-  return rows.length > 0;
+  return row?.id;
 }
 
-/** A private payload is not in the request hash, so Tessera compares it with that of the repeated request. */
+interface FirstRequest {
+  readonly address: string;
+  readonly requestHash: string;
+  readonly requestedAt: Date;
+  readonly policyVersion: string | null;
+}
+
+/** Returns the latest transaction with the caller's key. An abandoned one counts, because it may still be mined. */
+export async function transactionOfKey(
+  queries: Queries,
+  { identity, idempotencyKey }: Caller,
+): Promise<(StoredTransaction & FirstRequest) | undefined> {
+  const [row] = await queries
+    .query<StoredRow & FirstRequest>(
+      `SELECT id, nonce, raw, hash, private_args, address, request_hash AS "requestHash", created_at AS "requestedAt",
+         policy_version AS "policyVersion"
+       FROM transactions WHERE id IN (
+         SELECT transaction_id FROM idempotency_keys WHERE issuer = $1 AND subject = $2 AND key = $3
+         UNION ALL SELECT id FROM transactions WHERE issuer = $1 AND subject = $2 AND idempotency_key = $3
+           AND status IN ('failed', 'replaced') AND created_at > now() - interval '7 days')
+       ORDER BY created_at DESC LIMIT 1`,
+      [identity.issuer, identity.subject, idempotencyKey],
+    )
+    .catch(throwDatabaseError);
+  return row && { ...row, ...storedEarlier(row) };
+}
+
+interface PayloadContext {
+  readonly privates: PayloadStore | undefined;
+}
+
+/** A private payload is not in the request hash, so Tessera compares it with that of a request with the same hash. */
+export async function hasPayload(
+  { privates }: PayloadContext,
+  request: TransactionRequest,
+  { privateSend, raw, hash }: StoredTransaction,
+): Promise<boolean> {
+  if (privateSend === undefined || privates === undefined) return true;
+  const kept = { digest: privateDigest([raw]), manager: privateSend.manager };
+  return privates.holds(kept, payloadOf(request)).catch((error) => {
+    throw repetitionNotCompared(hash, error);
+  });
+}
+
+/** Returns the transaction that has a repeated request's key and hash. Throws RpcError if its payload differs. */
 export async function repeated(
-  { privates }: { privates: PayloadStore | undefined },
+  context: PayloadContext,
   request: TransactionRequest,
   stored: StoredTransaction,
 ): Promise<StoredTransaction> {
-  const { privateSend, raw } = stored;
-  if (privateSend === undefined || privates === undefined) return stored;
-  const kept = { digest: privateDigest([raw]), manager: privateSend.manager };
-  const same = await privates.holds(kept, payloadOf(request)).catch((error) => {
-    throw repetitionNotCompared(stored.hash, error);
-  });
-  if (!same) throw idempotencyConflict();
-  return stored;
+  if (await hasPayload(context, request, stored)) return stored;
+  throw idempotencyConflict({ transactionId: stored.id });
 }
 
 export async function deleteExpiredKeys(queries: Queries): Promise<void> {

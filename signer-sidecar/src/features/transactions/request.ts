@@ -13,7 +13,9 @@ export function intentOf(method: string, { to, value, data, private: args }: Tra
  */
 export function hashOf(request: TransactionRequest, reference?: string): string {
   const hashed = request.private === undefined ? request : { ...request, data: request.data.length };
-  const entries = Object.entries({ ...hashed, reference }).filter(([, value]) => value !== undefined);
+  const entries = Object.entries({ ...hashed, reference, accept: undefined }).filter(
+    ([, value]) => value !== undefined,
+  );
   const sorted = entries.sort(([a], [b]) => (a < b ? -1 : 1));
   const text = JSON.stringify(sorted, (_, value) => (typeof value === 'bigint' ? value.toString() : value));
   return digestOf('sha256', text, 'hex');

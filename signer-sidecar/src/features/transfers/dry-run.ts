@@ -1,3 +1,4 @@
+import { doubtSchema } from '@quorum-operator/common/contracts/doubts.ts';
 import { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { databaseError, RpcError } from '../../base/errors.ts';
@@ -5,6 +6,8 @@ import { checkReference } from '../approvals/admission.ts';
 import { remainingLimit, remainingLimits } from '../balances/remaining-limits.ts';
 import { dependsOnState } from '../gas/simulate.ts';
 import { unlockedAccount } from '../nonces/locked.ts';
+import { currentAddresses } from '../payees/names.ts';
+import { asAccepted } from '../payments/acceptance.ts';
 import { rethrowWithHolder } from '../payments/holder.ts';
 import { matchesField, paymentFields } from '../payments/payment-fields.ts';
 import { reviewFields } from '../payments/readable.ts';
@@ -18,6 +21,7 @@ const VERDICTS = new Set([
   'policy_refused',
   'account_frozen',
   'reference_conflict',
+  'doubtful_payment',
   'insufficient_funds',
   'would_revert',
   'not_a_token',
@@ -35,6 +39,10 @@ export const verdictFields = {
     description: 'The rule that refuses or needs approval, or else the allowing rule as the audit log names it.',
   }),
   reason: z.string().optional().meta({ description: 'The reason of the error that the transfer would get.' }),
+  doubts: z
+    .array(doubtSchema)
+    .optional()
+    .meta({ description: 'For doubtful_payment: the doubts that are not accepted.' }),
   message: z.string(),
   policyVersion: z.string().optional(),
   approval: z.strictObject({ count: z.int(), roles: z.array(z.string()) }).optional(),
@@ -61,11 +69,20 @@ export type DryRun = z.output<typeof dryRunResponse>;
 
 type Decision = Pick<
   DryRun,
-  'verdict' | 'policy' | 'rule' | 'reason' | 'matches' | 'message' | 'policyVersion' | 'approval'
+  | 'verdict'
+  | 'policy'
+  | 'rule'
+  | 'reason'
+  | 'matches'
+  | 'doubts'
+  | 'warnings'
+  | 'message'
+  | 'policyVersion'
+  | 'approval'
 > & { revert?: unknown };
 
 export async function dryRun(context: TransferContext, body: TransferBody, caller: Caller): Promise<DryRun> {
-  const requested = await transferOf(context, body, undefined);
+  const requested = await transferOf(context, body, currentAddresses(context));
   const account = await context.payments.payingKey(requested, caller.stopWaiting);
   const transfer = { ...requested, account };
   const { revert: _, ...verdict } = await dryRunVerdict(context, transfer, caller);
@@ -91,7 +108,8 @@ export async function dryRunVerdict(
     await checkReference(unlocked, priced).catch((error) => rethrowWithHolder(context, caller, error));
     await unlocked.funds.check(context.chain, { native: priced.cost });
     granted = await policies?.choose(unlocked, caller, account, priced);
-    return allowed(granted);
+    const doubts = await (await context.payments.examine(transfer, caller)).settle(unlocked);
+    return { ...allowed(granted), warnings: asAccepted(doubts) };
   };
   try {
     const decision = await decide().catch((error: unknown) => refused(error, granted));
@@ -135,7 +153,8 @@ function refused(error: unknown, granted: Granted | undefined): Decision {
     policyVersion = granted?.policyVersion,
     reason,
     matches,
+    doubts,
     revert,
   } = error.data as Partial<Decision>;
-  return { verdict: 'refused', policy, rule, reason, matches, revert, message: error.message, policyVersion };
+  return { verdict: 'refused', policy, rule, reason, matches, doubts, revert, message: error.message, policyVersion };
 }

@@ -18,7 +18,12 @@ test.each([
     { token, amountUnits: 'token' },
     { reason: 'not_a_token', field: 'token' },
   ],
+  [
+    'a typed amount with two readings',
+    { amount: '1.250', amountUnits: 'token', amountTyped: true },
+    { field: 'amount' },
+  ],
 ])('refuses %s', async (_, fields, data) => {
   const body = transferBody.parse({ amount: '1', receiver, ...fields });
-  await expect(transferOf(context as never, body, account)).rejects.toMatchObject({ data });
+  await expect(transferOf(context as never, body, (text) => text, account)).rejects.toMatchObject({ data });
 });

@@ -1,4 +1,6 @@
+import { acceptField } from '@quorum-operator/common/contracts/doubts.ts';
 import { COIN, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import { twoReadings } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { z } from 'zod';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { transferData } from '../../adapters/geth/erc20.ts';
@@ -13,7 +15,7 @@ import { address } from '../../base/rest-shared.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { isNamed, namedAccount } from '../accounts/accounts.ts';
 import type { ApprovalContext } from '../approvals/context.ts';
-import { checked, recipientOf, recipientText } from '../payees/names.ts';
+import { type AddressOf, checked, recipientText } from '../payees/names.ts';
 import { waitSeconds } from '../payments/payment-fields.ts';
 import { chainOf, type Transfer } from '../payments/transfer.ts';
 import type { Sender } from '../transactions/sender.ts';
@@ -54,8 +56,7 @@ export const transferBody = z
       description: 'Unit of amount. With "token", amount may have as many decimal places as the token declares.',
     }),
     amountTyped: z.boolean().optional().meta({
-      description:
-        'Set this if a person typed amount. One with two readings, such as "12.500", then gets a warning, which approvers see too.',
+      description: 'Set this if a person typed amount. One with two readings, such as "12.500", is then refused.',
     }),
     privateFor: privateFields.privateFor.meta({
       description:
@@ -80,6 +81,11 @@ export const transferBody = z
       description:
         "Sends the reference with the transaction, so that the recipient's statement shows it. Needs reference and token. Every member can read the reference of a public transaction.",
     }),
+    accept: acceptField,
+    keyGenerated: z.boolean().optional().meta({
+      description:
+        'Set this if your program generated the Idempotency-Key, and would generate another when its user starts it again. Without a reference, the request is then compared with earlier ones, like one without a key.',
+    }),
     dryRun: z.boolean().optional().meta({
       description: 'Returns the verdict and the remaining limits, and signs nothing. Needs no session or password.',
     }),
@@ -88,21 +94,32 @@ export const transferBody = z
   .meta({ id: 'Transfer' });
 export type TransferBody = z.output<typeof transferBody>;
 
-/** @param repeating the account of the transaction or approval request that the request may repeat */
 export async function transferOf(
   context: TransferContext,
   body: TransferBody,
-  repeating: Account | undefined,
+  addressOf: AddressOf,
+  repeating?: Account,
 ): Promise<Transfer> {
   const account = accountOf(context, body.account, repeating);
-  const recipient = recipientOf(context, body.receiver, 'receiver', true);
+  const recipient = addressOf(body.receiver, 'receiver');
   const token = body.token === undefined ? undefined : checked(body.token, 'token');
   const operation = operationOf(body);
   const sendReference = sendReferenceOf(body);
   const privacy = privacyOf(context, body);
+  if (body.amountTyped) refuseTwoReadings(body.amount);
   context.assertUsable();
   const amount = parseAmount(body.amount, await unitOf(context, chainOf(context, privacy), body, token));
   return { account, token, operation, recipient, amount, reference: body.reference, sendReference, privacy };
+}
+
+/** A program's "1.250" has a decimal point, but the person who types it may mean thousands. */
+function refuseTwoReadings(amount: string): void {
+  const both = twoReadings(amount);
+  if (both === undefined) return;
+  throw invalidParams('amount: is ambiguous, because its separator can mark thousands or decimal places', {
+    field: 'amount',
+    action: `Write ${both.point} or ${both.comma}.`,
+  });
 }
 
 function operationOf({ operation, token }: TransferBody): Transfer['operation'] {

@@ -1,13 +1,9 @@
 import { IDEMPOTENCY_KEY } from '@quorum-operator/common/contracts/payment-status.ts';
 import { z } from 'zod';
-import { throwDatabaseError } from '../../base/errors.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { transferResponses, transferResult } from '../approvals/views.ts';
-import { changedPayees } from '../payees/changed-addresses.ts';
 import { rethrowWithHolder } from '../payments/holder.ts';
 import { transferResponse } from '../payments/response.ts';
-import { similarPaymentWarnings } from '../payments/similar-payments.ts';
-import { typingWarnings } from '../payments/warnings.ts';
 import { dryRunResponse } from './dry-run.ts';
 import { type TransferContext, transferBody } from './request.ts';
 import { transfer } from './transfer.ts';
@@ -42,30 +38,7 @@ export function transferRoutes(context: TransferContext): RestRoute[] {
         const response = await transfer(context, body, caller).catch((error) =>
           rethrowWithHolder(context, caller, error),
         );
-        const { account, receiver: recipient, token, amount, reference, operation } = response;
-        // A user whom the policies refuse learns nothing about the account's payments.
-        const isRefused = 'verdict' in response && response.verdict === 'refused';
-        const terms = {
-          address: account,
-          recipient,
-          token,
-          amount,
-          reference,
-          operation,
-          isPrivate: Boolean(body.privateFor),
-        };
-        const reviewer = { payer: caller.identity, transactionId: 'hash' in response ? response.id : undefined };
-        const fromHistory = async () => [
-          ...(await changedPayees(context, [terms], reviewer)).values(),
-          ...(await similarPaymentWarnings(context, terms)),
-        ];
-        const warnings = isRefused
-          ? []
-          : await fromHistory().catch((error: unknown) => {
-              // An error must not hide that the transfer was signed or stored.
-              return body.dryRun ? throwDatabaseError(error) : [];
-            });
-        return transferResult(context, response, body.amountUnits, [...typingWarnings(body), ...warnings]);
+        return transferResult(context, response, body.amountUnits);
       },
     }),
   ];

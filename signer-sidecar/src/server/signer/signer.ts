@@ -27,6 +27,7 @@ import { wrongAccountEntry } from '../../features/audit/entry.ts';
 import { AuditLog } from '../../features/audit/log.ts';
 import { RefusalLog } from '../../features/audit/refusals.ts';
 import type { ComparisonContext } from '../../features/database/compare.ts';
+import { doubtsFor } from '../../features/doubts/doubts.ts';
 import type { PartyContext } from '../../features/doubts/parties.ts';
 import type { PartyEvidence } from '../../features/doubts/party-evidence.ts';
 import { Freezes } from '../../features/freezes/freezes.ts';
@@ -182,7 +183,11 @@ export class Signer {
       assertMaySign: this.#parts.assertMaySign,
       assertUsable: () => this.#assertUsable(),
     };
-    const paying = { ...context, payments: openPayments(context, (...request) => sendTransfer(context, ...request)) };
+    const payments = openPayments(context, {
+      ...doubtsFor(context),
+      send: (...request) => sendTransfer(context, ...request),
+    });
+    const paying = { ...context, payments };
     return { ...paying, approvedRuns: new ApprovedRuns(paying) };
   }
 

@@ -1,22 +1,24 @@
-/** Warns of a payment that repeats an earlier one's recipient, token and amount under a similar reference. */
+/** Doubts about a payment that repeats an earlier one's recipient, token and amount under a similar reference. */
+import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import { digitsOf } from '../../adapters/store/migrations/0035-approval-warnings.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { batched } from '../../base/batched.ts';
 import { SimilarReferences } from '../../base/similar-references.ts';
-import type { OutcomeContext, ViewContext } from './context.ts';
-import { type TransactionView, transactionsByIds } from './history-rows.ts';
-import { signedOn, termsText } from './holder.ts';
-import { outcomesOf } from './outcomes.ts';
-import { holdsReference } from './references.ts';
-import type { Warning } from './warnings.ts';
+import type { OutcomeContext, ViewContext } from '../payments/context.ts';
+import { type TransactionView, transactionsByIds } from '../payments/history-rows.ts';
+import { signedOn, termsText } from '../payments/holder.ts';
+import { outcomesOf } from '../payments/outcomes.ts';
+import { holdsReference } from '../payments/references.ts';
+import type { Detector, Examined, Payment } from './examined.ts';
 
 type Context = OutcomeContext & ViewContext;
 
-interface Terms extends Pick<TransactionView, 'token' | 'operation' | 'reference'> {
+interface Terms extends Payment {
+  /** The position among the examined requests. */
+  readonly at: number;
+  readonly line: number | undefined;
   /** The paying account. */
   readonly address: string;
-  readonly recipient: string;
-  readonly amount: string;
+  readonly reference: string;
   readonly isPrivate: boolean;
 }
 
@@ -30,37 +32,56 @@ const MAX_PER_TERMS = 100;
 const MAX_COMPARED = 50_000;
 const AT_ONCE = 200;
 
-/** Returns the warnings of each payment, in order. */
-export async function similarPayments(context: Context, payments: readonly Terms[]): Promise<Warning[][]> {
+const withReferences = (requests: readonly Examined[]): Terms[] =>
+  requests.flatMap(({ account: { address }, intent: { reference, private: isPrivate }, payment, line }, at) =>
+    payment && reference !== undefined ? { ...payment, at, line, address, reference, isPrivate } : [],
+  );
+
+const keyOf = ({ token, recipient, amount }: Terms): string => `${token} ${recipient} ${amount}`;
+
+/** Compares the rows of one file with each other. */
+export const similarRows: Detector = (_, requests) => {
+  const doubts = requests.map((): Doubt[] => []);
+  const rows = withReferences(requests).filter(({ line }) => line !== undefined);
+  for (const same of Map.groupBy(rows, keyOf).values()) {
+    if (same.length === 1) continue;
+    const above = new SimilarReferences<Terms>();
+    for (const row of same) {
+      const [other] = above.find(row.reference);
+      above.add(row);
+      if (other === undefined) continue;
+      const message = `This may pay an invoice twice. Line ${other.line} pays the same, and its reference "${other.reference}" is similar to "${row.reference}".`;
+      doubts[row.at]!.push({ reason: 'similar_reference', message });
+    }
+  }
+  return doubts;
+};
+
+export const similarPayments: Detector = async (context, requests) => {
+  const doubts = requests.map((): Doubt[] => []);
+  const payments = withReferences(requests);
   const limit = Math.min(MAX_PER_TERMS, Math.ceil(MAX_COMPARED / payments.length));
-  const warnings: Warning[][] = [];
   for (let start = 0; start < payments.length; start += AT_ONCE) {
     const part = payments.slice(start, start + AT_ONCE);
     const matches = await matchesOf(context.store, part, limit);
     const holders = await holdersAmong(context, matches.flat());
-    for (const [at, { address, operation }] of part.entries()) {
-      const holder = matches[at]!.flatMap((id) => holders.get(id) ?? []).find(
+    for (const [index, { at, address, operation }] of part.entries()) {
+      const holder = matches[index]!.flatMap((id) => holders.get(id) ?? []).find(
         (each) =>
           each.operation === operation &&
           context.accounts.lineage({ address }).some((key) => key.address === each.from),
       );
-      warnings.push(holder ? [warningOf(context, holder)] : []);
+      if (holder) doubts[at]!.push(doubtOf(context, holder));
     }
   }
-  return warnings;
-}
-
-const inBatch = batched(similarPayments);
-
-export const similarPaymentWarnings = async (context: Context, payment: Terms): Promise<Warning[]> =>
-  payment.reference === undefined ? [] : inBatch(context, payment);
+  return doubts;
+};
 
 const SAME_TERMS = `SELECT transaction_id AS id, reference FROM payments p WHERE reference IS NOT NULL
   AND coalesce(p.recipient, '') = w.recipient AND coalesce(p.amount, 0) = w.amount AND p.token IS NOT DISTINCT FROM w.token`;
 
 /** Returns for each payment the ids of the transactions with its terms and a similar reference. */
 async function matchesOf(queries: Queries, payments: readonly Terms[], limit: number): Promise<string[][]> {
-  const keyOf = ({ token, recipient, amount }: Terms): string => `${token} ${recipient} ${amount}`;
   const wanted = [...Map.groupBy(payments, keyOf)].flatMap(([key, same]) => {
     const { token, recipient, amount, isPrivate } = same[0]!;
     const terms = { key, token, recipient, amount, given: same.map(({ reference }) => reference) };
@@ -79,7 +100,7 @@ async function matchesOf(queries: Queries, payments: readonly Terms[], limit: nu
   return payments.map((payment) =>
     indexes
       .get(keyOf(payment))!
-      .find(payment.reference!)
+      .find(payment.reference)
       .map(({ id }) => id),
   );
 }
@@ -105,7 +126,7 @@ async function holdersAmong(context: Context, ids: readonly string[]): Promise<M
   return holders;
 }
 
-function warningOf(context: Context, holder: Holder): Warning {
+function doubtOf(context: Context, holder: Holder): Doubt {
   const { id, reference, isPaid } = holder;
   return {
     reason: 'similar_reference',

@@ -1,0 +1,83 @@
+/** Gathers the evidence that a payment is a mistake, for every route that signs a user's transaction (ADR 0084). */
+import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
+import { batched } from '../../base/batched.ts';
+import type { Caller } from '../../base/caller.ts';
+import { throwDatabaseError } from '../../base/errors.ts';
+import type { TransactionIntent } from '../../base/intent.ts';
+import type { Account } from '../accounts/accounts.ts';
+import { refuseUnaccepted } from '../payments/acceptance.ts';
+import type { PaymentContext } from '../payments/context.ts';
+import { termsText } from '../payments/holder.ts';
+import type { Examination, Payments } from '../payments/payments.ts';
+import { type Signable, transferIntent } from '../payments/transfer.ts';
+import { type Detector, type Examined, paymentIn } from './examined.ts';
+import { changedAddresses, mistakenRecipients } from './recipients.ts';
+import { repetitionOf } from './repeated-requests.ts';
+import { similarPayments, similarRows } from './similar-payments.ts';
+import { unrecordedDebits } from './unrecorded-debits.ts';
+
+const DETECTORS: readonly Detector[] = [
+  mistakenRecipients,
+  changedAddresses,
+  similarRows,
+  similarPayments,
+  unrecordedDebits,
+];
+
+async function findDoubts(context: PaymentContext, requests: readonly Examined[]): Promise<Doubt[][]> {
+  const found = await Promise.all(DETECTORS.map((detect) => detect(context, requests))).catch(throwDatabaseError);
+  return requests.map((_, at) => found.flatMap((doubts) => doubts[at]!));
+}
+
+const findInBatch = batched(findDoubts);
+
+interface Request {
+  readonly account: Account;
+  readonly intent: TransactionIntent;
+  /** Absent for a JSON-RPC request, whose clients send identical transactions on purpose. */
+  readonly transfer?: Signable | undefined;
+}
+
+/** Examines one request before the account is locked. Call it only for a caller whom the policies allow the request. */
+export async function examine(
+  context: PaymentContext,
+  { account, intent, transfer }: Request,
+  caller: Caller,
+): Promise<Examination> {
+  const request = { account, intent, payer: caller.identity, payment: paymentIn(intent) };
+  const [found, repetition] = await Promise.all([
+    (transfer?.call === undefined ? transfer?.doubts : undefined) ?? findInBatch(context, request),
+    transfer && repetitionOf(context, transfer, caller).catch(throwDatabaseError),
+  ]);
+  return {
+    unnamed: repetition?.request,
+    async settle(locked, id) {
+      const repeated = repetition?.doubt ?? (await repetition?.recheck(locked, id));
+      const doubts = repeated ? [...found, repeated] : found;
+      refuseUnaccepted(doubts, caller.accept);
+      return doubts;
+    },
+  };
+}
+
+/** Returns the part of `Payments` that finds doubts. */
+export function doubtsFor(context: PaymentContext): Pick<Payments, 'examine' | 'doubtsOf'> {
+  return {
+    examine: (transfer, caller) =>
+      examine(context, { account: transfer.account, intent: transferIntent(transfer), transfer }, caller),
+    async doubtsOf(transfers, payer) {
+      const requests = transfers.map((transfer) => {
+        const intent = transferIntent(transfer);
+        return { account: transfer.account, intent, payer, line: transfer.line, payment: paymentIn(intent) };
+      });
+      // The views of a list ask for one request each. The rows of different files must not be compared with each other.
+      const isSingle = requests.length === 1 && requests[0]!.line === undefined;
+      const found = isSingle ? [await findInBatch(context, requests[0]!)] : await findDoubts(context, requests);
+      return requests.flatMap(({ line, payment }, at) =>
+        found[at]!.map((doubt) =>
+          line === undefined ? doubt : { ...doubt, line, message: `${termsText(context, payment!)}: ${doubt.message}` },
+        ),
+      );
+    },
+  };
+}
