@@ -47,10 +47,16 @@ const jwtOf = (user: string): Promise<string> =>
     ROLES[user as keyof typeof ROLES] ?? 'guest',
   ]);
 const access = (user: string): string[] => ['--url', SIGNER_URL, ...trust.flags, '--token-file', `${user}.jwt`];
-const transfer = (amount: string, wait = 60): object => ({ token, receiver: RECEIVER, amount, wait });
+const transfer = (amount: string, wait = 60): object => ({
+  token,
+  receiver: RECEIVER,
+  amount,
+  wait,
+  reference: crypto.randomUUID(),
+});
 const payment = (amount: string): string[] => [
   ...['pay', amount, RECEIVER, '--token', token, '--units', 'base'],
-  ...['--wait', '60', '--password-file', 'password'],
+  ...['--reference', crypto.randomUUID(), '--wait', '60', '--password-file', 'password'],
 ];
 
 /** Runs the plugin on the workstation, checks its exit code, and returns its JSON. */

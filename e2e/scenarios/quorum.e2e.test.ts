@@ -86,8 +86,8 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')(
           Number(
             await call(url, 'eth_call', { to: token, data: erc20.encodeFunctionData('balanceOf', [holder]) }, 'latest'),
           );
-        async function balancesAfterPaying(amount: string): Promise<number[]> {
-          const body = JSON.stringify({ token, receiver: 'Acme GmbH', amount, wait: 60 });
+        async function balancesAfterPaying(amount: string, accept: string[] = []): Promise<number[]> {
+          const body = JSON.stringify({ token, receiver: 'Acme GmbH', amount, accept, wait: 60 });
           await fetch(`${url}/v1/transfers`, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
           return Promise.all([ACME, OTHER].map(balance));
         }
@@ -99,7 +99,8 @@ describe.skipIf(!hasCluster() || process.env.QUORUM_NIGHTLY !== '1')(
         expect(await balancesAfterPaying('1')).toEqual([1, 0]);
         expect(await reason('Ready')).toBe('Usable');
         await run(`kubectl quorum signer confirm ${id} --yes ${BORIS}`);
-        expect(await balancesAfterPaying('2')).toEqual([1, 2]);
+        expect(await balancesAfterPaying('2')).toEqual([1, 0]);
+        expect(await balancesAfterPaying('2', ['payee_changed'])).toEqual([1, 2]);
       };
       await withProxy(`cd ~; kubectl quorum proxy ${ADELE}`, use, env);
       await expect.poll(() => reason(), SOON).toBe('ChangesConfirmed');

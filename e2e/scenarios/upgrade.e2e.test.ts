@@ -226,7 +226,7 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
         expect(confirmed, name).toMatchObject({ state: 'applied' });
         await untilQuorumReason(cluster, name, 'ChangesConfirmed');
         const payment = ['pay', '7', PAYEE.name, '--token', token, '--units', 'base', '--reference', 'Order-3'];
-        expect(await as('adele', ...payment), name).toMatchObject({ state: 'mined' });
+        expect(await as('adele', ...payment, '--accept', 'payee_changed'), name).toMatchObject({ state: 'mined' });
         await expect.poll(() => received(name, NEW_ADDRESS), SOON).toEqual([7]);
       }));
   });

@@ -78,7 +78,7 @@ async function side(testBed: TestBed, follows: boolean): Promise<() => Promise<(
     using connections = await Connections.open(endpoint, IN_FLIGHT);
     const before = cpuUs();
     const sending = inParallel(TRANSFERS, IN_FLIGHT, async () => {
-      const response = await connections.post(transfer);
+      const response = await connections.post(transfer, `idempotency-key: ${crypto.randomUUID()}`);
       if (!/"state":"(sent|mined)"/.test(response)) throw new Error(`the transfer was not sent: ${response}`);
     });
     await Promise.all([sending.then(() => settled(postgres)), follows && awaitEvents()]);

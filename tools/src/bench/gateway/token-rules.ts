@@ -93,7 +93,10 @@ async function compare(
   const send = async (connections: Connections, count: number) => {
     const started = performance.now();
     await inParallel(count, IN_FLIGHT, async () => {
-      const response = await connections.post(body);
+      const response = await connections.post(
+        body,
+        api === 'rest' ? `idempotency-key: ${crypto.randomUUID()}` : undefined,
+      );
       if (!response.includes(accepted)) throw new Error(`the transfer was not sent: ${response}`);
     });
     return { ms: performance.now() - started };
