@@ -818,12 +818,11 @@ spec:
                         - rule: self.matches(r'^https://([A-Za-z0-9-]+\.)*[A-Za-z][A-Za-z0-9-]*(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?/[^# ]*$')
                           message: must be an https URL with a host name and a path, such as https://auth.example/logout
                 policyDefault:
-                  description: Applies to an account that no policy names. With Allow, every user of the organization may use it. With Deny, it signs nothing for users.
+                  description: Applies to an account that no policy names. With Allow, every user of the organization may use it. With Deny, it signs nothing for users. If absent, it is Deny once the signer has a policy, and Allow until then.
                   type: string
                   enum:
                     - Allow
                     - Deny
-                  default: Allow
                 policies:
                   description: Signing policies. Once a policy names an account or `*`, a request is refused unless a policy allows it. `policyDefault` decides for the other accounts.
                   type: array
@@ -2888,6 +2887,15 @@ spec:
                       format: int32
                       minimum: 0
                       maximum: 32
+                    closedAccounts:
+                      description: Active accounts that sign nothing for users, because no policy in force names them.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
                     doors:
                       description: The policies that each signing gateway has loaded.
                       type: array
@@ -2924,6 +2932,9 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 1024
+                policyDefaultIgnored:
+                  description: "Whether `spec.policyDefault: Allow` is ignored, because it may be the CRD's former default and not a user's choice."
+                  type: boolean
               default:
                 observedGeneration: -1
           x-kubernetes-validations:

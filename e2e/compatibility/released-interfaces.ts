@@ -2,8 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { PREVIOUS_RELEASE, recorded } from './release-fixture.ts';
 
-/** Names in interfaces.txt, and paths in schemas.txt.gz, that were removed on purpose. The changelog names each. */
-export const REMOVED: readonly string[] = ['CpuDefaultsMissing', 'DatabasePasswordNotSupported', 'older_gateway'];
+/** Names in interfaces.txt, and paths or `<path> <keyword>` in schemas.txt.gz, that were removed on purpose. The changelog names each. */
+export const REMOVED: readonly string[] = [
+  'CpuDefaultsMissing',
+  'DatabasePasswordNotSupported',
+  'older_gateway',
+  'v1alpha1/HsmSigner.spec.policyDefault default',
+];
 
 /** Parses the `<kind> <name>: <words>` lines of one kind, without what is in `REMOVED`. Throws if there are none. */
 export function released(kind: string): [name: string, words: string[]][] {

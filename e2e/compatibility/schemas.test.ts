@@ -38,6 +38,7 @@ test('every released CRD field and chart value keeps its default and accepts the
     const now = current.get(path);
     if (now === undefined) return REMOVED.includes(path) ? [] : [`${path} is gone`];
     return Object.keys({ ...before, ...now })
+      .filter((keyword) => !REMOVED.includes(`${path} ${keyword}`))
       .filter((keyword) => !accepts(keyword, before[keyword], now[keyword]))
       .map((keyword) => `${path} ${keyword}: ${JSON.stringify(before[keyword])} -> ${JSON.stringify(now[keyword])}`);
   });

@@ -17,7 +17,10 @@ import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { command, INCOMPLETE, type Runnable } from '../base/command-line.ts';
 import { cluster, clusterOptions } from '../base/options.ts';
 import { printable } from '../base/printable.ts';
+import { removeDefaultedAllow } from './policy-default.ts';
 import { bucketOptions, openBackupSource } from './source.ts';
+
+const RESOURCES = 'resources.json';
 
 const ADVICE: Advice = {
   identity: 'Use --identity with',
@@ -224,6 +227,8 @@ Permissions: none. With --apply, get and create on secrets and configmaps in the
       const where = into === undefined ? 'the archive is intact' : `extracted to geth data directory ${into}`;
       print(`Chain data of ${chain.node} at block ${chain.block}: ${where}.`);
     }
+    if (values.to !== undefined && index.some(({ path }) => path === RESOURCES))
+      for (const note of removeDefaultedAllow(join(values.to, RESOURCES))) print(note);
     if (values.to !== undefined)
       print(`Extracted to ${values.to}. The directory contains unencrypted keys. Delete it when you are done.`);
     if (values.apply && selectedIds.length === 0) for (const line of databaseAdvice(index)) print(line);

@@ -451,6 +451,12 @@ export const hsmSignerStatus = z.object({
     .describe('The service token, with the key that signs audit log checkpoints and the key that seals Tessera keys.'),
   database: signerDatabaseStatus,
   policies: policyStatus,
+  policyDefaultIgnored: z
+    .boolean()
+    .optional()
+    .describe(
+      "Whether `spec.policyDefault: Allow` is ignored, because it may be the CRD's former default and not a user's choice.",
+    ),
 });
 
 export type HsmSignerSpec = z.output<typeof hsmSignerSpec>;

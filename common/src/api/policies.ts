@@ -230,15 +230,18 @@ export const policies = listMap(z.array(policy).max(32), 'name')
 
 export const policyDefault = z
   .enum(['Allow', 'Deny'])
-  .default('Allow')
+  .optional()
   .describe(
-    'Applies to an account that no policy names. With Allow, every user of the organization may use it. With Deny, it signs nothing for users.',
+    'Applies to an account that no policy names. With Allow, every user of the organization may use it. With Deny, it signs nothing for users. If absent, it is Deny once the signer has a policy, and Allow until then.',
   );
 
 export const policyStatus = z
   .object({
     hash: text(64).describe('SHA-256 of the policies and payees in spec, hex.'),
     count: integer(0, 32).describe('Number of policies.'),
+    closedAccounts: listAtomic(z.array(text(63)).max(64))
+      .optional()
+      .describe('Active accounts that sign nothing for users, because no policy in force names them.'),
     doors: listMap(
       z
         .array(

@@ -37,6 +37,8 @@ const policyFileStatusSchema = z.object({
   /** Load time, RFC 3339. */
   loadedAt: z.string().optional(),
   error: z.string().optional(),
+  /** Active accounts that the policies in force close by not naming them. */
+  closedAccounts: z.array(z.string()).optional(),
   /** The first names in `spec.payees` that conflict with the organization's own payees. */
   conflictingPayees: z.array(z.string()).optional(),
 });

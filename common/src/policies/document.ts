@@ -7,6 +7,7 @@ import { type Payee, payees } from '../api/payees.ts';
 import { type Policy, policies } from '../api/policies.ts';
 import { canonicalJson } from '../base/canonical-json.ts';
 import { parseJson } from '../base/json.ts';
+import type { PolicyDefault } from './access.ts';
 import { withAddresses } from './payees.ts';
 
 export const POLICIES_FILE = 'policies.json';
@@ -64,7 +65,7 @@ export function parseAccounts(text: string): DeclaredAccounts {
  * administrators have confirmed, do not cover them.
  */
 const settingsSchema = z.object({
-  policyDefault: z.literal('Deny').optional(),
+  policyDefault: z.enum(['Allow', 'Deny']).optional(),
   recordPrivateTransfers: z.literal(true).optional(),
   recordPrivateCalls: z.literal(true).optional(),
   selfServicePayees: z.literal(true).optional(),
@@ -75,13 +76,14 @@ export type PolicySettings = z.output<typeof settingsSchema> & { payees?: readon
 const documentSchema = z.strictObject({ version: z.literal(1), policies, ...settingsSchema.shape });
 
 export function policySettings(spec: {
-  policyDefault?: string | undefined;
+  policies: readonly Policy[];
+  policyDefault?: PolicyDefault | undefined;
   audit?: Partial<Record<'recordPrivateTransfers' | 'recordPrivateCalls', boolean | undefined>> | undefined;
   payees?: readonly Payee[] | undefined;
   selfServicePayees?: boolean | undefined;
 }): PolicySettings {
   return {
-    policyDefault: spec.policyDefault === 'Deny' ? 'Deny' : undefined,
+    policyDefault: spec.policyDefault === 'Allow' && spec.policies.length === 0 ? undefined : spec.policyDefault,
     recordPrivateTransfers: spec.audit?.recordPrivateTransfers || undefined,
     recordPrivateCalls: spec.audit?.recordPrivateCalls || undefined,
     selfServicePayees: spec.selfServicePayees || undefined,

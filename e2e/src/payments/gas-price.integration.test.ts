@@ -252,6 +252,17 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
     ]);
   });
 
+  test('an administrator frees the nonce of an account that was closed meanwhile', async () => {
+    await treasury.fund(treasury.account);
+    const { id } = await pay();
+    await treasury.declare([{ name: 'other', accounts: ['reserve'], roles: ['payer'] }]);
+    await treasury.declarePrice(2n * GWEI);
+    expect((await replace('alice', id)).rule).toBe('policyDefault');
+    const { hash } = await replace('adele', id, { cancel: true });
+    expect(await ended(id)).toMatchObject({ state: 'replaced', replacedBy: hash });
+    expect(await received()).toBe(0);
+  });
+
   test.each([false, true])('the first version counts if it is mined instead (cancel: %s)', async (cancel) => {
     const before = await coin();
     const { id, hash } = await pay();

@@ -76,7 +76,7 @@ export interface CallOptions {
 }
 
 /** The keys in the token. The gateways start with only the first. */
-const KEYS = ['default', 'second', 'third'] as const;
+const KEYS = ['default', 'second', 'third', 'reserve'] as const;
 export type KeyName = (typeof KEYS)[number];
 
 /** An entry of `spec.keys`. */

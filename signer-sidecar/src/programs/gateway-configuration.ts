@@ -1,6 +1,8 @@
 /** Connects a signing gateway's policies, accounts and issuers to the record of changes and the administrator quorum. */
+
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { PolicyFileStatus, SignerState, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import { closedAccounts } from '@quorum-operator/common/policies/access.ts';
 import type { Logger } from 'pino';
 import type { Queries } from '../adapters/store/store.ts';
 import { policiesNotLoaded, throwDatabaseError } from '../base/errors.ts';
@@ -108,6 +110,8 @@ export class GatewayConfiguration {
       ...this.#file.status(),
       hash: enforced?.hash,
       count: enforced?.policies.length ?? 0,
+      closedAccounts:
+        enforced && closedAccounts({ ...enforced.settings, policies: enforced.policies }, enforced.accounts.active),
       ...(conflicts.length > 0 && { conflictingPayees: conflicts.slice(0, 8).map(({ spec }) => spec.name) }),
     };
   }

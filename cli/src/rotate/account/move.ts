@@ -74,7 +74,7 @@ function describeFund({ token, balance, balanceText }: Fund): string {
 
 function moverPatch(signer: HsmSigner, { from, to, mover, erc20 }: Rotation): SpecPatch | undefined {
   const { spec } = signer;
-  if (mover === undefined || !isGoverned(spec, from)) return undefined;
+  if (mover === undefined || !isGoverned(signer, from)) return undefined;
   const recipient = account(signer, to)!.address;
   const wanted = movePolicies(spec, { from, to, recipient, mover, tokens: tokensToMove(spec, erc20) });
   const present = spec.policies.filter((policy) => isMovePolicy(policy, from));
@@ -88,7 +88,7 @@ function instructions(signer: HsmSigner, rotation: Rotation): string[] {
     'Use the old account to transfer tokens, contract ownership and contract roles to the new address. Have the new address added to any allowlists. Then run this command with --moved.';
   if (holdings?.funds.length === 0) return [rest];
   const mover = signer.spec.policies.find((policy) => isMovePolicy(policy, from))?.users?.[0]?.subject;
-  if (mover === undefined && isGoverned(signer.spec, from)) {
+  if (mover === undefined && isGoverned(signer, from)) {
     return ['To let a user move the funds outside the limits of the policies, add --mover SUBJECT.', rest];
   }
   if (holdings === undefined) return [rest];

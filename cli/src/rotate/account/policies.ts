@@ -2,19 +2,20 @@
  * Temporary policies that let one user move an old key's funds to its successor, and nowhere else. Under the usual
  * policies, the move would be refused by their recipients and limits, or would use up the day's limit.
  */
+
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { type Policy, policy } from '@quorum-operator/common/api/policies.ts';
 import type { PolicyToken } from '@quorum-operator/common/api/policy-tokens.ts';
+import { accountAccess, asWritten } from '@quorum-operator/common/policies/access.ts';
 
 const TOKENS_PER_POLICY = 16;
 const TRANSFER = ['transfer(address,uint256)', '0xa9059cbb'];
 
-type Spec = Pick<HsmSigner['spec'], 'policies' | 'policyDefault'>;
+type Spec = Pick<HsmSigner['spec'], 'policies'>;
 
 /** Whether policies limit the key. The first policy that named an unlimited key would lock out its other users. */
-export function isGoverned({ policies, policyDefault }: Spec, key: string): boolean {
-  return policyDefault === 'Deny' || policies.some(({ accounts }) => accounts.includes(key) || accounts.includes('*'));
-}
+export const isGoverned = (signer: HsmSigner, key: string): boolean =>
+  accountAccess(asWritten(signer).spec, key) !== 'open';
 
 export const isMovePolicy = ({ name }: Policy, from: string): boolean =>
   new RegExp(`^rotate-${from}-(coin|tokens-\\d+)$`).test(name);

@@ -22,6 +22,8 @@ interface SignerState {
   /** Status of the new account. */
   tested: { verified?: boolean; problem?: string };
   reason?: string;
+  policyDefault?: 'Allow' | undefined;
+  policyDefaultIgnored?: boolean;
   anchor?: { account: string };
 }
 
@@ -41,9 +43,15 @@ function signer(changes: Partial<SignerState> = {}): HsmSigner {
   };
   return {
     metadata: { name: 'alpha-signer', namespace: 'demo-alpha', generation: 3 },
-    spec: { keys: scenario.keys, policies: scenario.policies, audit: { anchor: scenario.anchor } },
+    spec: {
+      keys: scenario.keys,
+      policies: scenario.policies,
+      policyDefault: scenario.policyDefault,
+      audit: { anchor: scenario.anchor },
+    },
     status: {
       observedGeneration: scenario.observed,
+      policyDefaultIgnored: scenario.policyDefaultIgnored ?? false,
       conditions: [
         { ...condition('Ready', scenario.ready, 'the key is being made'), reason: scenario.reason },
         condition('SignersReady', 'True'),
@@ -123,7 +131,7 @@ describe('the current step of an account rotation', () => {
     ],
     [
       'warns that a key without policies was open to all users',
-      { ...unnamed, policies: unnamed.policies.slice(0, 1) },
+      { ...unnamed, policies: unnamed.policies.slice(0, 1), policyDefault: 'Allow' as const },
       {},
       { id: 'allow', detail: /audit log/ },
     ],
@@ -309,6 +317,17 @@ describe('moving tokens', () => {
 
   it('adds no policy to an account that every user may use', () => {
     expect(currentStep({ ...both, policies: [] }, { mover: 'adele' })?.patch).toBeUndefined();
+  });
+
+  it.each([
+    [undefined, false, ['other', 'rotate-default-coin']],
+    ['Allow', true, ['other', 'rotate-default-coin']],
+    ['Allow', false, undefined],
+  ] as const)('lets the mover empty an unnamed account with policyDefault %s, ignored: %s', (value, ignored, names) => {
+    const policies = [{ name: 'other', accounts: ['treasury'] }];
+    const state = { ...both, policies, policyDefault: value, policyDefaultIgnored: ignored };
+    const { patch } = currentStep(state, { mover: 'adele' })!;
+    expect(patch?.spec.policies?.map(({ name }) => name)).toEqual(names);
   });
 
   it('splits more tokens than a policy can hold', () => {

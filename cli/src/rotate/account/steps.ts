@@ -1,7 +1,7 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { successionOf } from '@quorum-operator/common/api/key-succession.ts';
 import { moved } from './move.ts';
-import { isMovePolicy } from './policies.ts';
+import { isGoverned, isMovePolicy } from './policies.ts';
 import { account, isFrozen, isRetired, type Rotation, type SpecPatch, type StepResult } from './state.ts';
 
 export interface Step {
@@ -65,7 +65,7 @@ function validateRotation({ spec, metadata }: HsmSigner, { from, to }: Rotation)
 const isImported = ({ spec }: HsmSigner, keyName: string): boolean =>
   spec.keys.some(({ name, imported }) => name === keyName && imported !== undefined);
 
-/** The key and its policies are one change, because every user may sign with an account that no policy names. */
+/** The key and its policies are one change, because an account that no policy names is closed, or open to every user. */
 function declared(signer: HsmSigner, rotation: Rotation): StepResult {
   const { keys } = signer.spec;
   const { from, to } = rotation;
@@ -103,7 +103,8 @@ function generated(signer: HsmSigner, { to, served }: Rotation): StepResult {
   return waitReason === undefined ? { done: true, detail: found.address } : { done: false, detail: waitReason };
 }
 
-function allowed({ spec }: HsmSigner, { from, to }: Rotation): StepResult {
+function allowed(signer: HsmSigner, { from, to }: Rotation): StepResult {
+  const { spec } = signer;
   const naming = spec.policies.filter(({ accounts }) => accounts.includes(to));
   const own = naming.filter(({ accounts }) => !accounts.includes(from) && !accounts.includes('*'));
   const names = own.map(({ name }) => name).join(', ');
@@ -127,11 +128,9 @@ function allowed({ spec }: HsmSigner, { from, to }: Rotation): StepResult {
   const policies = spec.policies.map((policy) =>
     needsUpdate(policy.accounts) ? { ...policy, accounts: [...policy.accounts, to] } : policy,
   );
-  const isNamed = naming.length > 0 || spec.policies.some(({ accounts }) => accounts.includes('*'));
-  const unrestricted = !isNamed && spec.policyDefault !== 'Deny';
-  const warning = unrestricted
-    ? `. No policy names ${to}, so any user may have signed with it. Check the audit log, or rotate to a new name.`
-    : '';
+  const warning = isGoverned(signer, to)
+    ? ''
+    : `. No policy names ${to}, so any user may have signed with it. Check the audit log, or rotate to a new name.`;
   return { done: false, detail: `Policies to update: ${lacking.join(', ')}${warning}`, patch: { spec: { policies } } };
 }
 

@@ -8,6 +8,7 @@ import { consortiumSpec } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { backupConfigSchema } from '@quorum-operator/common/contracts/backup-config.ts';
 import type { Container, Secret } from '@quorum-operator/common/kube/manifests.ts';
+import { CONFIRM_POLICY_DEFAULT } from '@quorum-operator/common/policies/access.ts';
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { testConsortium } from '../../../test/workload/operator-testing.ts';
@@ -290,6 +291,16 @@ describe('the backup Job', () => {
     const plan = planOf(observed, 'nightly-1', '2026-03-10T12:00:00Z');
     return { plan, job: backupJob(parentOf(observed.backup), plan) };
   };
+
+  it.each([
+    [false, { metadata: { annotations: { [CONFIRM_POLICY_DEFAULT]: 'Allow' } }, spec: { policyDefault: 'Allow' } }],
+    [true, { metadata: {}, spec: {} }],
+  ])('backs up policyDefault: Allow only if a user chose it (ignored: %s)', (policyDefaultIgnored, expected) => {
+    const signer = { metadata: { name: 's' }, spec: { policyDefault: 'Allow' }, status: { policyDefaultIgnored } };
+    const observed = observation(backup({}), { signers: [signer as never] });
+    const { resources } = planOf(observed, 'nightly-1', '2026-03-10T12:00:00Z');
+    expect(resources).toContainEqual({ ...expected, metadata: { name: 's', ...expected.metadata } });
+  });
 
   it("backs up a resource without Velero's restore label", () => {
     const restored = backup({});

@@ -4,6 +4,7 @@ import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { labels, objectNames, ports } from '@quorum-operator/common/base/names.ts';
 import type { BackupConfig, SignerLoadConfig } from '@quorum-operator/common/contracts/backup-config.ts';
 import type { ResourceRequirements } from '@quorum-operator/common/kube/manifests.ts';
+import { asWritten, CONFIRM_POLICY_DEFAULT } from '@quorum-operator/common/policies/access.ts';
 import { backupPaths, destinationOf, type PlannedVolume, secretVolume } from '../../domain/backup/destination.ts';
 import { knownBackups } from '../../domain/backup/retention.ts';
 import { keyOpeningUrl } from '../../domain/gateway/signer.ts';
@@ -129,12 +130,10 @@ export function planOf(observation: BackupObservation, name: string, time: strin
     config,
     serviceAccountName: destination.serviceAccountName,
     resources: [
-      observation.consortium,
-      ...observation.nodes,
-      ...observation.tesseras,
-      ...observation.signers,
-      backup,
-    ].flatMap((resource) => (resource ? [declared(resource)] : [])),
+      ...[observation.consortium ?? [], observation.nodes, observation.tesseras].flat().map(declared),
+      ...observation.signers.map(declaredSigner),
+      declared(backup),
+    ],
     volumes: [
       ...observation.sources.map((source, index) => objectVolume(source, index)),
       ...destination.volumes,
@@ -270,6 +269,14 @@ interface Declared {
   readonly kind: string;
   readonly metadata: { readonly name: string; readonly namespace?: string; readonly labels?: Record<string, string> };
   readonly spec: unknown;
+}
+
+/** The annotation tells `kubectl quorum restore` that a user chose `policyDefault: Allow`. */
+function declaredSigner(signer: HsmSigner): object {
+  const written = asWritten(signer);
+  const resource = declared(written);
+  if (written.spec.policyDefault !== 'Allow') return resource;
+  return { ...resource, metadata: { ...resource.metadata, annotations: { [CONFIRM_POLICY_DEFAULT]: 'Allow' } } };
 }
 
 function declared({ apiVersion, kind, metadata, spec }: Declared): Declared {

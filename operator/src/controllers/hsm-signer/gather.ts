@@ -10,6 +10,7 @@ import { KubeApiError } from '@quorum-operator/common/kube/errors.ts';
 import type { Job, Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, JOBS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
+import { withoutAllow } from '@quorum-operator/common/policies/access.ts';
 import type { ReadDeps } from '../../domain/deps.ts';
 import { nodesOfSigner } from '../../domain/gateway/database-node.ts';
 import { readGenesis } from '../../domain/gateway/inputs.ts';
@@ -29,6 +30,7 @@ import { readDeployment } from './deployment/observe.ts';
 import { importRefusal } from './imported-keys.ts';
 import { jobNeeded, type SignerObservation } from './observation.ts';
 import { pinVersion, pinVersionKeyName } from './pin-version.ts';
+import { ignoresAllow } from './policy-default.ts';
 import { PIN_KEYS, type PinReading, type TokenReading } from './readings.ts';
 import { readRetained } from './retention.ts';
 
@@ -64,8 +66,10 @@ export async function gather(deps: GatherDeps, signer: HsmSigner): Promise<Signe
   const config = readGenesis(cached(CONFIGMAPS, objectNames.genesis(signer.spec.consortiumRef.name)))?.effective
     ?.config;
   const isPriced = config && gasHasPrice(config, consortium?.status?.highestBlock?.number ?? 0);
+  const isIgnored = await ignoresAllow(deps, signer, token.kind === 'made');
   return {
-    signer,
+    signer: isIgnored ? withoutAllow(signer) : signer,
+    ignoresAllow: isIgnored,
     consortium,
     minGasPrice: isPriced ? (consortium?.spec.geth?.minGasPrice ?? '0') : undefined,
     operator: {

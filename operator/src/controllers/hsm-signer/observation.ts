@@ -29,7 +29,9 @@ export const PIN_RECORD_ANNOTATION = 'quorum-operator.io/pin-record';
 export const GENERATION_ANNOTATION = 'quorum-operator.io/signer-generation';
 
 export interface SignerObservation {
+  /** Lacks `spec.policyDefault` if `ignoresAllow` is set. */
   readonly signer: HsmSigner;
+  readonly ignoresAllow?: boolean;
   readonly consortium?: Consortium | undefined;
   /** The Consortium's minimum, in wei. Absent where the genesis makes gas free. */
   readonly minGasPrice?: string | undefined;

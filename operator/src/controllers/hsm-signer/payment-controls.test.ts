@@ -1,6 +1,6 @@
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { findBypasses, findSplitting } from '@quorum-operator/common/policies/bypasses.ts';
-import { parsePolicies } from '@quorum-operator/common/policies/document.ts';
+import { parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { expect, test } from 'vitest';
 import { signer } from '../../../test/hsm-signer/fixtures.ts';
 import { paymentWarnings, withFreeze } from './payment-controls.ts';
@@ -129,6 +129,22 @@ test('writes settings to the ConfigMap only if they differ from the defaults, an
   );
   expect(parsePolicies(written({ policyDefault: 'Deny' })).settings).toEqual({ policyDefault: 'Deny' });
   expect(policyStatus(signer({ policyDefault: 'Deny' }), []).hash).not.toBe(policyStatus(signer(), []).hash);
+});
+
+test('names the accounts that the policies in force close, and hashes Allow', () => {
+  const keys = [{ name: 'default' }, { name: 'reserve' }, { name: 'old', retired: true }];
+  const spec = { keys, policies: [{ name: 'payments', accounts: ['default'], everyone: true }] };
+  const [implicit, open] = [signer(spec), signer({ ...spec, policyDefault: 'Allow' })];
+  const { hash, closedAccounts } = policyStatus(implicit, []);
+  expect([hash, closedAccounts]).toEqual([policiesHash(implicit.spec.policies), ['reserve']]);
+  expect(policyStatus(open, []).closedAccounts).toBeUndefined();
+  expect(policyStatus(open, []).hash).not.toBe(hash);
+  // The administrator quorum has not confirmed Allow, or the first policy.
+  const enforcing = (closed: string[]) => [
+    { node: 'one', policies: { hash: 'other', count: 1, closedAccounts: closed } },
+  ];
+  expect(policyStatus(open, enforcing(['reserve'])).closedAccounts).toEqual(['reserve']);
+  expect(policyStatus(implicit, enforcing([])).closedAccounts).toBeUndefined();
 });
 
 test('reports a freeze until a gateway that has read the database reports none', () => {

@@ -4,11 +4,12 @@ import { GROUP, labels, MANAGED_BY } from '@quorum-operator/common/base/names.ts
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { CONFIGMAPS, PODS, SERVICES } from '@quorum-operator/common/kube/resources.ts';
 import type { Condition } from '@quorum-operator/common/kube/types.ts';
+import { CONFIRM_POLICY_DEFAULT } from '@quorum-operator/common/policies/access.ts';
 import { parsePolicies, policiesHash } from '@quorum-operator/common/policies/document.ts';
 import { ApiClient } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import type { UntypedObject } from '@quorum-operator/common/test/manifests.ts';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import {
   prepareCluster,
@@ -244,5 +245,96 @@ test("the signer's Service leaves out an outdated pod until it is replaced, and 
   await eventually(async () => {
     expect((await signer()).status?.database).not.toHaveProperty('outdatedPods');
     expect(await selected('alpha-signer')).toEqual(both);
+  });
+});
+
+describe('policyDefault: Allow', () => {
+  const spec = {
+    ...{ consortiumRef: { name: consortium }, organization: 'alpha', environment: 'Development' },
+    keys: [{ name: 'default' }, { name: 'reserve' }],
+    policies: [{ name: 'payments', accounts: ['default'], roles: ['payer'] }],
+  };
+  const allowing = { ...spec, policyDefault: 'Allow' };
+  const resource = (name: string, of: object, lastApplied?: object) => ({
+    apiVersion: `${GROUP}/v1alpha1`,
+    kind: 'HsmSigner',
+    metadata: {
+      name,
+      namespace,
+      annotations: lastApplied && {
+        'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ spec: lastApplied }),
+      },
+    },
+    spec: of,
+  });
+  const expectAccess = (name: string, access: 'open' | 'closed', policyDefaultIgnored = false) =>
+    eventually(async () => {
+      const { status } = (await client.get(HSMSIGNERS, { namespace, name }))!;
+      const { data } = (await client.get(CONFIGMAPS, { namespace, name: `${name}-policies` }))!;
+      const { policies, settings } = parsePolicies(data!['policies.json']!);
+      const isOpen = access === 'open';
+      expect(settings).toEqual(isOpen ? { policyDefault: 'Allow' } : {});
+      expect(status).toMatchObject({ policyDefaultIgnored, policies: { hash: policiesHash(policies, settings) } });
+      expect(status!.policies!.closedAccounts).toEqual(isOpen ? undefined : ['reserve']);
+    });
+
+  beforeAll(async () => {
+    await operator.stop();
+    const ready = {
+      type: 'Ready',
+      status: 'True',
+      reason: 'Usable',
+      message: '',
+      lastTransitionTime: '2026-01-01T00:00:00Z',
+    };
+    // A create stores the same object, with the same managedFields, whether the user or the CRD has filled in the field.
+    await api.create(resource('created', allowing));
+    await api.create(resource('defaulted', allowing, spec));
+    await api.create(resource('client-side', allowing, allowing));
+    await api.apply(resource('server-side', allowing));
+    for (const name of ['created', 'defaulted', 'client-side', 'server-side'])
+      await client.patch(
+        HSMSIGNERS,
+        { namespace, name },
+        { status: { conditions: [ready] } },
+        { subresource: 'status' },
+      );
+    operator = await startOperator();
+  });
+
+  test.each(['created', 'defaulted'])(
+    'is ignored in an upgraded signer without evidence of a choice: %s',
+    async (name) => {
+      await expectAccess(name, 'closed', true);
+      const { status } = (await client.get(HSMSIGNERS, { namespace, name }))!;
+      const { message } = status!.conditions!.find(({ type }) => type === 'PoliciesLoaded')!;
+      expect(message).toMatch(new RegExp(`: reserve\\..*${CONFIRM_POLICY_DEFAULT}=Allow`));
+    },
+  );
+
+  test.each(['client-side', 'server-side'])('counts in an upgraded signer that was applied with it: %s', (name) =>
+    expectAccess(name, 'open'),
+  );
+
+  test('stays ignored after another edit, and counts with the annotation', async () => {
+    const key = { namespace, name: 'created' };
+    await client.patch(HSMSIGNERS, key, { spec: { statements: { tokens: [`0x${'ab'.repeat(20)}`] } } });
+    await eventually(async () =>
+      expect((await client.get(HSMSIGNERS, key))!.status?.conditions).toContainEqual(
+        expect.objectContaining({ type: 'PoliciesLoaded', observedGeneration: 2 }),
+      ),
+    );
+    await expectAccess('created', 'closed', true);
+    await client.patch(HSMSIGNERS, key, { metadata: { annotations: { [CONFIRM_POLICY_DEFAULT]: 'Allow' } } });
+    await expectAccess('created', 'open');
+  });
+
+  test('counts in a new signer, and when it is added to one that lacks it', async () => {
+    await api.create(resource('new', allowing));
+    await api.create(resource('edited', spec));
+    await expectAccess('new', 'open');
+    await expectAccess('edited', 'closed');
+    await client.patch(HSMSIGNERS, { namespace, name: 'edited' }, { spec: { policyDefault: 'Allow' } });
+    await expectAccess('edited', 'open');
   });
 });

@@ -1,5 +1,6 @@
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { SignerStatus } from '@quorum-operator/common/contracts/status.ts';
+import { closedAccounts } from '@quorum-operator/common/policies/access.ts';
 import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import {
   ACCOUNTS_FILE,
@@ -15,6 +16,7 @@ import {
 import { payeesProblem } from '@quorum-operator/common/policies/payees.ts';
 import { type Reason, reasons } from '../../domain/reasons/hsm-signer.ts';
 import type { DnsReport } from '../../domain/workload/networking/dns.ts';
+import { IGNORED_ALLOW } from './policy-default.ts';
 
 export interface GatewayPolicies {
   /** Name of the node, or of the pod with placement Deployment. */
@@ -69,9 +71,17 @@ export function policyStatus(
   // `rotate account` waits for this list, which must not show a key before the gateway knows its predecessor.
   const isCurrent = ({ name, succeeds }: SignerStatus['accounts'][number]): boolean =>
     (spec.keys.find((key) => key.name === name)?.succeeds ?? succeeds) === succeeds;
+  // With the administrator quorum, the policies in force may not be those of the spec.
+  const enforced = gateways.flatMap(({ policies }) => (policies?.hash === undefined ? [] : [policies]));
+  const active = spec.keys.filter(({ retired }) => !retired).map(({ name }) => name);
+  const closed =
+    enforced.length === 0
+      ? closedAccounts(spec, active)
+      : active.filter((name) => enforced.some((each) => each.closedAccounts?.includes(name)));
   return {
     hash,
     count: spec.policies.length,
+    ...(closed.length > 0 && { closedAccounts: closed }),
     doors: [...gateways]
       .sort((a, b) => (a.node < b.node ? -1 : 1))
       .map(({ node, policies, signing, error }) => {
@@ -99,6 +109,18 @@ export function policiesCondition(
   signer: Pick<HsmSigner, 'spec'>,
   status: NonNullable<HsmSignerStatus['policies']>,
   observed: readonly GatewayPolicies[] = [],
+  ignoresAllow = false,
+): PoliciesCondition {
+  const condition = loadedCondition(signer, status, observed);
+  if (status.closedAccounts === undefined) return condition;
+  const closed = `These accounts are closed until a policy in force names them: ${status.closedAccounts.join(', ')}.`;
+  return { ...condition, message: [condition.message, closed, ...(ignoresAllow ? [IGNORED_ALLOW] : [])].join(' ') };
+}
+
+function loadedCondition(
+  signer: Pick<HsmSigner, 'spec'>,
+  status: NonNullable<HsmSignerStatus['policies']>,
+  observed: readonly GatewayPolicies[],
 ): PoliciesCondition {
   const type = 'PoliciesLoaded';
   const problem = policiesProblem(signer);

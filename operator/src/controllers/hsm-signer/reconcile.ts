@@ -48,7 +48,7 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayP
   // 3. Apply. The checks do not need the gateways' reports, but the record of the database and the status do.
   await applyOwnership(deps, gathered);
   const applied = appliesChildren
-    ? await applyChildren(deps, { ...gathered, gateways: await gateways.read(signer) }, found, step)
+    ? await applyChildren(deps, { ...gathered, gateways: await gateways.read(gathered.signer) }, found, step)
     : gathered;
 
   // 4. Report. The checks run again, because only issuing a certificate shows that its CA is missing.

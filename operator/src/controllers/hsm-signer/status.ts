@@ -132,7 +132,7 @@ export function status(
     ...podsCondition(observation),
     ...dnsOf(observation),
     ...certificateCondition(observation, now),
-    ...(policies ? [policiesCondition(signer, policies, observation.gateways)] : []),
+    ...(policies ? [policiesCondition(signer, policies, observation.gateways, observation.ignoresAllow)] : []),
     ...warnings,
     ...(quorum ? quorumCondition(observation, quorum) : []),
   ];
@@ -152,6 +152,7 @@ export function status(
     ...optional('externalUrl', observation.exposure ? observation.exposure.url : previous?.externalUrl),
     ...optional('database', database),
     ...optional('policies', policies ?? previous?.policies),
+    policyDefaultIgnored: observation.ignoresAllow === true,
     ...certificateStatuses(observation.certificates, previous?.certificates, userCertificatesOf(observation)),
   };
 }

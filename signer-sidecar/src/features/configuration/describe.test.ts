@@ -72,7 +72,7 @@ test.each<[string, Configuration, RegExp]>([
   ],
   ['a limit of the coin', configured([pay({}, { maxValuePerDay: '7' })]), /max value per day: added.* 7 wei/],
   ['a role', configured([pay({}, { roles: ['payer', 'a, b'] })]), /roles: adds "a, b"/],
-  ['the default', configured([pay()], { policyDefault: 'Deny' }), /Allow to Deny/],
+  ['the default', configured([pay()], { policyDefault: 'Allow' }), /Deny to Allow/],
   ['an account that loses its last policy', configured([]), /Account default.*sign anything/],
   ['a payee', configured([pay()], { payees: [{ name: 'A "B"', address: PAYEE }] }), /"A \\"B\\"": added.*0xacac/],
   ['another key with the same kid', configured([pay()], {}, entry('b')), /keys: adds .* removes/],
@@ -297,4 +297,25 @@ test.each<[string, Configuration, Configuration, string[]]>([
   const sources = { units: { read: async () => COIN }, gasHasPrice: () => false, formerPayees: async () => [] };
   const { lines } = await describeDifference(sources, before, after, { before: [BOLT], after: [BOLT] });
   expect([...new Set(lines.map(({ group }) => group))].filter(isWarning)).toEqual(reasons);
+});
+
+test.each<[string, object[], object[], object, RegExp, string[]]>([
+  ['the first policy closes', [], [pay()], {}, /from "every user can sign anything" to "no user can sign"/, []],
+  ['removing the last policy opens', [pay()], [], {}, /from "no user can sign" to "every user/, ['unlimited_access']],
+  ['Allow opens', [pay()], [pay()], { policyDefault: 'Allow' }, /to "every user can sign/, ['unlimited_access']],
+])('says that %s an account that no policy names', async (_, earlier, later, settings, line, warned) => {
+  const accounts = [
+    { name: 'default', address: PAYEE },
+    { name: 'reserve', address: REGISTRY },
+  ];
+  const version = (list: object[], more = {}) => ({
+    ...configured(
+      list.map((each) => ({ ...each, accounts: ['default'] })),
+      more,
+    ),
+    accounts,
+  });
+  const [before, after] = [version(earlier), version(later, settings)];
+  expect((await describe(before, after)).find((text) => text.startsWith('Account reserve'))).toMatch(line);
+  expect((await warnings(before, after)).filter((group) => group !== 'policy_bypass')).toEqual(warned);
 });

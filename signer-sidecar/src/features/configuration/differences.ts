@@ -1,9 +1,11 @@
 /** Lists the differences between two configurations. It walks every field, so that a new field cannot go unmentioned. */
+
 import { hash } from 'node:crypto';
 import type { Policy } from '@quorum-operator/common/api/policies.ts';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import { accountAccess, effectiveDefault } from '@quorum-operator/common/policies/access.ts';
 import { recipientsOf } from '@quorum-operator/common/policies/payees.ts';
 import { quoted } from '../../base/quoted.ts';
 import { payeeKeyOf } from '../payees/edit-warnings.ts';
@@ -23,6 +25,8 @@ const AMOUNT_FIELD = /^(above$|max(Value)?Per)/;
 /** Lists without which everything is allowed. */
 const ALLOW_LIST = /^(recipients|receivers|selectors|verifyingContracts|primaryTypes|hours|privateFor)$/;
 
+const ACCESS = { open: 'every user can sign anything', named: 'limited by policies', closed: 'no user can sign' };
+
 /** Writes a field's name as words. Other keys contain a space, and stay as they are. */
 const inWords = (key: string): string => (key.includes(' ') ? key : key.replace(/[A-Z]/g, ' $&').toLowerCase());
 
@@ -31,16 +35,15 @@ export function findDifferences(before: Configuration, after: Configuration): Di
 }
 
 function treeOf(configuration: Configuration): Tree {
-  const { policies, payees = [], policyDefault = 'Allow', ...settings } = policiesIn(configuration);
-  const isOpen = (name: string): boolean =>
-    policyDefault === 'Allow' && !policies.some(({ accounts }) => accounts.includes('*') || accounts.includes(name));
+  const { policies, payees = [], ...settings } = policiesIn(configuration);
+  const policyDefault = effectiveDefault({ policies, ...settings });
   return Object.fromEntries([
     ...Object.values(configuration.issuers).map((entry) => [`Issuer ${issuerName(entry)}`, issuerTree(entry)]),
     ...(configuration.accounts ?? []).map(({ name, ...account }) => [
       `Account ${name}`,
-      { ...account, access: isOpen(name) ? 'every user can sign anything' : 'limited by policies' },
+      { ...account, access: ACCESS[accountAccess({ policies, policyDefault }, name)] },
     ]),
-    ...Object.entries({ policyDefault, ...settings }).map(([name, value]) => [`Setting ${inWords(name)}`, value]),
+    ...Object.entries({ ...settings, policyDefault }).map(([name, value]) => [`Setting ${inWords(name)}`, value]),
     ...policies.map((policy) => [`Policy ${policy.name}`, policyTree(policy)]),
     ...payees.map(({ name, ...payee }) => [payeeKeyOf(name), payee]),
   ]);

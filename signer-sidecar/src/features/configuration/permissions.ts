@@ -23,7 +23,7 @@ export const TRANSFER: string = selectorOf('transfer(address,uint256)');
 export const MINT: string = selectorOf('mint(address,uint256)');
 export const TOKEN_CALLS: readonly string[] = [TRANSFER, MINT, selectorOf('approve(address,uint256)')];
 
-/** Stands in for the policy of an account that no policy names, under `policyDefault: Allow`. */
+/** Stands in for the policy of an account that is open to every user. */
 export const OPEN: CompiledPolicy = compilePolicies([
   policySchema.parse({
     ...{ name: 'open', everyone: true, methods: [...SIGNING_METHODS] },

@@ -39,9 +39,9 @@ function outcome(policies: Input[], intent: Intent, caller?: { identity: object 
 
 const everyone = { name: 'open', everyone: true as const };
 
-test('restricts an account only if a policy names it', () => {
+test('restricts every account once there is a policy', () => {
   expect(outcome([], send())).toBe('allowed');
-  expect(outcome([{ ...everyone, accounts: ['another'] }], send({ to: undefined }))).toBe('allowed');
+  expect(outcome([{ ...everyone, accounts: ['another'] }], send({ to: undefined }))).toBe('policyDefault');
   expect(outcome([{ name: 'p', users: [{ subject: 'carol' }] }], send())).toBe('users');
   expect(outcome([{ name: 'p', accounts: ['default'], users: [{ subject: 'carol' }] }], send())).toBe('users');
 });

@@ -1,6 +1,7 @@
 /** Daily limits are not decided here. They are returned as budgets, which spending.ts charges with the nonce. */
 
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import { effectiveDefault } from '@quorum-operator/common/policies/access.ts';
 import type { CompiledPolicy, PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import { type LocalTime, localTime, within } from '@quorum-operator/common/policies/local-time.ts';
 import type { Caller } from '../../base/caller.ts';
@@ -90,15 +91,15 @@ function governs({ accounts }: CompiledPolicy, { name }: { name: string }): bool
   return accounts.has('*') || accounts.has(name);
 }
 
-function defaultVerdict({ settings }: PolicySnapshot, { name }: { name: string }): PolicyVerdict {
+function defaultVerdict({ policies, settings }: PolicySnapshot, { name }: { name: string }): PolicyVerdict {
+  const { policyDefault } = settings;
   const rule = `no policy names account ${name}`;
-  if (settings.policyDefault !== 'Deny') return { kind: 'allowed', permits: [{ rule, budgets: [] }] };
+  if (effectiveDefault({ policies, policyDefault }) === 'Allow')
+    return { kind: 'allowed', permits: [{ rule, budgets: [] }] };
+  const message = policyDefault === 'Deny' ? `${rule}, and policyDefault is Deny` : `${rule}, so it is closed`;
   const action =
-    'Ask an administrator of this signer to add a policy for the account (spec.policies of the HsmSigner).';
-  return {
-    kind: 'refused',
-    refusals: [{ rule: 'policyDefault', message: `${rule}, and policyDefault is Deny`, action }],
-  };
+    'Ask an administrator of this signer to add a policy for the account (spec.policies of the HsmSigner; its condition PoliciesLoaded has details).';
+  return { kind: 'refused', refusals: [{ rule: 'policyDefault', message, action }] };
 }
 
 function permitOf(policy: CompiledPolicy, intent: Intent, limits: readonly Limit[]): Permit {

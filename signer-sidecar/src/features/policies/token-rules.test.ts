@@ -117,9 +117,11 @@ test('requires approval above the threshold, and counts only approvers with a li
   expect(outcome([...list, payments({ maxPerDay: '10' }, { name: 'petty-cash' })], send(6n))).toBe('allowed');
 });
 
-test('refuses an unnamed account only under policyDefault Deny', () => {
+test('refuses an unnamed account once there is a policy, unless policyDefault is Allow', () => {
   const list = [payments({}, { accounts: ['treasury'] })];
-  expect(outcome(list, send())).toBe('allowed');
+  expect(outcome([], send())).toBe('allowed');
+  expect(outcome(list, send())).toBe('policyDefault');
+  expect(outcome(list, send(), { policyDefault: 'Allow' })).toBe('allowed');
   expect(outcome(list, send(), { policyDefault: 'Deny' })).toBe('policyDefault');
   expect(outcome([payments()], send(), { policyDefault: 'Deny' })).toBe('allowed');
 });
