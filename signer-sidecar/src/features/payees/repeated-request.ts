@@ -29,12 +29,14 @@ interface Repetition<Request> {
   read(addressOf: AddressOf): Promise<Request> | Request;
   /** Whether a reading is the first request. */
   isSame(request: Request): Promise<boolean> | boolean;
+  /** The error for another request, which only former payees can read. */
+  conflict(): RpcError;
 }
 
 /** Reads a request with the payees that make it the first request again, or else with the current payees. */
 export async function asFirstRead<Request>(
   context: RepetitionContext,
-  { first, read, isSame }: Repetition<Request>,
+  { first, read, isSame, conflict }: Repetition<Request>,
 ): Promise<Request> {
   const current = currentAddresses(context);
   if (first === undefined) return read(current);
@@ -53,7 +55,7 @@ export async function asFirstRead<Request>(
   };
   const matches = async (result: Request | RpcError): Promise<boolean> =>
     !(result instanceof RpcError) && isSame(result);
-  const today = await attempt(() => undefined);
+  let today = await attempt(() => undefined);
   if (names.size > 0 && !(await matches(today))) {
     const tried = new Set<string>();
     for await (const payees of payeesAtTheTime(context, first)) {
@@ -64,6 +66,7 @@ export async function asFirstRead<Request>(
       const then = await attempt((name) => payeeAddress(book, name));
       if (then instanceof RpcError && then.data.retryable) throw then;
       if (await matches(then)) return then as Request;
+      if (today instanceof RpcError && !today.data.retryable && !(then instanceof RpcError)) today = conflict();
     }
   }
   if (today instanceof RpcError) throw today;

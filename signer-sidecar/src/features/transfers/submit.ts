@@ -1,6 +1,6 @@
 /** The entry that POST /v1/transfers and POST /v1/calls share: a repeated request gets the result of its first. */
 import type { Caller } from '../../base/caller.ts';
-import { throwDatabaseError } from '../../base/errors.ts';
+import { idempotencyConflict, throwDatabaseError } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
 import type { ApprovalOf } from '../approvals/approval.ts';
 import { isSameRequest, requestApproval, sameTransfer } from '../approvals/request.ts';
@@ -51,6 +51,7 @@ export async function submit<Request extends Signable, Response>(
       first: approval,
       read: (addressOf) => read(addressOf, account),
       isSame: (each) => isSameRequest(context, approval, each),
+      conflict: () => idempotencyConflict({ approvalId: approval.id }),
     });
     await context.authorization.authenticate(caller, request.account, transferIntent(request));
     return respond.stored(sameTransfer(context, approval, request), options);
@@ -65,6 +66,7 @@ export async function submit<Request extends Signable, Response>(
       const sent = { ...requestOf(each), from: first!.address };
       return hashOf(sent, transferIntent(each).reference) === first!.requestHash && hasPayload(context, sent, first!);
     },
+    conflict: () => idempotencyConflict({ transactionId: first!.id }),
   });
   return payments.withPayingKey(request, caller, pay);
 }
