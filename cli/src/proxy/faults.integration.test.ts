@@ -190,7 +190,7 @@ test('a subscription moves before its token expires, keeps its id, and gets each
     );
   emit(0, 'a');
   token = LASTING;
-  await until(() => gateway.requests.length === 2);
+  await until(() => gateway.requests.filter(({ body }) => body.includes('eth_subscribe')).length === 2);
   for (const event of ['a', 'b']) emit(1, event);
   await until(() => client.events(id).includes('b'));
   for (const event of ['b', 'c']) emit(0, event);
@@ -205,6 +205,14 @@ test('a client that may have missed events is disconnected', async () => {
   const client = await TestSocket.open(wsUrl);
   await client.call('eth_subscribe', ['newHeads']);
   gateway.sockets[0]!.terminate();
+  expect(await client.closed).toBe(1013);
+});
+
+test('a subscriber to pending transactions is disconnected if its token was renewed too late', async () => {
+  const { gateway, wsUrl } = await started();
+  const client = await TestSocket.open(wsUrl);
+  await client.call('eth_subscribe', ['newPendingTransactions']);
+  gateway.sockets[0]!.close(1008, 'the token was revoked');
   expect(await client.closed).toBe(1013);
 });
 

@@ -1,7 +1,7 @@
 /**
  * One client's subscriptions. The gateway closes a WebSocket when its token expires, so subscriptions move to a new
  * WebSocket beforehand. Both stay open for a while, because they can reach nodes at different blocks. Duplicate events
- * are dropped.
+ * are dropped. If the new token comes too late for that, the events in between are read from the chain.
  */
 
 import { createHash } from 'node:crypto';
@@ -12,6 +12,7 @@ import { expiryOf, type Log, RETRY_MS, renewalTime } from '../login/token.ts';
 import type { Gateway } from './gateway.ts';
 import { type Call, failure, responseTo } from './json-rpc.ts';
 import { Link, type Outcome } from './link.ts';
+import { headAt, isAfter, isReplayable, missedEvents, type Position, positionOf } from './missed-events.ts';
 
 const OVERLAP_MS = 10_000;
 const NEXT_TOKEN_MS = 15_000;
@@ -26,6 +27,12 @@ interface Subscription {
   readonly idAt: Map<Link, unknown>;
   /** The WebSocket that delivered each recent event, keyed by the event's hash. */
   readonly delivered: Map<string, Link>;
+  /** Undefined if missed events cannot be read. */
+  last: Position | undefined;
+  /** The last block whose events were read from the chain. */
+  replayed?: number;
+  /** Events that wait while the missed ones are read. */
+  held?: [Link, unknown][] | undefined;
 }
 
 export interface Subscriber {
@@ -75,12 +82,15 @@ export class Subscriptions {
   async #call({ method, params }: Call): Promise<Outcome> {
     const link = this.#current ?? (await this.#move());
     if (method === 'eth_subscribe') {
+      // A token without the scope of eth_blockNumber can still subscribe.
+      const block = isReplayable(params) ? await headAt(link).catch(() => undefined) : undefined;
       return link.call(method, params, (id) => {
         this.#subscriptions.set(id, {
           id,
           params,
           idAt: new Map([[link, id]]),
           delivered: new BoundedMap(REMEMBERED_EVENTS),
+          last: block === undefined ? undefined : { block },
         });
       });
     }
@@ -133,11 +143,29 @@ export class Subscriptions {
     try {
       if (code !== TOKEN_ENDED) throw new Error(reason || 'the connection to the gateway was lost');
       if (reason.includes('expired')) await this.#nextToken(link.token);
-      await this.#move();
-      this.#log(`The gateway closed a WebSocket (${reason}). Subscribed again; events in between are missing.`);
+      await this.#resume();
+      this.#log(`The gateway closed a WebSocket (${reason}). Subscribed again, and delivered the events in between.`);
     } catch (error) {
       this.#subscriptions.clear();
       if (!this.#closed) this.#subscriber.lost(messageOf(error));
+    }
+  }
+
+  /** Subscribes again after a time without a WebSocket. Throws if a subscriber would miss an event. */
+  async #resume(): Promise<void> {
+    const subscriptions = [...this.#subscriptions.values()];
+    if (subscriptions.some(({ last }) => last === undefined))
+      throw new Error('the token was renewed too late, and the missed events cannot be read');
+    for (const subscription of subscriptions) subscription.held = [];
+    const link = await this.#move();
+    const head = await headAt(link);
+    for (const subscription of subscriptions) {
+      const { params, last, held } = subscription;
+      for (const event of await missedEvents(link, params, last!, head)) this.#notify(subscription, link, event);
+      subscription.replayed = Math.max(head, last!.block);
+      if (head > last!.block) subscription.last = { block: head };
+      subscription.held = undefined;
+      for (const [from, event] of held!) this.#receive(subscription, from, event);
     }
   }
 
@@ -152,12 +180,23 @@ export class Subscriptions {
 
   #deliver(link: Link, idAtLink: unknown, result: unknown): void {
     const subscription = [...this.#subscriptions.values()].find(({ idAt }) => idAt.get(link) === idAtLink);
-    if (subscription === undefined) return;
-    const { id, delivered } = subscription;
+    if (subscription !== undefined) this.#receive(subscription, link, result);
+  }
+
+  #receive(subscription: Subscription, link: Link, result: unknown): void {
+    const { held, replayed = -1 } = subscription;
+    if (held !== undefined) held.push([link, result]);
+    else if ((positionOf(result)?.block ?? Infinity) > replayed) this.#notify(subscription, link, result);
+  }
+
+  #notify(subscription: Subscription, link: Link, result: unknown): void {
+    const { id, delivered, last } = subscription;
     const text = JSON.stringify({ jsonrpc: '2.0', method: 'eth_subscription', params: { subscription: id, result } });
     const hash = createHash('sha256').update(text).digest('base64');
     if ((delivered.get(hash) ?? link) !== link) return;
     delivered.set(hash, link);
+    const position = positionOf(result);
+    if (last && position && isAfter(position, last)) subscription.last = position;
     this.#subscriber.notify(text);
   }
 }
