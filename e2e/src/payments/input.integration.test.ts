@@ -53,14 +53,23 @@ describe.skipIf(!postgresBinaries())('input to the REST API (Postgres)', () => {
   }, 240_000);
   afterAll(() => treasury.stop(), 60_000);
 
-  test('every route that changes something refuses an unknown query parameter', async () => {
-    for (const { method, path } of operations.filter(
-      (each) => each.method !== 'GET' && each.path !== '/v1/reports/sign',
-    )) {
+  test('every route refuses an unknown query parameter', async () => {
+    for (const { method, path } of operations.filter((each) => each.path !== '/v1/reports/sign')) {
       const { body } = await call(`${path}?dryRun=true`, path === '/v1/transfers' ? transfer : '', method);
       expect(body, path).toMatchObject({ status: 400, reason: 'invalid_params', field: 'dryRun' });
     }
     expect(await treasury.nextNonce()).toBe(0);
+  });
+
+  test.each([
+    'transactions?recipient',
+    'transactions?token',
+    'transactions?account',
+    'balances?token',
+    'statement?token',
+  ])('%s refuses an address with a wrong checksum', async (query) => {
+    const { body } = await call(`/v1/${query}=0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAee`);
+    expect(body).toMatchObject({ status: 400, field: query.split('?')[1], title: expect.stringContaining('checksum') });
   });
 
   test('a list refuses a repeated filter and an unknown cursor, and its last page has no next', async () => {

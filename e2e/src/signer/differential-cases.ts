@@ -1,6 +1,6 @@
 import { CHAIN_ID, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import type { DifferenceId } from '@quorum-operator/tools/generate/method-differences.ts';
-import { Interface, id, toQuantity } from 'ethers';
+import { Interface, id, toQuantity, ZeroHash } from 'ethers';
 
 /** Addresses and hashes on the test chain. The node and the gateway both have the key of `from`. */
 export interface ChainFixture {
@@ -33,6 +33,7 @@ export interface Case {
 
 const erc20 = new Interface(['function balanceOf(address)', 'function transfer(address, uint256)']);
 const NOBODY = `0x${'cc'.repeat(20)}`;
+const MISTYPED = '0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAee';
 const UNKNOWN = id('unknown');
 const error = (code: number) => new RegExp(`"error":{"code":${code},`);
 const [INVALID, NOT_FOUND, MALFORMED] = [error(-32602), error(-32601), error(-32600)];
@@ -145,6 +146,37 @@ function calls({ from, token, privateToken, block }: ChainFixture): Case[] {
       same('eth_estimateGas', { from, to: token, data: erc20.encodeFunctionData('transfer', [NOBODY, 0]) }),
     ),
     differs('privateEstimate', HEX, same('eth_estimateGas', { from, to: privateToken, data: balance, privateFor: [] })),
+  ];
+}
+
+/** Parameters that GoQuorum ignores or misreads. */
+function misread({ from, token, hash, block }: ChainFixture): Case[] {
+  const call = { to: token, data: erc20.encodeFunctionData('balanceOf', [from]) };
+  const logs = (criteria: object) => same('eth_getLogs', criteria);
+  const trace = (options: object) => same('debug_traceTransaction', hash, { tracer: 'callTracer', ...options });
+  return [
+    differs('pendingBlock', /"logIndex"/, logs({ fromBlock: '0x0', toBlock: 'pending' })),
+    differs('pendingBlock', HEX, same('eth_storageRoot', token, 'pending')),
+    differs('pendingBlock', /"result":true/, same('istanbul_isValidator', 'pending')),
+    differs('finalBlock', HEX, same('eth_call', call, 'safe')),
+    differs('finalBlock', /"hash"/, same('eth_getBlockByNumber', 'finalized', false)),
+    differs('futureBlock', error(-32000), logs({ fromBlock: '0x0', toBlock: '0xffffff' })),
+    differs('futureBlock', /unknown block/, same('istanbul_isValidator', '0xffffff')),
+    differs('noLogs', INVALID, logs({ toBlock: '0x0' })),
+    differs('noLogs', INVALID, logs({ blockHash: ZeroHash })),
+    differs('noLogs', INVALID, logs({ fromBlock: '0x0', topics: Array(5).fill(null) })),
+    logs({ fromBlock: block, toBlock: '0x0' }),
+    differs('unknownField', INVALID, logs({ from: '0x0' })),
+    differs('unknownField', INVALID, same('eth_call', { ...call, form: from }, 'latest')),
+    differs('unknownField', INVALID, trace({ overrides: {} })),
+    differs('checksum', INVALID, same('eth_getBalance', MISTYPED, 'latest')),
+    differs('override', INVALID, same('eth_call', call, 'latest', { [token]: { code: '0x' } })),
+    same('eth_call', call, 'latest', {}),
+    differs('callFields', INVALID, same('eth_call', { ...call, chainId: '0x1' }, 'latest')),
+    differs('callFields', INVALID, same('eth_estimateGas', { ...call, maxFeePerGas: '0x1' })),
+    differs('gasLimit', error(-32000), same('eth_call', { ...call, gasLimit: '0x1' }, 'latest')),
+    differs('slot', INVALID, same('eth_getStorageAt', token, '10', block)),
+    differs('tracerConfig', INVALID, trace({ tracerConfig: { withLog: true } })),
   ];
 }
 
@@ -273,4 +305,4 @@ function envelopes({ block }: ChainFixture): Case[] {
 }
 
 export const casesOf = (fixture: ChainFixture): Case[] =>
-  [reads, calls, filters, traces, envelopes, signing].flatMap((group) => group(fixture));
+  [reads, calls, misread, filters, traces, envelopes, signing].flatMap((group) => group(fixture));

@@ -20,6 +20,7 @@ type Row = [name: string, error: RpcError, code: number, http: number, rest: num
 /** Named after the function that creates the error. `rest` is the status under /v1. */
 const rows: Row[] = [
   ['reportTimeout', errors.reportTimeout('consensus'), -32005, 200, 422, 'report_timeout', false],
+  ['blockNotReached', errors.blockNotReached(7), -32000, 200, 422, 'block_not_reached', true],
   ['ledgerDisabled', errors.ledgerDisabled(), -32000, 409, 409, 'ledger_disabled', false],
   ['approvalRequired', errors.approvalRequired(fourEyes), -32001, 403, 403, 'approval_required', false],
   ['accountNotConfirmed', errors.accountNotConfirmed('default'), -32001, 403, 403, 'account_not_confirmed', false],

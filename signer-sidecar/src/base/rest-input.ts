@@ -1,5 +1,6 @@
 /** The rules for the query of every REST route. */
 import { z } from 'zod';
+import { refuseMistypedAddress } from './checksum.ts';
 import { invalidParams } from './errors.ts';
 import type { RestRoute } from './rest-route.ts';
 import { describeIssue } from './schema-issues.ts';
@@ -11,23 +12,27 @@ export const timeParameter = z.iso
   .refine((text) => !/^0000|[+-](1[6-9]|2\d):\d\d$/.test(text), 'has a year or an offset that does not exist');
 
 const NO_PARAMETERS = z.object({});
+const ADDRESS_PARAMETERS = new Set(['token', 'recipient']);
 
 /**
- * Refuses a repeated or invalid parameter. A route that changes something also refuses an unknown one, which its sender
- * may rely on, such as `?dryRun=true`.
+ * Refuses a repeated or invalid parameter, a mistyped address, and an unknown parameter, which its sender may rely on,
+ * such as `?dryRun=true` or a filter.
  * @throws RpcError
  */
 export function checkQuery({ method, query: schema = NO_PARAMETERS }: RestRoute, query: URLSearchParams): void {
   if (query.size === 0) return;
   for (const name of new Set(query.keys())) {
     const field = name.slice(0, 100);
-    const isKnown = Object.hasOwn(schema.shape, name);
-    if (isKnown && query.getAll(name).length > 1)
-      throw invalidParams(`${field}: is given more than once`, { field, action: 'Send one request for each value.' });
-    if (!isKnown && method !== 'GET') {
-      const action = 'Remove it from the URL. The fields of a request belong in its JSON body. Nothing was changed.';
+    if (!Object.hasOwn(schema.shape, name)) {
+      const action =
+        method === 'GET'
+          ? `Remove it from the URL. The route takes ${Object.keys(schema.shape).join(', ') || 'no parameter'}.`
+          : 'Remove it from the URL. The fields of a request belong in its JSON body. Nothing was changed.';
       throw invalidParams(`${field}: is not a query parameter of this route`, { field, action });
     }
+    if (query.getAll(name).length > 1)
+      throw invalidParams(`${field}: is given more than once`, { field, action: 'Send one request for each value.' });
+    if (ADDRESS_PARAMETERS.has(name)) refuseMistypedAddress(query.get(name), field);
   }
   parseQuery(schema, query);
 }

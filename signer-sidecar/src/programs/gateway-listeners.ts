@@ -53,6 +53,7 @@ export function createUserListener(
   const traces = config.tracing !== undefined && config.upstream !== null && config.node.role === 'Member';
   const tracing = traces ? new Tracing(config.upstream!.http, config.tracing!, forwarding.beforeReplay) : undefined;
   const dispatcher = new Dispatcher({
+    chainId: config.chain.chainId,
     nodes,
     privates,
     state,

@@ -12,7 +12,7 @@ interface Call {
 
 export const SENT_HASH = `0x${'ab'.repeat(32)}`;
 
-/** Stand-in for a node whose result is set by the call's first parameter: `{ bytes }` or `{ text }`. */
+/** Stand-in for a node whose result is set by the call's first parameter: `{ bytes }` or `{ text }`. In eth_getLogs, that is the first topic. */
 export class SizedNode {
   /** Calls with `{ held: true }` wait for this promise. */
   gate: Promise<unknown> = Promise.resolve();
@@ -62,7 +62,8 @@ export class SizedNode {
   }
 
   async #respond({ id, method, params }: Call, socket?: WebSocket): Promise<object> {
-    const { bytes, text, held } = (params[0] ?? {}) as { bytes?: number; text?: string; held?: true };
+    const first = (params[0] as { topics?: unknown[] } | undefined)?.topics?.[0] ?? params[0];
+    const { bytes, text, held } = (first ?? {}) as { bytes?: number; text?: string; held?: true };
     if (held || (this.holdsLogs && method === 'eth_getLogs')) {
       this.held += 1;
       await this.gate;

@@ -68,11 +68,44 @@ export const DIFFERENCES = {
   ),
   defaults: row('`eth_signTransaction` without `gas` or `gasPrice`', 'An error.', 'Fills them in.'),
   gasLimit: row(
-    '`gasLimit` in a transaction',
+    '`gasLimit` in a transaction or a call',
     'Ignored.',
     'Read as `gas`. If both are given and differ, error -32602.',
   ),
-  unknownField: row('An unknown field in a transaction', 'Ignored.', 'Error -32602.'),
+  unknownField: row(
+    'An unknown field in a transaction, a call, a filter or the options of a trace',
+    'Ignored.',
+    'Error -32602.',
+  ),
+  checksum: row('A mixed-case address with a wrong EIP-55 checksum', 'Accepted.', 'Error -32602.'),
+  finalBlock: row('`safe` or `finalized` as a block', 'Error -32602.', 'Read as `latest`.'),
+  pendingBlock: row(
+    '`pending` as a block of logs, `eth_storageRoot` or `istanbul_*`',
+    'Omits logs, or finds no block.',
+    'Read as `latest`.',
+  ),
+  futureBlock: row(
+    '`eth_getLogs` up to a block that the node lacks, or `istanbul_isValidator` at one',
+    'The logs so far, or false.',
+    'Error -32000.',
+  ),
+  noLogs: row(
+    'Log criteria with more than four topics or a `blockHash` of zeros, or a past `toBlock` without `fromBlock`',
+    'No logs.',
+    'Error -32602.',
+  ),
+  override: row('A state override in `eth_call`', 'Ignored.', 'Error -32602.'),
+  callFields: row(
+    "Another chain's `chainId`, or `maxFeePerGas` above 0, in `eth_call` or `eth_estimateGas`",
+    'Ignored.',
+    'Error -32602, as in a send.',
+  ),
+  slot: row('A storage slot such as `"10"`, or one that is not hex', 'Reads another slot.', 'Error -32602.'),
+  tracerConfig: row(
+    '`tracerConfig` in `debug_traceTransaction`',
+    'Ignored.',
+    'Applies `onlyTopCall`. Any other setting returns error -32602.',
+  ),
   nonceAhead: row(
     '`eth_sendTransaction` with a nonce above the next one',
     'Queues it.',

@@ -62,7 +62,7 @@ export function methodsPage(): string {
     table(['Method', 'Answered by', 'Scope', 'Wildcard', 'Ticket'], OFFERED_METHODS.map(methodRow)),
     '## Differences from GoQuorum',
     'A [test](../verification.md#gateways-and-clients) finds exactly these differences from GoQuorum 24.4.1. In addition, the gateway [replaces no pending transaction](../json-rpc-rules.md#nonces), ' +
-      'its filters [last longer and report no pending logs](../json-rpc-rules.md#logs-and-filters), and gateways without Tessera [show private state](../private-state.md).',
+      'its filters [last longer](../json-rpc-rules.md#logs-and-filters), and gateways without Tessera [show private state](../private-state.md).',
     '### At both paths',
     differences(undefined),
     '### Only at `/`',

@@ -1,6 +1,6 @@
-/** Reads log criteria exactly as GoQuorum does (FilterCriteria in eth/filters/api.go). */
+/** Reads log criteria as GoQuorum does (FilterCriteria in eth/filters/api.go), once read-params.ts has replaced `pending`. */
 
-export type BlockTag = number | 'latest' | 'pending';
+export type BlockTag = number | 'latest';
 
 export interface LogCriteria {
   readonly from: BlockTag;
@@ -30,8 +30,7 @@ export function fieldOf(object: unknown, name: string): unknown[] {
 
 /** @returns undefined for a value that geth refuses */
 export function blockTagOf(value: unknown): BlockTag | undefined {
-  if (value === undefined || value === null) return 'latest';
-  if (value === 'latest' || value === 'pending') return value;
+  if (value === undefined || value === null || value === 'latest') return 'latest';
   if (value === 'earliest') return 0;
   if (typeof value !== 'string' || !/^0x(0|[1-9a-f][0-9a-f]{0,14}|[1-7][0-9a-f]{15})$/i.test(value)) return undefined;
   return Math.min(Number(value), Number.MAX_SAFE_INTEGER);

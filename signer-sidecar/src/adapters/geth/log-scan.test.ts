@@ -91,9 +91,10 @@ test.each<[object, number, number]>([
   [{ fromBlock: 'earliest' }, 0, HEAD],
   [{ fromBlock: '0x2710', toBlock: '0x4e20' }, 10_000, 20_000],
   [{ fromBlock: '0x2711', toBlock: '0x4e1f' }, 1, 0],
-  [{ fromBlock: '0x1', toBlock: '0x7fffffffffffffff' }, 1, HEAD],
+  [{ fromBlock: '0x2710', toBlock: '0x2710' }, 10_000, 10_000],
+  [{ toBlock: toQuantity(HEAD) }, HEAD, HEAD],
+  [{ fromBlock: toQuantity(HEAD + 1) }, 1, 0],
   [{ fromBlock: '0x2710', toBlock: '0x0' }, 1, 0],
-  [{ fromBlock: '0x0', toBlock: 'pending' }, 0, FIRST_UNINDEXED - 1],
   [{ fromBlock: 'latest', 'FROMBLOC\u212a': '0X1', blockHash: null }, 1, HEAD],
 ])('answers %j with the text of a single call, in fewer than 200 calls', async (range, from, to) => {
   const node = sparse();
@@ -103,10 +104,20 @@ test.each<[object, number, number]>([
   expect(node.calls).toBeLessThan(200);
 });
 
-test("starts a range from pending with the latest block's logs, as GoQuorum does", async () => {
+test.each([
+  [{ fromBlock: '0x1', toBlock: '0x7fffffffffffffff' }, 'block_not_reached'],
+  [{ fromBlock: toQuantity(HEAD + 9), toBlock: toQuantity(HEAD + 9) }, 'block_not_reached'],
+  [{ toBlock: '0x2710' }, 'invalid_params'],
+])('refuses %j with %s', async (range, reason) => {
+  expect(JSON.parse(await sparse().scan(range))).toMatchObject({ id: 'a', error: { data: { reason } } });
+});
+
+test('waits for the last block of a range if the node is about to get it', async () => {
   const node = sparse();
-  const expected = [...node.logs(HEAD, HEAD), ...node.logs(0, 1)];
-  expect(await node.scan({ fromBlock: 'pending', toBlock: '0x1' })).toBe(textOf('a', expected));
+  const heads = [HEAD - 2, HEAD - 1, HEAD];
+  node.head = async () => heads.shift()!;
+  const { result } = JSON.parse(await node.scan({ fromBlock: toQuantity(HEAD - 2), toBlock: toQuantity(HEAD) }));
+  expect(result).toEqual([{ block: HEAD, data: 'x'.repeat(10) }]);
 });
 
 test.each<[string, (calls: number) => number]>([
@@ -200,11 +211,10 @@ test.each<[unknown[]]>([
   [[{}]],
   [[null]],
   [[{ blockHash: `0x${'00'.repeat(32)}` }]],
-  [[{ fromBlock: '0x5', toBlock: '0x5' }]],
   [[{ fromBlock: '0x00' }]],
   [[{ fromBlock: '0x0', toBlock: '0x8000000000000000' }]],
   [[{ fromBlock: '0x0', address: '0x1' }]],
   [[{ fromBlock: '0x0' }, 1]],
-])('leaves the single-block or invalid query %j to the node', (params) => {
+])('leaves %j, which is invalid or names no block number, to the node', (params) => {
   expect(rangeCriteria({ method: 'eth_getLogs', params })).toBeUndefined();
 });

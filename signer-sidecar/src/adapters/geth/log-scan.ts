@@ -2,9 +2,10 @@
  * Reads the logs of a block range from geth in pieces (ADR 0060). geth builds a whole response in memory, and the size
  * of one piece says nothing about the next. So a piece of several blocks is requested only after a fast dry run.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { toQuantity } from 'ethers';
-import { type LogRange, nodeBusy, RpcError, withLogRange } from '../../base/errors.ts';
-import type { RpcCall } from '../../base/jsonrpc.ts';
+import { blockNotReached, invalidParams, type LogRange, nodeBusy, RpcError, withLogRange } from '../../base/errors.ts';
+import { failure, type RpcCall } from '../../base/jsonrpc.ts';
 import type { Meter } from '../../base/response-budget.ts';
 import { Turns } from '../../base/turns.ts';
 import { LogAnswer } from './log-answer.ts';
@@ -15,6 +16,9 @@ import { type BlockRange, CACHE_FILLER, firstUnindexed, LogPieces } from './log-
 export const LOG_SCAN_MS = 300_000;
 /** Time after which a query gives up its slot to a waiting one. */
 const CONTENDED_SCAN_MS = 60_000;
+
+/** A client can know a block from another node. A query waits for a block that is at most this far ahead. */
+const CATCH_UP = { blocks: 8, polls: 20, pollMs: 100 } as const;
 
 export interface LogQuery {
   readonly fromBlock: string;
@@ -54,17 +58,25 @@ function dryRunOf(selection: Selection, range: BlockRange): LogQuery {
   return queryOf(selection, range, MAX_TOPICS + 1);
 }
 
-/** Returns the criteria of a valid eth_getLogs that can span several blocks. */
+/** Returns the criteria of a valid eth_getLogs that names a block by its number. */
 export function rangeCriteria({ method, params }: Omit<RpcCall, 'id'>): LogCriteria | undefined {
   if (method !== 'eth_getLogs' || !Array.isArray(params) || params.length !== 1) return undefined;
   const criteria = readLogCriteria(params[0]);
-  return criteria?.from === 'latest' || criteria?.from === criteria?.to ? undefined : criteria;
+  return criteria?.from === 'latest' && criteria.to === 'latest' ? undefined : criteria;
 }
 
-/** GoQuorum reads `pending` as block -2. As the end of a range, it selects only indexed blocks (eth/filters/filter.go). */
-function rangeOf({ from, to }: LogCriteria, head: number): BlockRange {
-  const last = to === 'pending' ? firstUnindexed(head) - 1 : to === 'latest' ? head : to;
-  return { from: typeof from === 'number' ? from : 0, to: last };
+/**
+ * A range whose numbers are reversed is empty. ethers polls for such ranges, and fails on an error.
+ * @returns an error for a range that geth would silently shorten, or whose start was left out
+ */
+function rangeOf({ from, to }: LogCriteria, head: number): BlockRange | RpcError {
+  const range = { from: from === 'latest' ? head : from, to: to === 'latest' ? head : to };
+  if (range.to > head && range.from <= range.to) return blockNotReached(head);
+  if (from !== 'latest' || range.to === head) return range;
+  return invalidParams('fromBlock: is the latest block if it is omitted, which is after toBlock', {
+    field: 'fromBlock',
+    action: 'Set fromBlock to a block number, or to "earliest".',
+  });
 }
 
 export class LogScanner {
@@ -88,15 +100,15 @@ export class LogScanner {
    */
   async scan(call: RpcCall, criteria: LogCriteria, meter: Meter, isAbandoned?: () => boolean): Promise<string> {
     const started = this.#now();
-    const head = await this.#source.head();
+    const head = await this.#headFor(criteria);
     const range = rangeOf(criteria, head);
+    // As a response, because a thrown error fails every read of a batch.
+    if (range instanceof RpcError) return JSON.stringify(failure(call.id, range));
     const pieces = new LogPieces(range, head);
     const answer = new LogAnswer(call.id, meter);
     // The named range leaves half the time as a margin, so that a retry finishes.
     let unread = range.from;
     try {
-      // A range from block -2 passes block -1, which geth reads as the latest block.
-      if (criteria.from === 'pending') await this.#source.read(queryOf(criteria, { from: head, to: head }), answer);
       for (let piece = pieces.next(); piece !== undefined && answer.error === undefined; piece = pieces.next()) {
         const elapsed = this.#now() - started;
         if (elapsed < CONTENDED_SCAN_MS / 2) unread = piece.from;
@@ -109,6 +121,14 @@ export class LogScanner {
       answer.discard();
       if (!(error instanceof RpcError) || unread === range.from) throw error;
       throw namingRange(error, call, { fromBlock: toQuantity(range.from), toBlock: toQuantity(unread - 1) });
+    }
+  }
+
+  async #headFor({ to }: LogCriteria): Promise<number> {
+    for (let polls = 0; ; polls += 1) {
+      const head = await this.#source.head();
+      if (to === 'latest' || to <= head || to > head + CATCH_UP.blocks || polls === CATCH_UP.polls) return head;
+      await sleep(CATCH_UP.pollMs);
     }
   }
 

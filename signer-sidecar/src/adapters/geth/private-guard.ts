@@ -19,12 +19,12 @@ const privateFields = new Set([
   'privacygroupid',
 ]);
 
+export const isPrivateField = (name: string): boolean => privateFields.has(name.toLowerCase());
+
 export function hasPrivateFields(value: unknown, depth = 0): boolean {
   if (typeof value !== 'object' || value === null || depth > 64) return false;
   if (Array.isArray(value)) return value.some((item) => hasPrivateFields(item, depth + 1));
-  return Object.entries(value).some(
-    ([key, item]) => privateFields.has(key.toLowerCase()) || hasPrivateFields(item, depth + 1),
-  );
+  return Object.entries(value).some(([key, item]) => isPrivateField(key) || hasPrivateFields(item, depth + 1));
 }
 
 /** @throws RpcError when a call that is passed to a node carries fields of private transactions */

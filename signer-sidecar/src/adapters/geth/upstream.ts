@@ -23,6 +23,7 @@ import {
   type UpstreamResponse,
   WITHOUT_LOGS,
 } from './chain.ts';
+import type { LogCriteria } from './log-criteria.ts';
 import { LOG_SCAN_MS, LogScanner, namingRange, rangeCriteria } from './log-scan.ts';
 import { LogSieve } from './log-sieve.ts';
 import { gethLogSource } from './log-source.ts';
@@ -48,6 +49,12 @@ export interface UpstreamOptions {
 const MAX_SHARED_BYTES = 1024 * 1024;
 
 const isSend = ({ method }: { method: string }): boolean => method.startsWith('eth_sendRaw');
+
+/** The gateway's own query for one block is sent as it is, so that its logs can be streamed. */
+function severalBlocks(call: Omit<RpcCall, 'id'>): LogCriteria | undefined {
+  const criteria = rangeCriteria(call);
+  return criteria?.from === criteria?.to ? undefined : criteria;
+}
 
 /** Time for another gateway to queue a log query, read its pieces and report a timeout itself. */
 const FORWARDED_SCAN_MS = SCAN_LIMITS.waitMs + LOG_SCAN_MS + 5_000;
@@ -143,7 +150,7 @@ export class Upstream implements ChainClient, CallForwarder {
   }
 
   async #ownCall(call: RpcCall, options?: ReadOptions): Promise<UpstreamResponse> {
-    const criteria = this.#isGateway ? undefined : rangeCriteria(call);
+    const criteria = this.#isGateway ? undefined : severalBlocks(call);
     if (criteria !== undefined)
       return parse(await this.#logs.scan(call, criteria, ownMeter(options?.maxBytes))) as UpstreamResponse;
     return (await this.#post({ jsonrpc: '2.0', ...call }, this.#ownLane([call], options))) as UpstreamResponse;
@@ -151,7 +158,7 @@ export class Upstream implements ChainClient, CallForwarder {
 
   async batch(calls: { method: string; params: unknown[] }[], options?: ReadOptions): Promise<UpstreamResponse[]> {
     if (calls.length === 0) return [];
-    if (calls.some(rangeCriteria)) {
+    if (calls.some(severalBlocks)) {
       const responses: UpstreamResponse[] = [];
       for (const [id, { method, params }] of calls.entries())
         responses.push(await this.#ownCall({ id, method, params }));

@@ -1,3 +1,4 @@
+import { hex } from '@quorum-operator/common/base/hex.ts';
 import { busy, failed, invalid } from './kinds.ts';
 import { codes, RpcError } from './rpc-error.ts';
 
@@ -58,6 +59,13 @@ export const tooManyTraces = () =>
     'too many traces are waiting',
     'Retry with fewer traces at a time, or raise spec.rpc.tracing.concurrency of the QuorumNode.',
   );
+
+export const blockNotReached = (head: number) =>
+  new RpcError(codes.server, `toBlock is beyond the node's latest block, ${hex(head)}`, {
+    reason: 'block_not_reached',
+    retryable: true,
+    action: `Set toBlock to "latest" or at most ${hex(head)}, or retry when the node has the block.`,
+  });
 
 /** Block numbers as JSON-RPC quantities. */
 export interface LogRange {

@@ -1,6 +1,7 @@
 import { successionOf } from '@quorum-operator/common/api/key-succession.ts';
 import type { GatewayConfig, SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
+import { refuseMistypedAddress } from '../../base/checksum.ts';
 import { invalidParams, throwDatabaseError } from '../../base/errors.ts';
 import { joinLineages, type RotatedKey, readRotatedKeys } from './lineages.ts';
 
@@ -145,6 +146,7 @@ export function isNamed(account: Account, nameOrAddress: string | undefined): bo
 /** @throws RpcError that lists the accounts */
 export function namedAccount(list: readonly Account[], nameOrAddress: string | undefined): Account {
   if (nameOrAddress === undefined && list.length === 1) return list[0]!;
+  refuseMistypedAddress(nameOrAddress, 'account');
   const found = list.find((account) => isNamed(account, nameOrAddress));
   if (found !== undefined) return found;
   const names = list.map(({ name }) => name).join(', ');

@@ -48,8 +48,9 @@ export async function newBlocks(node: CallForwarder, { block }: Progress): Promi
   return { items: blocks.map(({ hash }) => hash), progress: { block: block + blocks.length } };
 }
 
-/** A node silently omits the logs of blocks that it does not have, so the range ends at this node's own head. */
+/** The range ends at this node's own head. The block of a `blockHash` was mined before the filter was created. */
 export async function newLogs(node: CallForwarder, criteria: Criteria, { block }: Progress): Promise<Changes<Log>> {
+  if (criteria.blockHash !== undefined) return { items: [], progress: { block } };
   const last = Math.min(await headOf(node), criteria.toBlock ?? Number.POSITIVE_INFINITY);
   const fromBlock = Math.max(block + 1, criteria.fromBlock ?? 0);
   if (last < fromBlock) return { items: [], progress: { block } };

@@ -1,4 +1,4 @@
-/** Parses the argument of eth_newFilter as GoQuorum does (eth/filters/api.go). */
+/** Parses the argument of eth_newFilter as GoQuorum does (eth/filters/api.go), after `normalizedParams`. */
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
 import { codes, invalidParams } from '../../base/errors.ts';
@@ -20,9 +20,7 @@ const invalid = (reason: string) =>
 /** @throws RpcError */
 export function parseCriteria(value: unknown, maxBytes: number): Criteria {
   if (typeof value !== 'object' || Array.isArray(value)) throw invalid('the filter must be an object');
-  // geth matches field names without regard to case.
-  const fields = new Map(Object.entries(value ?? {}).map(([name, field]) => [name.toLowerCase(), field ?? undefined]));
-  const [from, to, blockHash] = ['fromblock', 'toblock', 'blockhash'].map((name) => fields.get(name));
+  const { address, topics, blockHash, fromBlock: from, toBlock: to } = (value ?? {}) as Record<string, unknown>;
   if (blockHash !== undefined && (from ?? to) !== undefined) {
     throw invalid('cannot specify both BlockHash and FromBlock/ToBlock, choose one or the other');
   }
@@ -31,19 +29,18 @@ export function parseCriteria(value: unknown, maxBytes: number): Criteria {
     const message = 'invalid from and to block combination: from > to';
     throw new UpstreamRpcError('eth_newFilter', { code: codes.server, message });
   }
-  const criteria = { address: fields.get('address'), topics: fields.get('topics'), blockHash, fromBlock, toBlock };
+  const criteria = { address, topics, blockHash, fromBlock, toBlock };
   if (JSON.stringify(criteria).length > maxBytes) throw invalid(`the filter is larger than ${maxBytes} bytes`);
   return criteria;
 }
 
-/** Pending logs differ from node to node, so `pending` counts as `latest`. */
 function blockNumber(field: string, value: unknown): number | undefined {
-  if (value === undefined || value === 'latest' || value === 'pending') return undefined;
+  if (value === undefined || value === 'latest') return undefined;
   if (value === 'earliest') return 0;
   if (typeof value === 'string' && /^0x(0|[1-9a-f][0-9a-f]{0,15})$/i.test(value)) {
     return Math.min(Number(value), Number.MAX_SAFE_INTEGER);
   }
-  throw invalid(`${field} must be "earliest", "latest", "pending" or a hex number without leading zeros`);
+  throw invalid(`${field} must be a block tag such as "latest", or a hex number without leading zeros`);
 }
 
 /** Builds the argument of eth_getLogs. Without `range`, uses the filter's own range or block hash. */

@@ -39,6 +39,7 @@ export class Filters {
 
   async #dispatch({ method, params }: Omit<RpcCall, 'id'>, owner: string, budget: ResponseBudget): Promise<unknown> {
     const create = (definition: Definition) => budget.borrow(() => this.#create(owner, definition));
+    refuseFurtherParams(method, params);
     if (method === 'eth_newBlockFilter') return create({ kind: 'blocks' });
     if (method === 'eth_newPendingTransactionFilter') return create({ kind: 'pending' });
     const argument = Array.isArray(params) ? params[0] : undefined;
@@ -104,8 +105,18 @@ export class Filters {
 
   async #allLogs({ definition }: Filter): Promise<unknown> {
     if (definition.kind !== 'logs') throw filterNotFound();
-    const params = [logQuery(definition.criteria)];
+    const { criteria } = definition;
+    // Unlike a query, a filter may end in the future.
+    const toBlock = criteria.toBlock && Math.min(criteria.toBlock, await headOf(this.#nodes));
+    const params = [logQuery({ ...criteria, toBlock })];
     await this.#state.refuseOtherState({ method: 'eth_getLogs', params }, definition.tessera);
     return logsOf(this.#state, params[0]!);
   }
+}
+
+/** Later versions of geth take `true` for whole pending transactions, which would get hashes here. */
+function refuseFurtherParams(method: string, params: RpcCall['params']): void {
+  const count = method === 'eth_newBlockFilter' || method === 'eth_newPendingTransactionFilter' ? 0 : 1;
+  if (Array.isArray(params) && params.slice(count).some(Boolean))
+    throw invalidParams(`too many arguments, want at most ${count}`, { action: 'Remove the further parameters.' });
 }

@@ -98,10 +98,7 @@ export function chooseFees(request: TransactionRequest, facts: ChainFacts): Fees
     const price = gasPrice ?? facts.gasPrice;
     return chosen === 0 ? { type: 0, gasPrice: price } : { type: 1, gasPrice: price, accessList: accessList ?? [] };
   }
-  if (facts.baseFee === undefined) {
-    const action = isFree(facts) ? USE_PRICE_ZERO : 'Send gasPrice, or omit all fee fields.';
-    throw feeError('this chain has no base fee (EIP-1559)', action);
-  }
+  if (facts.baseFee === undefined) throw noBaseFee(facts);
   if (gasPrice !== undefined)
     throw feeError('a transaction of type 0x2 does not accept gasPrice', 'Send maxFeePerGas instead.');
   const tip = maxPriorityFeePerGas ?? suggestedTip(facts);
@@ -118,6 +115,11 @@ export function suggestedTip(facts: ChainFacts): bigint {
 
 function isFree({ baseFee, gasPrice }: ChainFacts): boolean {
   return (baseFee ?? gasPrice) === 0n;
+}
+
+export function noBaseFee(facts: ChainFacts): RpcError {
+  const action = isFree(facts) ? USE_PRICE_ZERO : 'Send gasPrice, or omit all fee fields.';
+  return feeError('this chain has no base fee (EIP-1559)', action);
 }
 
 function feeError(message: string, action: string): RpcError {

@@ -239,13 +239,12 @@ async function withRevert(
 async function transactionListRoute(context: HistoryContext, { query, caller }: RestRequest): Promise<RestResponse> {
   const { state, limit, before, all, ...filters } = parseQuery(listQuery, query);
   // An administrator's report must not silently shrink to the caller's own payments.
-  if (all === 'true' && !readsAllPayments(caller) && Object.keys(filters).length > 0) throw mayNotListAll();
+  if (all === 'true' && !readsAllPayments(caller)) throw mayNotListAll();
   const owner = wantsAll(caller, all) && readsAllPayments(caller) ? undefined : caller.identity;
   const payments = filters.payments === 'true' || (owner === undefined && !isAdministrator(caller));
   const account = filters.account && namedAccount(context.accounts.known(), filters.account).address;
   const amounts = await amountFilters(context, filters);
-  // In lower case, because a search has always accepted any checksum.
-  const recipient = filters.recipient && recipientOf(context, filters.recipient.toLowerCase(), 'recipient');
+  const recipient = filters.recipient && recipientOf(context, filters.recipient, 'recipient');
   const page = { ...filters, ...amounts, account, recipient, payments, limit: limit + 1, before, state };
   if (before !== undefined && !(await transactionById(context.store, before))) throw unknownCursor();
   const read = () => listTransactions(context.store, owner, page);

@@ -4,6 +4,7 @@
  */
 
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
+import { isMistypedAddress, WRONG_CHECKSUM } from '../../base/checksum.ts';
 import { invalidParams } from '../../base/errors.ts';
 
 /** These limits bound one signature's cost to tens of milliseconds. Real messages are far smaller. */
@@ -211,23 +212,8 @@ function address(value: unknown, field: string): Uint8Array {
   if (typeof value !== 'string' || !/^0x[0-9a-fA-F]{40}$/.test(value)) {
     throw wrongTypedData(`${quoted(field)} must be an address: 0x and 40 hex digits`);
   }
-  const digits = value.slice(2);
-  if (!isChecksummed(digits)) {
-    throw wrongTypedData(`${quoted(field)} has an invalid EIP-55 address checksum`);
-  }
-  return word(digits);
-}
-
-/** EIP-55. A single-case address has no checksum. */
-function isChecksummed(digits: string): boolean {
-  const small = digits.toLowerCase();
-  if (digits === small || digits === digits.toUpperCase()) return true;
-  const hash = keccak256(Buffer.from(small));
-  for (let at = 0; at < small.length; at += 1) {
-    const isLarge = ((hash[at >> 1]! >> (at % 2 === 0 ? 4 : 0)) & 8) !== 0;
-    if (digits[at] !== (isLarge ? small[at]!.toUpperCase() : small[at])) return false;
-  }
-  return true;
+  if (isMistypedAddress(value)) throw wrongTypedData(`${quoted(field)} has an ${WRONG_CHECKSUM}`);
+  return word(value.slice(2));
 }
 
 function bytes(value: unknown, field: string): Buffer {

@@ -2,6 +2,7 @@
 
 import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import { z } from 'zod';
+import { refuseMistypedAddress } from '../../base/checksum.ts';
 import { invalidParams, RpcError } from '../../base/errors.ts';
 import { checkJson } from '../../base/json-text.ts';
 import { describeIssue } from '../../base/schema-issues.ts';
@@ -24,6 +25,7 @@ export function parseMessage(
     throw badMessage(method);
   }
   if (message.length > 2 + 2 * MAX_MESSAGE_BYTES) throw badMessage(method);
+  refuseMistypedAddress(address, 'address');
   return { address, message: Buffer.from(message.slice(2), 'hex') };
 }
 
@@ -58,6 +60,7 @@ export function parseTypedData(params: unknown, chainId: number): { address: str
   if (!Array.isArray(params) || params.length < 2 || !isAddress(params[0])) {
     throw wrongTypedData('params are incomplete');
   }
+  refuseMistypedAddress(params[0], 'address');
   const shape = typedDataShape.safeParse(fromJson(params[1]));
   if (!shape.success) {
     const issue = shape.error.issues[0]!;

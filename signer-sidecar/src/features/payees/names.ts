@@ -2,9 +2,9 @@
 import { ADDRESS_LIKE } from '@quorum-operator/common/api/payees.ts';
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import { type PayeeBook, payeeAddress, payeeBook, payeeKey } from '@quorum-operator/common/policies/payees.ts';
-import { getAddress } from 'ethers';
 import { distance } from 'fastest-levenshtein';
 import { z } from 'zod';
+import { refuseMistypedAddress } from '../../base/checksum.ts';
 import { invalidParams, payeeConflict, policiesNotLoaded } from '../../base/errors.ts';
 import { address } from '../../base/rest-shared.ts';
 import type { PayeeHistory } from './history.ts';
@@ -97,14 +97,9 @@ function closestPayee({ addresses, names }: PayeeBook, text: string): string | u
 
 /** Returns the address in lower case. A mixed-case address must have a valid checksum. */
 export function checked(text: string, field: string): string {
-  const invalid = (problem: string | undefined): Error =>
-    invalidParams(`${field}: ${problem}`, { field, action: 'Check the address for typos.' });
   const { error } = address.safeParse(text);
-  if (error !== undefined) throw invalid(error.issues[0]?.message);
-  const lower = text.toLowerCase();
-  try {
-    return text === lower ? lower : getAddress(text).toLowerCase();
-  } catch {
-    throw invalid('invalid EIP-55 address checksum');
-  }
+  if (error !== undefined)
+    throw invalidParams(`${field}: ${error.issues[0]?.message}`, { field, action: 'Check the address for typos.' });
+  refuseMistypedAddress(text, field);
+  return text.toLowerCase();
 }

@@ -8,6 +8,7 @@ import { address, requiredReason } from '../../base/rest-shared.ts';
 import { ADMIN_SCOPE, PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { ReaderGoneError, type Stream } from '../../base/streamed-response.ts';
 import { type Account, type Accounts, namedAccount } from '../accounts/accounts.ts';
+import { checked } from '../payees/names.ts';
 import { type AcknowledgeContext, acknowledgeDebits } from './acknowledge.ts';
 import { NATIVE } from './scan.ts';
 import { writeStatement } from './statement.ts';
@@ -57,7 +58,7 @@ const acknowledgeBody = statementQuery
   })
   .refine(({ hash, block }) => (hash === undefined) !== (block === undefined), 'must have either hash or block');
 
-const tokenOf = (name: string): string => (name === 'native' ? NATIVE : name.toLowerCase());
+const tokenOf = (name: string): string => (name === 'native' ? NATIVE : checked(name, 'token'));
 
 export function statementRoutes(context: AcknowledgeContext): RestRoute[] {
   return [

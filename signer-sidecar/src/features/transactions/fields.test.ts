@@ -57,6 +57,7 @@ describe('parseTransaction', () => {
     [{ value: `0x1${'0'.repeat(64)}` }, 'below 2^256'],
     [{ nonce: `0x${'f'.repeat(16)}` }, 'below 2^53'],
     [{ to: '0x12' }, /to: .*address/],
+    [{ to: '0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAee' }, /to: .*checksum/],
     [{ from: undefined }, 'from'],
     [{ data: '0x1' }, /data: .*even/],
     [{ data: `0x${'00'.repeat(128 * 1024 + 1)}` }, /data: .*131072/],

@@ -1,9 +1,9 @@
 /** Strictly validates a client's transaction fields. No field that affects its meaning or privacy is ignored. */
 
-import { hex } from '@quorum-operator/common/base/hex.ts';
 import { acceptField, type DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
 import { z } from 'zod';
-import { dataAndInputDiffer } from '../../adapters/geth/call-params.ts';
+import { dataAndInputDiffer, gasAndGasLimitDiffer, otherChain, quantityOf } from '../../adapters/geth/call-params.ts';
+import { isMistypedAddress, WRONG_CHECKSUM } from '../../base/checksum.ts';
 import { invalidParams } from '../../base/errors.ts';
 import { clientPrivateFields, MAX_PRIVATE_DATA_BYTES, type PrivateArgs, privateArgs } from '../../base/private-args.ts';
 import { describeIssue, shortened } from '../../base/schema-issues.ts';
@@ -27,15 +27,12 @@ const quantity = (bits: number) =>
     .transform((text) => BigInt(text));
 
 /** For fields that web3.js 1 and web3js-quorum send as the user wrote them: also a number, decimal text or padded hex. */
-const unformatted = <T extends z.ZodType>(schema: T) =>
-  z.preprocess((value) => {
-    const isScalar = typeof value === 'number' || typeof value === 'string';
-    return isScalar && /^([0-9]{1,20}|0x[0-9a-fA-F]{1,64})$/.test(String(value)) ? hex(BigInt(value)) : value;
-  }, schema);
+const unformatted = <T extends z.ZodType>(schema: T) => z.preprocess(quantityOf, schema);
 
 const address = z
   .string()
   .regex(/^0x[0-9a-fA-F]{40}$/, 'must be an address: 0x and 40 hex digits')
+  .refine((text) => !isMistypedAddress(text), WRONG_CHECKSUM)
   .transform((text) => text.toLowerCase());
 
 const data = z
@@ -105,18 +102,9 @@ export function parseTransaction(params: unknown, chainId: number): TransactionR
   const { privateFor, privateFrom, privacyFlag, mandatoryFor, isPrivate, restriction, privacyGroupId, ...rest } =
     fields;
   if (data !== undefined && input !== undefined && data !== input) throw dataAndInputDiffer();
-  if (gasLimit !== undefined && rest.gas !== undefined && rest.gas !== gasLimit) {
-    throw invalidParams('gas and gasLimit are both set and differ', {
-      field: 'gasLimit',
-      action: 'Send only one of them.',
-    });
-  }
-  if (requestedChainId !== undefined && requestedChainId !== BigInt(chainId)) {
-    throw invalidParams(`chainId is ${requestedChainId}, but this chain is ${chainId}`, {
-      field: 'chainId',
-      action: `Omit chainId, or send 0x${chainId.toString(16)}.`,
-    });
-  }
+  if (gasLimit !== undefined && rest.gas !== undefined && rest.gas !== gasLimit) throw gasAndGasLimitDiffer();
+  if (requestedChainId !== undefined && requestedChainId !== BigInt(chainId))
+    throw otherChain(requestedChainId, chainId);
   const request: TransactionRequest = { ...rest, value: value ?? 0n, data: data ?? input ?? '0x' };
   if (gasLimit !== undefined) request.gas = gasLimit;
   if (nonce !== undefined) request.nonce = Number(nonce);

@@ -202,7 +202,8 @@ describe('REST', () => {
 
   test("lists sessions without secrets, and lets only an administrator revoke another user's session", async () => {
     const { secret, id } = (await request(alice(), 'POST', '/v1/sessions', { password: 'the words of alice' })).body;
-    const own = await request(alice(), 'GET', '/v1/sessions?all=true');
+    expect((await request(alice(), 'GET', '/v1/sessions?all=true')).body.reason).toBe('administrator_required');
+    const own = await request(alice(), 'GET', '/v1/sessions');
     expect(own.text).not.toContain(secret);
     expect(new Set(own.body.sessions.map(({ subject }: { subject: string }) => subject))).toEqual(new Set(['alice']));
     const all = await request(admin, 'GET', '/v1/sessions?all=true');

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { type RestRequest, type RestRoute, route } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE } from '../../base/scopes.ts';
-import { sessionRequired } from './refusals.ts';
+import { notAdministrator, sessionRequired } from './refusals.ts';
 import {
   DAY_SECONDS,
   flagSchema,
@@ -88,12 +88,13 @@ export function sessionRoutes(sessions: Sessions): RestRoute[] {
       path: '/v1/sessions',
       scope: USER_SCOPE,
       summary: "Lists the caller's open sessions. With ?all=true, an administrator gets those of all users.",
-      query: z.object({ all: flagSchema('Return the sessions of all users. Ignored without the scope signer:admin.') }),
+      query: z.object({ all: flagSchema('Return the sessions of all users. Only for an administrator.') }),
       responses: {
         200: { description: 'The open sessions.', body: z.strictObject({ sessions: z.array(sessionSchema) }) },
       },
       async handle(request) {
-        const all = hasFlag(request, 'all') && isAdministrator(request);
+        const all = hasFlag(request, 'all');
+        if (all && !isAdministrator(request)) throw notAdministrator();
         const open = await sessions.list(requesterOf('GET /v1/sessions', request), all);
         return { status: 200, body: { sessions: open.map(sessionJson) } };
       },

@@ -1,7 +1,6 @@
 /** Refuses JSON-RPC calls from HTTP and WebSocket, handles them locally, or forwards them to geth. */
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Logger } from 'pino';
-import { normalizedParams } from '../../adapters/geth/call-params.ts';
 import type { CallForwarder } from '../../adapters/geth/chain.ts';
 import { ExplainedCalls } from '../../adapters/geth/explained-calls.ts';
 import type { NodeLink, Nodes } from '../../adapters/geth/forward/nodes.ts';
@@ -10,7 +9,8 @@ import type { PrivateState } from '../../adapters/geth/forward/private-state.ts'
 import { errorFor } from '../../adapters/geth/log-scan.ts';
 import { isErrorText, textWithAdvice, withAdvice } from '../../adapters/geth/node-advice.ts';
 import { UpstreamRpcError } from '../../adapters/geth/node-errors.ts';
-import { publicCallOf, refusePrivate, refusePrivateRaw } from '../../adapters/geth/private-guard.ts';
+import { refusePrivate, refusePrivateRaw } from '../../adapters/geth/private-guard.ts';
+import { normalizedParams } from '../../adapters/geth/read-params.ts';
 import type { Tracing } from '../../adapters/geth/tracing/tracing.ts';
 import type { Caller } from '../../base/caller.ts';
 import {
@@ -42,11 +42,13 @@ import type { Filters } from '../../features/filters/filters.ts';
 import { SocketFilters } from '../../features/filters/socket-filters.ts';
 import { PendingEstimates } from '../../features/gas/pending-estimates.ts';
 import { isPrivateEstimate, PrivateEstimates } from '../../features/gas/private-gas.ts';
+import { PendingNonces } from '../../features/nonces/pending-nonces.ts';
 import type { TenantCalls } from '../../features/tenants/calls.ts';
 import { receiptFor } from '../../features/transactions/private-outcomes.ts';
 import type { DisabledUsers } from '../../features/users/disabled-users.ts';
 import type { Signer } from '../signer/signer.ts';
 import { type Admitted, stepsOf } from './batch-steps.ts';
+import { CallChecks } from './call-checks.ts';
 import { type Dialect, inDialect } from './dialect.ts';
 
 export interface RpcCaller extends Omit<Caller, 'rules'> {
@@ -84,12 +86,14 @@ function chargeResult(result: unknown, budget: ResponseBudget): unknown {
 }
 
 export class Dispatcher {
+  readonly #chainId: number;
   readonly #nodes: Nodes;
+  readonly #checks: CallChecks;
   readonly #privates: PrivateRoute;
   readonly #state: PrivateState;
   readonly #filters: Filters;
   readonly #tracing: Tracing | undefined;
-  readonly #explained: ExplainedCalls;
+  readonly #corrected: CallForwarder;
   readonly #estimates: PrivateEstimates;
   /** Send order per WebSocket, whose messages are ordered like the calls of a batch. */
   readonly #turns = new WeakMap<object, Turns>();
@@ -100,6 +104,7 @@ export class Dispatcher {
   readonly #log: Logger;
 
   constructor(parts: {
+    chainId: number;
     nodes: Nodes;
     privates: PrivateRoute;
     state: PrivateState;
@@ -111,12 +116,15 @@ export class Dispatcher {
     metrics: Metrics;
     log: Logger;
   }) {
+    this.#chainId = parts.chainId;
     this.#nodes = parts.nodes;
+    this.#checks = new CallChecks(parts.nodes, parts.state);
     this.#privates = parts.privates;
     this.#state = parts.state;
     this.#filters = parts.filters;
     this.#tracing = parts.tracing;
-    this.#explained = new ExplainedCalls(new PendingEstimates(parts.state, parts.nodes), parts.nodes);
+    const explained = new ExplainedCalls(new PendingEstimates(parts.state, parts.nodes), parts.nodes);
+    this.#corrected = parts.signer ? new PendingNonces(explained, parts.signer.context) : explained;
     this.#estimates = new PrivateEstimates(parts.nodes, parts.privates);
     this.#signer = parts.signer;
     this.#disabled = parts.disabled;
@@ -149,7 +157,7 @@ export class Dispatcher {
     try {
       if ('error' in call) throw call.error;
       if (this.#admit(call, caller) === 'passed') {
-        await this.#checkRaw(call, caller);
+        await this.#check(call, caller);
         const body = await this.#forwarderFor(caller).pass(call);
         this.#metrics.call(caller.remoteAddress, call.method, 'ok');
         if (dialect !== 'geth' || !isErrorText(body)) return { status: 200, body: textWithAdvice(call.method, body) };
@@ -205,14 +213,14 @@ export class Dispatcher {
   /** Another gateway is served only by this pod's node, which prevents forwarding loops. */
   #forwarderFor({ identity }: RpcCaller): CallForwarder {
     if (identity.tenant !== undefined) return this.#tenantCalls.forwarderFor(identity.tenant);
-    return identity.isNode ? this.#nodes.ownOnly() : this.#explained;
+    return identity.isNode ? this.#nodes.ownOnly() : this.#corrected;
   }
 
   async #passBatch(caller: RpcCaller, calls: Admitted[], batchResponses: (RpcResponse | undefined)[]): Promise<void> {
     const refuse = ({ index, call }: Admitted, error: unknown) => {
       batchResponses[index] = this.#failed(call, caller, error).response;
     };
-    await Promise.all(calls.map((one) => this.#checkRaw(one.call, caller).catch((error) => refuse(one, error))));
+    await Promise.all(calls.map((one) => this.#check(one.call, caller).catch((error) => refuse(one, error))));
     const passed = calls.filter(({ index }) => batchResponses[index] === undefined);
     if (passed.length === 0) return;
     try {
@@ -226,11 +234,9 @@ export class Dispatcher {
     }
   }
 
-  /** Refuses a public transaction to a private contract. Skips calls that another gateway has already checked. */
-  async #checkRaw({ method, params }: RpcCall, { identity }: RpcCaller): Promise<void> {
-    if (method !== 'eth_sendRawTransaction' || identity.isNode || this.#state.tesseras().length === 0) return;
-    const call = publicCallOf(params);
-    if (call !== undefined) await this.#state.refusePublicTo(call.to, call.data);
+  /** Skips calls that another gateway has already checked. */
+  async #check(call: RpcCall, { identity }: RpcCaller): Promise<void> {
+    if (!identity.isNode) await this.#checks.check(call);
   }
 
   /** Authorizes a call and decides where it is handled. Throws RpcError if it is refused. */
@@ -244,7 +250,7 @@ export class Dispatcher {
     this.#disabled?.admit(identity, call);
     if (kind.kind !== 'passed') return 'here';
     if (call.method === 'eth_sendRawTransaction') refusePrivateRaw(call.params);
-    call.params = normalizedParams(call);
+    call.params = normalizedParams(call, this.#chainId);
     if (isPrivateEstimate(call) && identity.tenant === undefined) return 'here';
     refusePrivate(call.params);
     const needsOwner = call.method === 'eth_getTransactionReceipt' && this.#state.tesseras().length > 1;

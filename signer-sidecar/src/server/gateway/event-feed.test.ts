@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { upstreamUnavailable } from '../../base/errors.ts';
 import { failure, success } from '../../base/jsonrpc.ts';
 import { MemoryPool } from '../../base/memory-pool.ts';
-import { EventFeed, interestsOf, type Listener } from './event-feed.ts';
+import { EventFeed, interestOf, type Listener } from './event-feed.ts';
 
 const [A, B] = ['aa', 'bb'].map((byte) => `0x${byte.repeat(20)}`) as [string, string];
 const [X, Y] = ['cc', 'dd'].map((byte) => `0x${byte.repeat(32)}`) as [string, string];
@@ -17,7 +17,7 @@ function setUp() {
   const subscribe = (id: string, params: unknown[], response = success(null, '0x1')) =>
     feed.subscribe(
       id,
-      interestsOf(params)!,
+      interestOf(params)!,
       { notify: (event) => received.push(String(event)), lost: () => received.push(`lost ${id}`) },
       (listener) => {
         atNode.add(listener);
@@ -40,7 +40,6 @@ test.each<[object | null, boolean]>([
   [{ fromBlock: '0x5', toBlock: '0x5' }, true],
   [{ fromBlock: '0x6' }, false],
   [{ fromBlock: '0x0', toBlock: '0x4' }, false],
-  [{ fromBlock: '0x6', toBlock: 'pending' }, true],
 ])('a subscription to %j receives the log: %s', async (criteria, matches) => {
   const { subscribe, emit, received } = setUp();
   await subscribe('a', ['logs', criteria]);

@@ -14,7 +14,6 @@ const STREAMS = {
   newHeads: ['newHeads'],
   newPendingTransactions: ['newPendingTransactions'],
   logs: ['logs', {}],
-  pendingLogs: ['logs', { fromBlock: 'pending', toBlock: 'pending' }],
 } as const;
 
 /** An event up to this size is copied for each subscriber, and sent in one frame. */
@@ -54,21 +53,17 @@ interface Stream {
 }
 
 /**
- * Maps the parameters of eth_subscribe to streams, as SubscribeLogs in eth/filters/filter_system.go does.
+ * Maps the parameters of eth_subscribe to a stream, as SubscribeLogs in eth/filters/filter_system.go does.
  * @returns undefined for `syncing`, whose events are rare and small, and for parameters that geth refuses
  */
-export function interestsOf(params: RpcCall['params']): Interest[] | undefined {
+export function interestOf(params: RpcCall['params']): Interest | undefined {
   if (!Array.isArray(params)) return undefined;
   const [kind, filter] = params;
-  if (params.length === 1 && (kind === 'newHeads' || kind === 'newPendingTransactions')) return [{ kind }];
+  if (params.length === 1 && (kind === 'newHeads' || kind === 'newPendingTransactions')) return { kind };
   const criteria = kind === 'logs' && params.length === 2 ? readLogCriteria(filter) : undefined;
   if (criteria === undefined) return undefined;
   const { from, to } = criteria;
-  const mined: Interest = { kind: 'logs', criteria };
-  const pending: Interest = { kind: 'pendingLogs', criteria: { ...criteria, from: 'pending' } };
-  if (to === 'pending') return from === 'pending' ? [pending] : [mined, pending];
-  const isOrdered = to === 'latest' ? from !== 'pending' : typeof from === 'number' && from <= to;
-  return isOrdered ? [mined] : undefined;
+  return to === 'latest' || (from !== 'latest' && from <= to) ? { kind: 'logs', criteria } : undefined;
 }
 
 /** web3j reads an ID as a number and writes it back, so it must not start with a zero. */
@@ -90,19 +85,17 @@ export class EventFeed {
    */
   async subscribe(
     id: string,
-    interests: readonly Interest[],
+    { kind, criteria }: Interest,
     listener: Listener,
     open: (listener: Listener) => Channel,
   ): Promise<RpcResponse | undefined> {
     const opening = Buffer.from(`{"jsonrpc":"2.0","method":"eth_subscription","params":{"subscription":"${id}",`);
-    const confirmations = interests.map(({ kind, criteria }) => {
-      const stream = this.#streams.get(kind) ?? this.#start(kind, open);
-      stream.subscribers.set(id, { opening, listener, criteria, skippedBlock: stream.latestBlock });
-      return stream.confirmation;
-    });
-    const refusal = (await Promise.all(confirmations)).find((response) => 'error' in response);
-    if (refusal !== undefined) this.unsubscribe(id);
-    return refusal;
+    const stream = this.#streams.get(kind) ?? this.#start(kind, open);
+    stream.subscribers.set(id, { opening, listener, criteria, skippedBlock: stream.latestBlock });
+    const confirmation = await stream.confirmation;
+    if (!('error' in confirmation)) return undefined;
+    this.unsubscribe(id);
+    return confirmation;
   }
 
   unsubscribe(id: string): void {

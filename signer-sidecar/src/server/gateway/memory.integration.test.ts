@@ -55,7 +55,7 @@ async function gauge(name: string, of = gateway): Promise<number> {
   return (await of.metrics.registry.getSingleMetric(`quorum_door_${name}`)!.get()).values[0]!.value;
 }
 
-const logs = (bytes: number) => rpc('eth_getLogs', [{ bytes }]);
+const logs = (bytes: number) => rpc('eth_getLogs', [{ topics: [{ bytes }] }]);
 const send = rpc('eth_sendRawTransaction', ['0x00']);
 const http = (body: unknown, token = alice!, to = gateway) => post(to.ports.door, pki, body, { token });
 const outcomes = (body: Reply['body']): string[] => [body].flat().map(({ error }) => error?.data.reason ?? 'ok');
@@ -98,7 +98,10 @@ describe.each<[string, (body: unknown) => Promise<Reply['body']>]>([
 
   test('preserves non-ASCII text and large IDs in a large response', async () => {
     const text = 'é€😀'.repeat(100_000);
-    const [response, other] = await exchange([rpc('eth_getLogs', [{ text }], '€'), rpc('eth_accounts', [], 2 ** 60)]);
+    const [response, other] = await exchange([
+      rpc('eth_getLogs', [{ topics: [{ text }] }], '€'),
+      rpc('eth_accounts', [], 2 ** 60),
+    ]);
     expect([response.id, response.result === text, other.id]).toEqual(['€', true, 2 ** 60]);
   });
 
@@ -159,7 +162,7 @@ test('charges the private payloads of a batch one by one', async () => {
 
 test("stops forwarding a batch's log queries once its budget is spent", async () => {
   [node.gate, node.held] = [Promise.resolve(), 0];
-  const { body } = await http(Array(20).fill(rpc('eth_getLogs', [{ bytes: 12 * MIB, held: true }])));
+  const { body } = await http(Array(20).fill(rpc('eth_getLogs', [{ topics: [{ bytes: 12 * MIB, held: true }] }])));
   expect([count(body), node.held]).toEqual([{ answer_too_large: 20 }, 3]);
 });
 

@@ -6,7 +6,7 @@ import { failure, type RpcCall, type RpcResponse, success } from '../../base/jso
 import type { InFlight } from '../../base/limits.ts';
 import type { Charge } from '../../base/memory-pool.ts';
 import { FILTER_LIMITS } from '../../features/filters/filter.ts';
-import { type EventFeed, type Interest, interestsOf, type Listener, newSubscriptionId } from './event-feed.ts';
+import { type EventFeed, type Interest, interestOf, type Listener, newSubscriptionId } from './event-feed.ts';
 import { chargePartialMessages } from './partial-messages.ts';
 
 export const SUBSCRIPTION_LIMITS = { perWebSocket: 256, perGateway: 4_096 } as const;
@@ -91,19 +91,19 @@ export class ClientSubscriptions {
     if (!this.#slots.enter(this.#user)) throw tooManySubscriptions('gateway', this.#slots.limit);
     this.#requested += 1;
     const link = toParty ?? this.#parts.toFirst();
-    const interests = link.own && !this.#closed ? interestsOf(call.params) : undefined;
-    const response = await (interests === undefined ? this.#route(call, toParty) : this.#join(call, interests, link));
+    const interest = link.own && !this.#closed ? interestOf(call.params) : undefined;
+    const response = await (interest === undefined ? this.#route(call, toParty) : this.#join(call, interest, link));
     this.#requested -= 1;
     if ('result' in response && !this.#closed && !this.#ids.has(response.result)) this.#ids.add(response.result);
     else this.#slots.leave(this.#user);
     return response;
   }
 
-  async #join(call: RpcCall, interests: Interest[], link: NodeLink): Promise<RpcResponse> {
+  async #join(call: RpcCall, interest: Interest, link: NodeLink): Promise<RpcResponse> {
     const { feed, receiver, create } = this.#parts;
     const id = newSubscriptionId();
     this.#idsAtFeed.add(id);
-    const refusal = await feed.subscribe(id, interests, receiver, (listener) => create(link.connect, listener));
+    const refusal = await feed.subscribe(id, interest, receiver, (listener) => create(link.connect, listener));
     if (refusal === undefined) return success(call.id, id);
     this.#idsAtFeed.delete(id);
     return { ...refusal, id: call.id };

@@ -25,18 +25,28 @@ test.each([
     { DisableStack: true, disableMemory: true, limit: 7, tracer: null },
     { output: { ...steps, disableStack: true, limit: 7 } },
   ],
+  [{ tracer: 'callTracer', tracerConfig: { onlyTopCall: true, withLog: false } }, { output: { onlyTopCall: true } }],
+  [{ tracer: 'prestateTracer', tracerConfig: { diffMode: false } }, { output: { onlyTopCall: false } }],
+  [{ enableMemory: false, enableReturnData: false, tracerConfig: {} }, { output: steps }],
 ])('parses the options %j', (options, expected) => {
   expect(parseTrace([hash, options], 10_000)).toMatchObject({ hash, ...expected });
 });
 
 test.each([
   [[hash, { tracer: script }], 'only built-in'],
-  [[hash, { tracer: 'callTracer', TRACER: script }], 'only built-in'],
+  [[hash, { tracer: 'callTracer', TRACER: script }], 'twice'],
   [[hash, { tracer: ['callTracer'] }], 'only built-in'],
   [[hash, { tracer: 'callTracer ' }], 'only built-in'],
   [[hash, { tracer: '' }], 'only built-in'],
   [[hash, { disableMemory: false }], 'memory'],
   [[hash, { enableMemory: true }], 'memory'],
+  [[hash, { enableReturnData: true }], 'return data'],
+  [[hash, { disableStack: 'true' }], 'true or false'],
+  [[hash, { tracer: 'callTracer', tracerConfig: { withLog: true } }], 'tracerConfig'],
+  [[hash, { tracer: 'prestateTracer', tracerConfig: { diffMode: true } }], 'tracerConfig'],
+  [[hash, { tracerConfig: { onlyTopCall: true } }], 'tracerConfig'],
+  [[hash, { stateOverrides: {} }], 'unknown trace field: stateOverrides'],
+  [[hash, {}, {}], 'too many'],
   [[hash, { timeout: '-1s' }], 'timeout'],
   [[hash, { timeout: 5 }], 'timeout'],
   [[hash, { limit: -1 }], 'limit'],

@@ -78,9 +78,10 @@ const callGateway = async (body: unknown, send: Send = { token }, gateway = gate
   (await post(gateway.ports.door, pki, body, send)).body;
 const trace = (...params: unknown[]) => rpc('debug_traceTransaction', params);
 
-test('passes only known options to the node, within the limits', async () => {
-  const options = { ...CALLS, timeout: '9h', reexec: 9e9, debug: true, overrides: {}, tracerConfig: {} };
-  expect((await callGateway(trace(PUBLIC, options, 'more'))).result).toEqual({ type: 'CALL' });
+test('passes options to the node within the limits, and applies onlyTopCall itself', async () => {
+  const options = { ...CALLS, timeout: '9h', reexec: 9e9, tracerConfig: { onlyTopCall: true } };
+  traced = () => ({ type: 'CALL', calls: [{}] });
+  expect((await callGateway(trace(PUBLIC, options))).result).toEqual({ type: 'CALL' });
   expect(debugCalls).toEqual([['debug_traceTransaction', PUBLIC, { ...CALLS, timeout: '60000ms', reexec: 128 }]]);
 });
 

@@ -88,7 +88,10 @@ export class Tracing {
       late.throwIfAborted();
       return this.#callNode([hash, { ...options, reexec }]);
     };
-    if ('tracer' in output) return budget.run(() => runTrace({ ...output, timeout: `${timeoutMs}ms` }));
+    if ('tracer' in output) {
+      const trace = await budget.run(() => runTrace({ tracer: output.tracer, timeout: `${timeoutMs}ms` }));
+      return output.onlyTopCall ? { ...(trace as object), calls: undefined } : trace;
+    }
     const limit = output.limit === 0 ? MAX_STEPS + 1 : Math.min(output.limit, MAX_STEPS + 1);
     const always = { limit, disableMemory: true, disableReturnData: true };
     await budget.borrow(async () => {
