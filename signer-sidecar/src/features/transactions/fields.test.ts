@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { RpcError } from '../../base/errors.ts';
 import { parseTransaction } from './fields.ts';
 
-const from = `0x${'aB'.repeat(20)}`;
+const from = '0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed';
 const to = `0x${'cd'.repeat(20)}`;
 const key = `${'A'.repeat(43)}=`;
 const parse = (fields: Record<string, unknown>) => parseTransaction([{ from, to, ...fields }], 83210);
