@@ -28,6 +28,8 @@ export interface Costs {
 export interface Warning {
   readonly reason: string;
   readonly message: string;
+  /** Set for a doubt that was accepted. */
+  readonly accepted?: true | undefined;
 }
 
 export interface Parties {

@@ -124,20 +124,20 @@ test("shows each balance and the caller's own limits, and no number for an unrea
   expect((await as('anna', 'balance', '--token', eurt)).stdout).not.toContain('maxPer');
 });
 
-test('warns the requester and the approver of a mistaken recipient', async () => {
+test('stops at a mistaken recipient, and shows its acceptance to the approver', async () => {
   const recipients = { token_contract: eurt, zero_address: ZeroAddress, own_account: treasury.account };
   for (const [reason, recipient] of Object.entries(recipients)) {
-    const args = [...pay('2000', eurt, recipient), ...TOKENS];
-    const { warnings } = await json('paula', ...args, '--dry-run');
-    expect(warnings).toMatchObject([{ reason }]);
-    const { id } = await json('paula', ...args);
+    const args = [...pay('2000', eurt, recipient), ...TOKENS, '--reference', reason];
+    const { doubts } = await json('paula', ...args, '--dry-run');
+    expect(doubts).toMatchObject([{ reason }]);
+    const { id } = await json('paula', ...args, '--accept', reason);
     expect((await as('anna', 'approvals')).stdout).toMatch(new RegExp(`${id}.* ${reason}`));
-    expect((await as('anna', 'approvals', 'approve', id)).stderr).toContain(warnings[0].message);
+    expect((await as('anna', 'approvals', 'approve', id)).stderr).toContain(`Accepted doubt: ${doubts[0].message}`);
   }
 });
 
 test('explains a blocked request in readable amounts', async () => {
-  const request = async () => (await json('paula', ...pay('400000'), ...TOKENS)).id;
+  const request = async () => (await json('paula', ...pay('400000'), ...TOKENS, '--reference', randomUUID())).id;
   const [first, second] = [await request(), await request()];
   await as('anna', 'approvals', 'approve', first, '--yes', ...session('anna'));
   expect((await as('anna', 'approvals')).stdout).toMatch(

@@ -20,8 +20,12 @@ export const amountColumns: Columns<Amount> = {
   decimals: ({ decimals }) => decimals,
 };
 
+export const ACCEPTED = 'Accepted doubt';
+
 export function renderWarnings(warnings: readonly Warning[] = []): string {
-  return warnings.map(({ message }) => `Warning: ${printable(message)}\n`).join('');
+  return warnings
+    .map(({ message, accepted }) => `${accepted ? ACCEPTED : 'Warning'}: ${printable(message)}\n`)
+    .join('');
 }
 
 /** Returns nothing where gas is free. */

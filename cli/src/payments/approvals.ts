@@ -11,6 +11,7 @@ import type { Approval, RestrictedApproval, Transfer } from '../gateway/response
 import { amountColumns, amountOf, renderWarnings } from './amounts.ts';
 import { callRows } from './call-text.ts';
 import { confirm } from './confirm.ts';
+import { acceptingOf, acceptOption, DOUBT_HELP } from './doubts.ts';
 import { FILE_EXIT_HELP, followFile, postFile, reportFile } from './file-run.ts';
 import { renderRequestedFile, rowsText } from './file-text.ts';
 import { partiesOf, withName } from './parties.ts';
@@ -30,6 +31,7 @@ const options = {
   '--all': 'For list: include the requests of all users. Needs the scope signer:payments:read or signer:admin',
   ...limitOption,
   '-y, --yes': 'Do not ask before approving, or before closing a partly paid file',
+  ...acceptOption,
   ...waitOption,
   '--reason <TEXT>': 'For reject and withdraw: reason to record',
   ...listOutputOption,
@@ -43,6 +45,8 @@ export const approvals: Runnable = command({
   name: 'approvals',
   usage: ['[list] [options]', 'show|approve|reject|withdraw ID [options]'],
   description: `Manage payments and contract calls that wait for approval by other users. See docs/payments.md.
+
+${DOUBT_HELP} An approver accepts only the doubts that nobody has accepted yet.
 
 Exit codes of approve: ${EXIT_HELP}. ${FILE_EXIT_HELP}. The command is safe to repeat.
 
@@ -109,6 +113,7 @@ const hasPendingCall = (gateway: GatewayClient, all: string): Promise<boolean> =
 
 function approve(values: Values, path: string, output: 'text' | 'json'): Promise<number> {
   const wait = waitOf(values.wait);
+  const accepting = acceptingOf(values);
   return withGateway(values, async (gateway) => {
     const reviewed = gateway
       .call<Approval | RestrictedApproval>('GET', path)
@@ -117,13 +122,18 @@ function approve(values: Values, path: string, output: 'text' | 'json'): Promise
     const { file, call } = (await reviewed.catch(() => undefined)) ?? {};
     if (file) {
       const paying = withProof(values, (proof) =>
-        followFile((step) => postFile(gateway, `${path}/approve`, { wait: step }, proof), wait),
+        followFile(
+          (step) => accepting((accept) => postFile(gateway, `${path}/approve`, { wait: step, accept }, proof)),
+          wait,
+        ),
       );
       return reportFile(paying, output);
     }
     const send = (proof: Record<string, string>): Promise<Transfer> =>
-      untilSettled(() =>
-        gateway.call<Transfer>('POST', `${path}/approve`, { wait, callHash: call?.hash }, proof, wait),
+      accepting((accept) =>
+        untilSettled(() =>
+          gateway.call<Transfer>('POST', `${path}/approve`, { wait, callHash: call?.hash, accept }, proof, wait),
+        ),
       );
     return reportOutcome(
       reviewed.then(() => withProof(values, send)),

@@ -10,9 +10,10 @@ import type { DryRun } from '../gateway/responses.ts';
 import { renderWarnings } from './amounts.ts';
 import { readArtifact } from './artifact.ts';
 import { callRows } from './call-text.ts';
+import { acceptingOf, acceptOption, DOUBT_HELP } from './doubts.ts';
 import { DRY_RUN_EXIT, dryRun, reportDryRun } from './dry-run.ts';
 import { partyFields, partyOptions } from './parties.ts';
-import { idempotencyKeyOf, reportOutcome, sendOnce, waitOf, waitOption } from './send.ts';
+import { reportOutcome, requestKeyOf, sendOnce, waitOf, waitOption } from './send.ts';
 import { numberOf, stated } from './typed-amount.ts';
 
 const PATH = '/v1/calls';
@@ -25,6 +26,8 @@ export const call: Runnable = command({
   description: `Call a contract's function or create a contract from a signer's account. If a policy requires approval, the call waits for it. See docs/issue-a-token.md.
 
 Arguments are written as for cast send: 1000 or 1e18, true, 0xff, [1,2] for an array and (1,true) for a tuple. An integer is encoded as written, so a token amount is in base units. An address can be a payee's name, and a role its name, such as MINTER_ROLE. Put -- before the arguments if one starts with a dash.
+
+${DOUBT_HELP}
 
 Exit codes: 0 if the call is mined and succeeded, 1 if it is refused or reverted, 3 if it waits for approval, 4 if it is sent but not mined yet, 5 if its outcome is unknown. After 4 or 5, repeat the command with the same idempotency key. A dry run exits with 0 (allowed), 1 (refused) or 3 (needs approval).
 
@@ -42,6 +45,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     '--account <ACCOUNT>': 'Name or address of the calling account. Default: the only account',
     '--dry-run': 'Show the decoded call and the verdict of the policies. Needs no password, and signs nothing',
     '--idempotency-key <KEY>': 'Runs with the same key result in one call. Default: a new key, printed before sending',
+    ...acceptOption,
     ...waitOption,
     ...partyOptions,
     ...outputOption,
@@ -56,18 +60,21 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
       create === undefined ? { to, signature, arguments: rest } : { ...(await readArtifact(create)), arguments: given };
     const value = await weiOf(values);
     const body = { ...terms, account, value, wait: waitOf(values.wait), ...partyFields(values) };
-    const idempotencyKey = idempotencyKeyOf(values);
+    const key = requestKeyOf(values);
+    const accepting = acceptingOf(values);
     const explain = explainMissingRoute('contract calls');
     if (values['dry-run']) {
-      const running = withGateway(values, (gateway) => dryRun(gateway, PATH, body).catch(explain));
+      const running = withGateway(values, (gateway) =>
+        accepting((accept) => dryRun(gateway, PATH, { ...body, accept }, key)).catch(explain),
+      );
       return DRY_RUN_EXIT[(await reportDryRun(running, output, renderTerms)).verdict];
     }
     const sending = withGateway(values, async (gateway) => {
-      const sent = await sendOnce(values, gateway, PATH, body, idempotencyKey).catch(explain);
+      const sent = await sendOnce(values, gateway, PATH, body, key, accepting).catch(explain);
       process.stderr.write(renderWarnings(sent.warnings));
       return sent;
     });
-    return reportOutcome(sending, { output, idempotencyKey, noun: 'call' });
+    return reportOutcome(sending, { output, idempotencyKey: key.idempotencyKey, noun: 'call' });
   },
 });
 

@@ -4,12 +4,17 @@ import { table } from '../base/table.ts';
 import { ForeignResponseError, type GatewayClient, GatewayError } from '../gateway/client.ts';
 import type { DryRun } from '../gateway/responses.ts';
 import { amountOf, renderWarnings } from './amounts.ts';
-import { EXIT } from './send.ts';
+import { EXIT, type RequestKey } from './send.ts';
 
 export const DRY_RUN_EXIT = { allowed: 0, needs_approval: EXIT.awaiting_approval, refused: EXIT.refused } as const;
 
-export async function dryRun(gateway: GatewayClient, path: string, body: object): Promise<DryRun> {
-  const result = await gateway.call<DryRun>('POST', path, { ...body, dryRun: true });
+export async function dryRun(
+  gateway: GatewayClient,
+  path: string,
+  body: object,
+  { headers, fields }: RequestKey,
+): Promise<DryRun> {
+  const result = await gateway.call<DryRun>('POST', path, { ...body, ...fields, dryRun: true }, headers);
   if (result?.verdict === undefined) throw new ForeignResponseError(200);
   return result;
 }

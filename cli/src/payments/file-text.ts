@@ -7,6 +7,7 @@ import type {
 } from '@quorum-operator/common/contracts/payment-file.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
 import { printable } from '../base/printable.ts';
+import { ACCEPTED } from './amounts.ts';
 import { type Columns, renderList } from './rows.ts';
 
 type Row = Partial<RowResult>;
@@ -17,14 +18,14 @@ export const countOf = ({ rows = [] }: PaymentFile, state: RowResult['state']): 
   rows.filter((row) => row.state === state).length;
 
 /** Prints a problem that several lines have only once. */
-export function renderProblems(label: 'Error' | 'Warning', problems: readonly FileProblem[] = []): string {
+export function renderProblems(label: 'Error' | 'Warning' | 'Doubt', problems: readonly FileProblem[] = []): string {
   const groups = [...Map.groupBy(problems, ({ column, message }) => `${column} ${message}`).values()];
   return groups
     .map((same) => {
-      const { column, message, action } = same[0]!;
+      const { column, message, action, accepted } = same[0]!;
       const lines = same.flatMap(({ line }) => line ?? []);
       const where = `${lines.length === 1 ? 'line' : 'lines'} ${ranges(lines)}${column ? `, column ${column}` : ''}: `;
-      return `${label}: ${printable(`${lines.length > 0 ? where : ''}${message}${action ? `. ${action}` : ''}`)}\n`;
+      return `${accepted ? ACCEPTED : label}: ${printable(`${lines.length > 0 ? where : ''}${message}${action ? `. ${action}` : ''}`)}\n`;
     })
     .join('');
 }

@@ -1,6 +1,7 @@
 /** `pay --file`. The gateway reads the file, so that every client gets the same rows. */
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
+import type { Accepting } from '@quorum-operator/common/contracts/acceptance.ts';
 import { type FileProblem, MAX_FILE_BYTES, type PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { ValuesOf } from '../base/command-line.ts';
 import { printableJson } from '../base/printable.ts';
@@ -45,26 +46,32 @@ async function checkFile(
   gateway: GatewayClient,
   body: FileBody,
   values: Values,
+  accepting: Accepting,
 ): Promise<PaymentFile & Pick<FileBody, 'token'>> {
   try {
-    const checked = await postFile(gateway, PATH, { ...body, dryRun: true }).catch(
+    const checked = await accepting((accept) => postFile(gateway, PATH, { ...body, accept, dryRun: true })).catch(
       explainMissingRoute('payment files'),
     );
     process.stderr.write(renderProblems('Warning', checked.warnings));
-    const warnings = checked.warnings.filter(({ reason }) => reason !== 'ignored_columns');
+    const warnings = checked.warnings.filter(({ reason, accepted }) => reason !== 'ignored_columns' && !accepted);
     if (values['fail-on-warning'] && warnings.length > 0) throw new WarningError(warnings);
     return { ...checked, token: body.token };
   } catch (error) {
     if (lacksAsset(error) && canAsk())
-      return checkFile(gateway, { ...body, ...(await stated('the file', { token: undefined })) }, values);
+      return checkFile(gateway, { ...body, ...(await stated('the file', { token: undefined })) }, values, accepting);
     return reportRefusal(error, values.output, values['dry-run'] ? { dryRun: true, verdict: 'refused' } : {});
   }
 }
 
 /** Checks the file, asks, and pays. Returns the exit code. */
-export async function payFile(gateway: GatewayClient, body: FileBody, values: Values): Promise<number> {
+export async function payFile(
+  gateway: GatewayClient,
+  body: FileBody,
+  values: Values,
+  accepting: Accepting,
+): Promise<number> {
   const { output } = values;
-  const { token, ...checked } = await withPayeeHint(gateway, undefined, checkFile(gateway, body, values));
+  const { token, ...checked } = await withPayeeHint(gateway, undefined, checkFile(gateway, body, values, accepting));
   if (values['dry-run']) {
     const { state: verdict, rows } = checked;
     process.stdout.write(
@@ -78,7 +85,11 @@ export async function payFile(gateway: GatewayClient, body: FileBody, values: Va
   if (checked.unpaid.length > 0 && !values.yes) await confirm('pay this file', 'this run paid nothing');
   return reportFile(
     withProof(values, (proof) =>
-      followFile((wait, run = checked.run) => postFile(gateway, PATH, { ...body, token, run, wait }, proof), body.wait),
+      followFile(
+        (wait, run = checked.run) =>
+          accepting((accept) => postFile(gateway, PATH, { ...body, token, accept, run, wait }, proof)),
+        body.wait,
+      ),
     ),
     output,
   );

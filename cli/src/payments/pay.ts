@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import type { Accepting } from '@quorum-operator/common/contracts/acceptance.ts';
 import { DECIMAL_MARKS, type DecimalMark } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { command, INCOMPLETE, oneOf, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
@@ -8,6 +9,7 @@ import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { proofOptions } from '../gateway/proof.ts';
 import type { DryRun, Transfer } from '../gateway/responses.ts';
 import { renderWarnings } from './amounts.ts';
+import { acceptingOf, acceptOption, DOUBT_HELP } from './doubts.ts';
 import { DRY_RUN_EXIT, dryRun, reportDryRun } from './dry-run.ts';
 import { payFile, readPaymentFile } from './file.ts';
 import { FILE_EXIT_HELP } from './file-run.ts';
@@ -16,8 +18,9 @@ import { withPayeeHint } from './payee-hint.ts';
 import {
   describeTerms,
   EXIT_HELP,
-  idempotencyKeyOf,
+  type RequestKey,
   reportOutcome,
+  requestKeyOf,
   sendOnce,
   WarningError,
   waitOf,
@@ -43,7 +46,8 @@ const options = {
     "Send the reference to the token's recipient. Every member can read it, unless the token is private",
   '--dry-run': 'Show the verdict of the policies and what is left of each limit. Needs no password, and signs nothing',
   '--mint': "Create the tokens with mint(address,uint256), instead of paying from the account's balance",
-  '--fail-on-warning': 'Pay nothing and exit with 1 if the payment has a warning',
+  ...acceptOption,
+  '--fail-on-warning': 'Pay nothing and exit with 1 if the payment has a warning other than an accepted doubt',
   '--idempotency-key <KEY>': 'Runs with the same key result in one payment. Default: a new key, printed before sending',
   ...waitOption,
   ...partyOptions,
@@ -57,7 +61,7 @@ export const pay: Runnable = command({
   usage: ['AMOUNT RECIPIENT --token ADDRESS|native --units token|base [options]', '--file FILE [options]'],
   description: `Transfer ERC-20 tokens or the chain's coin from a signer's account to RECIPIENT, an address or a payee's name. At a terminal, the command asks for a missing asset or unit. See docs/payments.md.
 
-The command warns of dust, of a reference that resembles a paid one, of a payee whose address has changed, and of paying the token contract, the zero address, the account itself or an address that is not among the declared payees. At a terminal, the warning comes before the password prompt.
+${DOUBT_HELP} A warning, such as of dust or an unknown payee, stops nothing. At a terminal, it comes before the password prompt.
 
 Exit codes: ${EXIT_HELP}. After 4 or 5, repeat the command with the same idempotency key. ${FILE_EXIT_HELP}. A dry run exits with 0 (allowed), 1 (refused) or 3 (needs approval).
 
@@ -75,6 +79,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
   once: ['file', 'token', 'units', 'decimal-mark'],
   options,
   async run(values, [amount, recipient]) {
+    const accepting = acceptingOf(values);
     if (values.file !== undefined) {
       refuseBesideFile(values, amount);
       const body = {
@@ -84,27 +89,35 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
         file: await readPaymentFile(values.file),
         fileName: values.file === '-' ? undefined : printable(basename(values.file)),
       };
-      return withGateway(values, (gateway) => payFile(gateway, body, values));
+      return withGateway(values, (gateway) => payFile(gateway, body, values, accepting));
     }
     if (amount === undefined || recipient === undefined) return INCOMPLETE;
     const { output } = values;
     const body = await transferBody(values, amount, recipient);
-    const idempotencyKey = idempotencyKeyOf(values);
+    const key = requestKeyOf(values);
     if (values['dry-run']) {
       const result = await withGateway(values, (gateway) =>
-        withPayeeHint(gateway, recipient, reportDryRun(dryRun(gateway, PATH, body), output, renderTerms)),
+        withPayeeHint(
+          gateway,
+          recipient,
+          reportDryRun(
+            accepting((accept) => dryRun(gateway, PATH, { ...body, accept }, key)),
+            output,
+            renderTerms,
+          ),
+        ),
       );
       if (values['fail-on-warning']) refuseWarnings(result);
       return DRY_RUN_EXIT[result.verdict];
     }
     const send = async (gateway: GatewayClient): Promise<Transfer> => {
-      const reviewed = await reviewBeforePaying(values, gateway, body);
-      const transfer = await sendOnce(values, gateway, PATH, body, idempotencyKey);
+      const reviewed = await reviewBeforePaying(values, gateway, body, key, accepting);
+      const transfer = await sendOnce(values, gateway, PATH, body, key, accepting);
       if (!reviewed) process.stderr.write(renderWarnings(transfer.warnings));
       return transfer;
     };
     const sending = withGateway(values, (gateway) => withPayeeHint(gateway, recipient, send(gateway)));
-    return reportOutcome(sending, { output, idempotencyKey });
+    return reportOutcome(sending, { output, idempotencyKey: key.idempotencyKey });
   },
 });
 
@@ -112,20 +125,24 @@ const renderTerms = (result: DryRun): string =>
   result.amount ? `${result.operation === 'mint' ? 'Mint' : 'Payment'}: ${printable(describeTerms(result))}\n` : '';
 
 /**
- * Prints the warnings of a dry run, if a person or --fail-on-warning can still stop the payment.
+ * Settles the doubts and prints the warnings of a dry run, if a person or --fail-on-warning can still stop the payment.
  * @returns whether the dry run took place
  */
 async function reviewBeforePaying(
   values: ValuesOf<typeof options>,
   gateway: GatewayClient,
   body: object,
+  key: RequestKey,
+  accepting: Accepting,
 ): Promise<boolean> {
   const strict = values['fail-on-warning'];
   if (!strict && !process.stdin.isTTY) return false;
-  const result = await dryRun(gateway, PATH, body).catch((error: unknown) => {
-    // The payment reports its own error, and a repeated one can succeed although its dry run fails.
-    if (strict || !(error instanceof GatewayError)) throw error;
-  });
+  const result = await accepting((accept) =>
+    dryRun(gateway, PATH, { ...body, accept }, key).catch((error: unknown) => {
+      // The payment reports its own error, and a repeated one can succeed although its dry run fails.
+      if (strict || !(error instanceof GatewayError)) throw error;
+    }),
+  );
   if (!result) return false;
   process.stderr.write(renderWarnings(result.warnings));
   if (strict) refuseWarnings(result);
@@ -133,7 +150,8 @@ async function reviewBeforePaying(
 }
 
 function refuseWarnings({ warnings }: DryRun): void {
-  if (warnings.length > 0) throw new WarningError(warnings);
+  const open = warnings.filter(({ accepted }) => !accepted);
+  if (open.length > 0) throw new WarningError(open);
 }
 
 function refuseBesideFile(values: ValuesOf<typeof options>, amount: string | undefined): void {

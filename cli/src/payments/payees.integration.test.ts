@@ -26,7 +26,8 @@ const pay = (amount: number, to: string) => [
   ...session('paula'),
 ];
 const dryRun = (to: string) => json('paula', ...pay(SMALL, to), '--dry-run');
-const approve = (id: string) => as('anna', 'approvals', 'approve', id, '--yes', ...session('anna'));
+const approve = (id: string, ...flags: string[]) =>
+  as('anna', 'approvals', 'approve', id, '--yes', ...flags, ...session('anna'));
 
 async function declare(addresses: Record<string, string>, recipients?: string[]): Promise<void> {
   const payees = Object.entries({ ...addresses, Globex: GLOBEX }).map(([name, address]) => ({ name, address }));
@@ -104,7 +105,8 @@ test.each([
     expect((await send(NAME, amount - 1)).reason).toBe('idempotency_conflict');
     expect((await dryRun(NAME)).receiver).toBe(payees[NAME]);
   }
-  if (amount === LARGE) expect((await approve(id)).stderr).toContain('not a declared payee');
+  if (amount === LARGE)
+    expect((await approve(id, '--accept', 'payee_changed')).stderr).toContain('not a declared payee');
   expect((await treasury.paid()) - before).toBe(amount);
 });
 
@@ -119,6 +121,7 @@ test('a payment file takes names, and its request keeps their addresses', async 
 
   await declare({ [NAME]: OTHER });
 
-  expect((await approve(requested.approval.id)).code).toBe(0);
+  expect((await approve(requested.approval.id)).stderr).toContain('--accept payee_changed');
+  expect((await approve(requested.approval.id, '--accept', 'payee_changed')).code).toBe(0);
   expect(await treasury.paid()).toBe(before + LARGE);
 });

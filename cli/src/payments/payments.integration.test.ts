@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { post } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
@@ -30,7 +31,7 @@ function json({ code, stdout, stderr }: Output) {
 }
 
 const request = async (...args: string[]): Promise<string> =>
-  json(await pay('paula', '600', ...JSON_OUTPUT, ...args)).id;
+  json(await pay('paula', '600', '--idempotency-key', randomUUID(), ...JSON_OUTPUT, ...args)).id;
 const nonce = async () => Number(await treasury.chain.rpc('eth_getTransactionCount', [treasury.account, 'pending']));
 
 describe('pay', () => {
@@ -264,7 +265,8 @@ describe('payments', () => {
       token: read('peter.jwt'),
       headers: { 'quorum-session': read('peter.session') },
     };
-    const transfer = () => post(port, pki, { token, receiver: PAYEE, amount: '3', wait: 0 }, send);
+    const transfer = () =>
+      post(port, pki, { token, receiver: PAYEE, amount: '3', reference: randomUUID(), wait: 0 }, send);
     for (let round = 0; round < 3; round += 1) await Promise.all(Array.from({ length: 67 }, transfer));
     expect(new Set((await list('peter', '--amount', '3', ...inBaseUnits())).map(({ id }) => id)).size).toBe(201);
     expect(await list('peter', '--limit', '201')).toHaveLength(201);

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
+import type { Accepting } from '@quorum-operator/common/contracts/acceptance.ts';
 import { FINAL_REASONS, IDEMPOTENCY_KEY } from '@quorum-operator/common/contracts/payment-status.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { ValuesOf } from '../base/command-line.ts';
@@ -79,26 +80,38 @@ export function untilSettled(send: () => Promise<Transfer>, pauseMs?: number): P
   }, pauseMs);
 }
 
-type KeyOption = { readonly 'idempotency-key': string | undefined };
+export interface RequestKey {
+  readonly idempotencyKey: string;
+  readonly headers: Record<string, string>;
+  /** A generated key does not recognize a second run of the command, so the signer must look for one. */
+  readonly fields: { readonly keyGenerated?: true };
+}
 
-export function idempotencyKeyOf({ 'idempotency-key': key = randomUUID() }: KeyOption): string {
-  if (!IDEMPOTENCY_KEY.test(key)) throw new Error('--idempotency-key: expected 1 to 200 visible ASCII characters');
-  return key;
+export function requestKeyOf({ 'idempotency-key': chosen }: { 'idempotency-key': string | undefined }): RequestKey {
+  const idempotencyKey = chosen ?? randomUUID();
+  if (!IDEMPOTENCY_KEY.test(idempotencyKey))
+    throw new Error('--idempotency-key: expected 1 to 200 visible ASCII characters');
+  const fields = chosen === undefined ? { keyGenerated: true as const } : {};
+  return { idempotencyKey, headers: { 'idempotency-key': idempotencyKey }, fields };
 }
 
 /** Asks for the user's password if needed, and posts `body` until its outcome is known. */
 export function sendOnce(
-  values: ValuesOf<typeof proofOptions> & KeyOption,
+  values: ValuesOf<typeof proofOptions>,
   gateway: GatewayClient,
   path: string,
   body: { readonly wait: number },
-  idempotencyKey: string,
+  { idempotencyKey, headers, fields }: RequestKey,
+  accepting: Accepting,
 ): Promise<Transfer> {
   return withProof(values, (proof) => {
     // Printed first, so that the user has the key even if this process is killed.
-    if (values['idempotency-key'] === undefined) process.stderr.write(`Idempotency key: ${idempotencyKey}\n`);
-    const headers = { ...proof, 'idempotency-key': idempotencyKey };
-    return untilSettled(() => gateway.call<Transfer>('POST', path, body, headers, body.wait));
+    if (fields.keyGenerated) process.stderr.write(`Idempotency key: ${idempotencyKey}\n`);
+    return accepting((accept) =>
+      untilSettled(() =>
+        gateway.call<Transfer>('POST', path, { ...body, ...fields, accept }, { ...proof, ...headers }, body.wait),
+      ),
+    );
   });
 }
 

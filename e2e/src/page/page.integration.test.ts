@@ -173,6 +173,48 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     expect(await Promise.all(received.map((read) => read()))).toEqual(['8400', '6120.75'].map(parseEther));
   });
 
+  test("asks about a payment's doubt before it signs, and shows the acceptance to the approver", async () => {
+    const payer = await visit('paula', 'pay');
+    await payer.submit({ Payee: bank.token, Amount: '19000', Reference: 'burn/1' });
+    await payer.sees('This may be a mistake', 'usually lost');
+    await payer.audit('pay-doubt');
+    await payer.press('Accept and continue');
+    await payer.press('Cancel');
+    expect(await payer.button('Request approval').count()).toBe(0);
+    await payer.press('Review payment');
+    await payer.acceptDoubt();
+    await payer.pressAndSign('Request approval');
+    await payer.sees('0 of 1 approved');
+    const approver = await (await Tab.open(browser, payer.page.url())).signIn('anna');
+    await approver.sees('accepted as intended', 'usually lost');
+    await approver.audit('approval-accepted-doubt');
+    await approver.press('Reject');
+    await approver.press('Reject request');
+    await approver.sees('Rejected by anna');
+  });
+
+  test("asks about a file's doubt, and asks its approver only about one that arose later", async () => {
+    const received = await bank.watch(ACME);
+    const payer = await visit('paula', 'file');
+    await payer.upload(`${ACME};11000;acme/0077`, `${ACME};2;acme/78`, `${bank.token};1;burn/2`);
+    await payer.sees('This may be a mistake', 'Line 4:');
+    await payer.audit('file-doubt');
+    await payer.acceptDoubt();
+    await payer.pressAndSign('Request approval');
+    await payer.sees('0 of 1 approved');
+    const twin = { receiver: ACME, token: bank.token, amountUnits: 'token', amount: '2', reference: 'acme/078' };
+    await bank.rest('paula', '/v1/transfers', { ...twin, accept: ['similar_reference'], password: PASSWORD, wait: 30 });
+    const approver = await (await Tab.open(browser, payer.page.url())).signIn('anna');
+    await approver.sees('accepted as intended');
+    await approver.pressAndSign('Approve and pay');
+    await approver.sees('This may be a mistake', 'Line 3:');
+    await approver.audit('approval-doubt');
+    expect(await received()).toBe(parseEther('2'));
+    await approver.acceptDoubt();
+    await approver.sees('Every row is paid');
+    expect(await received()).toBe(parseEther('11004'));
+  });
+
   test('takes a decimal mark, and shows what a stopped file has paid before and after its rejection', async () => {
     const received = await bank.watch(ACME);
     const rows = Array.from({ length: 3 }, (_, at) => `${ACME};${at === 0 ? '12.500' : '1'};run/${at}`);
@@ -454,7 +496,14 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await bank.chain.rpc('anvil_setBalance', [account, toQuantity(parseEther('9'))]);
     writeFileSync(bank.pki.file(PAYEES_FILE), JSON.stringify([{ name: ACME, address }]));
     bank.declare({ name: 'coin', roles: ['payer'], selectors: ['0x'], valueApproval: { roles: ['approver'] } });
-    const body = { receiver: ACME, amount: '2', amountUnits: 'token', reference: 'acme/4751', password: PASSWORD };
+    const body = {
+      receiver: ACME,
+      amount: '2',
+      amountUnits: 'token',
+      reference: 'acme/4751',
+      accept: ['payee_changed'],
+      password: PASSWORD,
+    };
     await expect
       .poll(() => bank.rest('paula', '/v1/transfers', { ...body, dryRun: true }))
       .toMatchObject({ verdict: 'needs_approval', receiver: address });

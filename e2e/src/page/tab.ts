@@ -91,6 +91,12 @@ export class Tab {
     await this.submit({ 'Signing password': PASSWORD });
   }
 
+  async acceptDoubt(): Promise<void> {
+    await this.#tabTo(this.page.getByLabel('This is intended'));
+    await this.page.keyboard.press('Space');
+    await this.press('Accept and continue');
+  }
+
   async upload(...rows: string[]): Promise<void> {
     const buffer = Buffer.from(['recipient;amount;reference', ...rows].join('\r\n'));
     await this.page.getByLabel('Payment file').setInputFiles({ name: 'invoices.csv', mimeType: 'text/csv', buffer });

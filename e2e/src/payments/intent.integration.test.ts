@@ -48,17 +48,18 @@ describe.skipIf(!postgresBinaries())(`doubtful payments on ${CHAIN} (Postgres)`,
     (await treasury.call('carol', `/v1/approvals/${id}`, undefined, { gateway: 1 })).body;
   const paid = async () => (await treasury.transfersOnChain(token)).map(({ amount }) => Number(amount) / 1e6);
 
-  test("shows a file's warnings with payee and amount to the payer and the approver", async () => {
+  test("shows a file's doubts with payee and amount to the payer and the approver", async () => {
     const args = [...file('Acme GmbH;1.250;a', 'O’Brien Ltd;12,50;b;points'), '--token', token];
-    const warnings = [{ line: 3, reason: 'asset_mismatch', message: containing('12.50', OBRIEN, 'points') }];
+    const doubts = [{ line: 3, reason: 'asset_mismatch', message: containing('12.50', OBRIEN, 'points') }];
 
     expect(await pay(...args)).toMatchObject({
       code: 1,
       errors: [{ line: 2, reason: 'ambiguous_amount', message: containing('1.25 or 1250') }],
     });
     args.push('--decimal-mark', 'comma');
-    expect(await pay(...args, '--fail-on-warning')).toMatchObject({ code: 1, warnings });
-    expect((await asApprover((await pay(...args)).approval.id)).file.warnings).toMatchObject(warnings);
+    expect(await pay(...args)).toMatchObject({ code: 1, doubts });
+    const { approval } = await pay(...args, '--accept', 'asset_mismatch');
+    expect((await asApprover(approval.id)).file.warnings).toMatchObject([{ ...doubts[0], accepted: true }]);
     expect(await paid()).toEqual([]);
   });
 
@@ -76,34 +77,33 @@ describe.skipIf(!postgresBinaries())(`doubtful payments on ${CHAIN} (Postgres)`,
     expect(await paid()).toEqual([]);
   });
 
-  test("warns of a typed amount with two readings, but not of a program's", async () => {
+  test("refuses a typed amount with two readings, but not a program's", async () => {
     const args = ['12.500', ACME, '--token', token, '--units', 'token', '--fail-on-warning'];
 
     expect(await quorum('pay', ...args)).toMatchObject({ code: 1, stderr: containing('12.50 or 12500') });
     expect(await pay(...args, '--decimal-mark', 'comma')).toMatchObject({ code: 3, amount: '12500000000' });
     expect((await transfer('12.500', 'f')).warnings).toEqual([]);
     expect((await transfer('1,250', 'g')).action).toBe('Write 1250 or 1,25.');
-    const { id } = await transfer('999.999', 'h', { amountTyped: true });
-    expect((await asApprover(id)).warnings).toMatchObject([{ reason: 'ambiguous_amount' }]);
+    expect((await transfer('999.999', 'h', { amountTyped: true })).reason).toBe('invalid_params');
     expect(await paid()).toEqual([12.5]);
   });
 
-  test('warns of a reference that resembles a paid one with the same terms', async () => {
+  test('stops at a reference that resembles a paid one with the same terms', async () => {
     const { id } = await transfer('2000', '0042');
     const first = (await treasury.call('carol', `/v1/approvals/${id}/approve`, { wait: 30 })).body;
     const warning = { reason: 'similar_reference', message: containing(first.id, '"0042"', 'paid 2,000.00', ACME) };
     const rows = ['2000;42', '2000;0043', '2001;042', '5;INV-7', '5;inv 007'].map((row) => `Acme GmbH;${row}`);
 
-    expect(await pay(...file(...rows), '--token', token, '--fail-on-warning')).toMatchObject({
+    expect(await pay(...file(...rows), '--token', token)).toMatchObject({
       code: 1,
-      warnings: [
+      doubts: [
         { line: 2, ...warning },
         { line: 6, reason: 'similar_reference' },
       ],
     });
-    expect((await transfer('2000', '42', { dryRun: true }, 'carol')).warnings).toEqual([]);
-    expect((await transfer('2000', '42', { dryRun: true, receiver: OBRIEN })).warnings).toEqual([]);
-    const again = await transfer('2000', '42', {}, 'bob');
+    expect((await transfer('2000', '42', { dryRun: true }, 'carol')).doubts).toBeUndefined();
+    expect((await transfer('2000', '42', { dryRun: true, receiver: OBRIEN })).verdict).toBe('needs_approval');
+    const again = await transfer('2000', '42', { accept: ['similar_reference'] }, 'bob');
     expect([again, await asApprover(again.id)]).toMatchObject([{ warnings: [warning] }, { warnings: [warning] }]);
     expect(await paid()).toEqual([2000]);
   });
@@ -116,8 +116,8 @@ describe.skipIf(!postgresBinaries())(`doubtful payments on ${CHAIN} (Postgres)`,
     expect((await transfer('1', '0999')).reason).toBe('not_moved');
     await setMode(tokenModes.normal);
 
-    expect((await transfer('1', '100', { dryRun: true })).warnings).toMatchObject([{ message: containing('"0100"') }]);
-    expect((await transfer('1', '999', { dryRun: true })).warnings).toEqual([]);
+    expect((await transfer('1', '100', { dryRun: true })).doubts).toMatchObject([{ message: containing('"0100"') }]);
+    expect((await transfer('1', '999', { dryRun: true })).verdict).toBe('allowed');
   });
 
   test('tells only its payer what a corrected row has paid, and to whom', async () => {

@@ -1,6 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { answerAtTerminal } from '@quorum-operator/cli/test/payments/terminal.ts';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
+import { startPlugin } from '@quorum-operator/cli/test/plugin.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { parseEther, toBeHex } from 'ethers';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -22,7 +24,7 @@ describe.skipIf(!postgresBinaries())(`the plugin's defaults on ${CHAIN} (Postgre
     const { account, chain, priced } = treasury;
     const coins = parseEther('100');
     await (priced ? treasury.fund(account, coins) : chain.send('anvil_setBalance', [account, toBeHex(coins)]));
-    tokens = await treasury.newTokens(12, 10n ** 12n);
+    tokens = await treasury.newTokens(10, 10n ** 12n);
     const approval = { above: '900000000', roles: ['approver'] };
     const valueApproval = { above: String(parseEther('5')), roles: ['approver'] };
     await treasury.declare([
@@ -106,5 +108,89 @@ describe.skipIf(!postgresBinaries())(`the plugin's defaults on ${CHAIN} (Postgre
       stderr: expect.stringMatching(/names no token.*6\.1250/s),
     });
     expect(await coins()).toBe(6.125);
+  });
+
+  const doubted = (reason: string) => ({
+    code: 1,
+    reason: 'doubtful_payment',
+    doubts: [{ reason }],
+    stderr: expect.stringMatching(new RegExp(`Doubt: .*add --accept ${reason}$`, 's')),
+  });
+  const inTokens = () => ['--token', token, '--units', 'token'];
+
+  test('stops the second run of a payment that was killed without a reference, and finishes it with its key', async () => {
+    const args = ['700', payee, ...inTokens()];
+    const nonce = await treasury.nextNonce();
+    const first = startPlugin(['pay', ...args, ...(await treasury.login('alice'))]);
+    await until(async () => (await treasury.nextNonce()) > nonce, 'the transaction', 60_000);
+    first.child.kill('SIGKILL');
+    await first.code;
+    const key = ['--idempotency-key', /Idempotency key: (\S+)/.exec(first.output.stderr)![1]!];
+
+    expect(await pay(...args, '--yes')).toMatchObject(doubted('repeated_request'));
+    expect(await pay(...args, '--dry-run')).toMatchObject({ ...doubted('repeated_request'), verdict: 'refused' });
+    expect(await pay(...args, ...key)).toMatchObject({ code: 0 });
+    answerAtTerminal('n', 'y');
+    expect(await pay(...args, ...key)).toMatchObject({ code: 0 });
+    expect(await pay(...args)).toMatchObject(doubted('repeated_request'));
+    expect(await paid()).toEqual([700]);
+    expect(await pay(...args)).toMatchObject({ code: 0, warnings: [{ reason: 'repeated_request', accepted: true }] });
+    expect(await paid()).toEqual([700, 700]);
+  });
+
+  test('stops the second run of a call', async () => {
+    payee = await treasury.sendFromOutside(null, TAKES_ANY_CALL);
+    const call = (...flags: string[]) =>
+      run('alice', 'call', payee, 'deposit()', '--value=1', '--units=token', ...flags);
+
+    expect(await call()).toMatchObject({ code: 0 });
+    expect(await call()).toMatchObject(doubted('repeated_request'));
+    expect(await coins()).toBe(1);
+    expect(await call('--accept', 'repeated_request')).toMatchObject({ code: 0 });
+    expect(await coins()).toBe(2);
+  });
+
+  test('accepts a doubt only by its name, and shows the acceptance to the approver', async () => {
+    const args = ['9000', token, ...inTokens(), '--reference', payee, '--fail-on-warning'];
+
+    expect(await pay(...args, '--yes', '--accept', 'own_account')).toMatchObject(doubted('token_contract'));
+    expect(await pay(...args, '--accept', 'all')).toMatchObject({ stderr: expect.stringContaining('token_contract') });
+    const { id, code } = await pay(...args, '--accept', 'own_account', '--accept', 'token_contract');
+    expect([code, await paid()]).toEqual([3, []]);
+    expect(await run('carol', 'approvals', 'approve', id, '--yes')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('Accepted doubt: '),
+    });
+    expect(await paid()).toEqual([9000]);
+  });
+
+  test('stops a file whose reference a spreadsheet has changed, also with --yes', async () => {
+    expect(await pay(...file(`${payee},480,0042`), '--token', token)).toMatchObject({ code: 0 });
+    const args = [...file(`${payee},1,other`, `${payee},480,42`), '--token', token];
+
+    expect(await pay(...args)).toMatchObject({ ...doubted('similar_reference'), doubts: [{ line: 3 }] });
+    answerAtTerminal('', 'yes');
+    expect(await pay(...args, '--dry-run')).toMatchObject(doubted('similar_reference'));
+    expect(await pay(...args)).toMatchObject(doubted('similar_reference'));
+    expect(await paid()).toEqual([480]);
+    expect(await pay(...args)).toMatchObject({ code: 0 });
+    expect(await paid()).toEqual([480, 1, 480]);
+  });
+
+  test.each(['payment', 'file'])('asks the approver of a %s about a doubt that arose while it waited', async (kind) => {
+    const request = async (reference: string): Promise<string> => {
+      const terms = kind === 'file' ? file(`${payee},1000,${reference}`) : ['1000', payee, '--reference', reference];
+      return (await pay(...terms, ...inTokens(), ...(reference.endsWith('-007') ? accept : []))).approval.id;
+    };
+    const approve = (id: string, ...flags: string[]) => run('carol', 'approvals', 'approve', id, '--yes', ...flags);
+    const accept = ['--accept', 'similar_reference'];
+    const waiting = await request(`${kind}-7`);
+    expect(await approve(await request(`${kind}-007`))).toMatchObject({ code: 0 });
+
+    expect(await approve(waiting)).toMatchObject(doubted('similar_reference'));
+    expect(await paid()).toEqual([1000]);
+    if (kind === 'file') answerAtTerminal('y');
+    expect(await approve(waiting, ...(kind === 'file' ? [] : accept))).toMatchObject({ code: 0 });
+    expect(await paid()).toEqual([1000, 1000]);
   });
 });

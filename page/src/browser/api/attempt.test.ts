@@ -12,7 +12,11 @@ const terms = {
   sendReference: true,
   privateFor: ['key'],
 };
-const attempt = { idempotencyKey: 'one', terms: { ...terms, dryRun: true, recipientName: 'Acme' } } as Attempt;
+const attempt = {
+  idempotencyKey: 'one',
+  accept: ['own_account'],
+  terms: { ...terms, dryRun: true, recipientName: 'Acme' },
+} as Attempt;
 
 const problem = (status: number, reason: string) => () =>
   Response.json({ type: `urn:quorum-operator:problem:${reason}`, status, reason }, { status });
@@ -68,7 +72,12 @@ test('sends the confirmed terms with the same key after renewing the token and t
   const { requests, send } = gateway(['oldToken', 'oldSession', 'paid']);
   await send();
   expect(requests).toEqual(
-    Array(3).fill(expect.objectContaining({ 'idempotency-key': 'one', body: { ...terms, wait: 5 } })),
+    Array(3).fill(
+      expect.objectContaining({
+        'idempotency-key': 'one',
+        body: { ...terms, accept: ['own_account'], keyGenerated: true, wait: 5 },
+      }),
+    ),
   );
   expect(requests[2]).toMatchObject({ authorization: 'Bearer new', 'quorum-session': 'new' });
 });

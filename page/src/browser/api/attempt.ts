@@ -9,6 +9,8 @@ export interface Attempt {
   readonly idempotencyKey: string;
   /** The dry run that the user sees. */
   readonly terms: Schemas['DryRun'];
+  /** The reasons of the doubts that the user has accepted. */
+  readonly accept?: Schemas['Transfer']['accept'];
 }
 
 /** Holds a user's attempt from just before it is sent until its outcome is known. */
@@ -20,8 +22,9 @@ export type Accepted = Schemas['TransferAnswer'] | Schemas['AwaitingApproval'];
 export async function sendAttempt(api: Api, store: TabStore<Attempt>, attempt: Attempt): Promise<Accepted> {
   // The address and the base units of the dry run, because a payee's name and a token's decimals can change.
   const { account, receiver, token, amount, reference, sendReference, privateFor, privateFrom } = attempt.terms;
-  const body = { account, receiver, token, amount, reference, sendReference, privateFor, privateFrom, wait: 5 };
-  const { idempotencyKey } = attempt;
+  const terms = { account, receiver, token, amount, reference, sendReference, privateFor, privateFrom };
+  const { idempotencyKey, accept } = attempt;
+  const body = { ...terms, accept, keyGenerated: true, wait: 5 };
   await api.unlock();
   const isRepeated = store.read() !== undefined;
   // The user may have dismissed this attempt and started another while its response was under way.

@@ -1,36 +1,16 @@
-/** Dialogs that a request waits for. The view behind them keeps its state. */
-import { render, type VNode } from 'preact';
+/** The dialogs that renew a request's session or token. */
+import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { Api } from '../api/client.ts';
-import { CancelledError } from '../api/errors.ts';
 import type { IdentityProvider } from '../api/oidc.ts';
 import type { Schemas } from '../api/types.ts';
 import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Dialog, Failure, Loaded } from '../ui/layout.tsx';
+import { prompt } from '../ui/prompt.ts';
 
 /** Starts the `state` of a sign-in in a second tab, and names the channel on which that tab returns the code. */
 export const RENEWAL = 'renewal.';
-
-const cancellers = new Set<() => void>();
-
-export function cancelPrompts(): void {
-  for (const cancel of cancellers) cancel();
-}
-
-function prompt<T>(view: (resolve: (result: T) => void, cancel: () => void) => VNode): Promise<T> {
-  const host = document.body.appendChild(document.createElement('div'));
-  let cancel: () => void;
-  return new Promise<T>((resolve, reject) => {
-    cancel = () => reject(new CancelledError());
-    cancellers.add(cancel);
-    render(view(resolve, cancel), host);
-  }).finally(() => {
-    cancellers.delete(cancel);
-    render(null, host);
-    host.remove();
-  });
-}
 
 /** Opens a session. The password is not kept. */
 export function askForPassword(api: Api): Promise<Schemas['NewSession']> {

@@ -14,8 +14,9 @@ import { tabStore } from '../api/tab-store.ts';
 import { Button, Form } from '../ui/form.tsx';
 import { useAction, useWindowEvent } from '../ui/hooks.ts';
 import { Failure, Heading, Notice, type Parent } from '../ui/layout.tsx';
+import { cancelPrompts } from '../ui/prompt.ts';
 import { Time } from '../ui/text.tsx';
-import { askForPassword, askForSignIn, cancelPrompts } from './prompts.tsx';
+import { askForPassword, askForSignIn } from './prompts.tsx';
 
 export interface Connection {
   readonly api: Api;

@@ -12,6 +12,7 @@ import { counted, Person, Text, Time, timeText } from '../ui/text.tsx';
 import { sentences } from '../ui/wording.ts';
 import { ApprovalBadge, PROGRESS } from './approvals.tsx';
 import { CallOutcome, CallTerms } from './call.tsx';
+import { acceptingAfter } from './doubts.tsx';
 import { FileFailure } from './file-parts.tsx';
 import { FileReview } from './file-review.tsx';
 import { Outcome } from './payments.tsx';
@@ -122,13 +123,13 @@ function Decision({ request, reload }: Props): VNode {
   const { busy, error, run } = useAction();
   const approve = async (): Promise<unknown> => {
     await api.unlock();
-    return api
-      .call('post', '/v1/approvals/{id}/approve', {
+    return acceptingAfter()((accept) =>
+      api.call('post', '/v1/approvals/{id}/approve', {
         params: { id },
-        body: { wait: 0, callHash: call?.hash },
+        body: { wait: 0, callHash: call?.hash, accept },
         signs: true,
-      })
-      .finally(reload);
+      }),
+    ).finally(reload);
   };
   useHeldView(busy);
   const isOwn = isSame(user, me);

@@ -9,6 +9,7 @@ import { type Columns, PagedTable } from '../ui/table.tsx';
 import { Address, amountOf, counted, Person, Text, Time } from '../ui/text.tsx';
 import { plainAmounts } from '../ui/wording.ts';
 import { callTitle } from './call.tsx';
+import { ACCEPTED_DOUBT } from './terms.tsx';
 
 const CLOSED = {
   signed: ['good', 'Approved'],
@@ -75,6 +76,7 @@ const COLUMNS: Columns<Schemas['Approval']> = {
       {request.warnings?.some(({ reason }) => reason === 'payee_changed') && (
         <small>A payee's address has changed</small>
       )}
+      {request.warnings?.some(({ accepted }) => accepted) && <small>{ACCEPTED_DOUBT}</small>}
       {request.file?.progress && request.file.progress !== 'paid' && (
         <small>
           <Text of={plainAmounts(paidText(request.file) ?? '')} />

@@ -9,13 +9,15 @@ import { Dialog, Failure, Notice } from '../ui/layout.tsx';
 import { type Columns, Table } from '../ui/table.tsx';
 import { counted, Text } from '../ui/text.tsx';
 import { adviceOf, sentences } from '../ui/wording.ts';
+import { ACCEPTED_DOUBT } from './terms.tsx';
 
 export type PaymentFile = Schemas['PaymentFile'];
 
 const PROBLEMS: Columns<Schemas['FileProblem']> = {
   Line: ({ line }) => line ?? 'File',
   Column: ({ column }) => <Text of={column} />,
-  Problem: ({ message, action }) => sentences(message, adviceOf(action)),
+  Problem: ({ message, action, accepted }) =>
+    sentences(accepted ? ACCEPTED_DOUBT : undefined, message, adviceOf(action)),
 };
 
 export function FileProblems({

@@ -9,7 +9,7 @@ import { Address, amountOf, counted, Figure, Text } from '../ui/text.tsx';
 import { sentences } from '../ui/wording.ts';
 import { FileProblems, type PaymentFile } from './file-parts.tsx';
 import { inUnitOf, type PayeeTotal, payeeTotals, type Row } from './file-totals.ts';
-import { Token } from './terms.tsx';
+import { ACCEPTED_DOUBT, Token } from './terms.tsx';
 
 interface Props {
   readonly name?: string;
@@ -23,7 +23,8 @@ interface Props {
 
 export function FileReview({ name, totals, rows = [], warnings = [], more, withState }: Props): VNode {
   const byLine = new Map<number | undefined, string[]>(rows.map(({ line }) => [line, []]));
-  for (const { line, message } of warnings) byLine.get(line)?.push(message);
+  for (const { line, message, accepted } of warnings)
+    byLine.get(line)?.push(sentences(accepted ? ACCEPTED_DOUBT : undefined, message));
   const warned = rows.filter(({ line }) => byLine.get(line)!.length > 0);
   const payees = useMemo(() => payeeTotals(rows), [rows]);
   const terms: Columns<PayeeTotal | Row> = {
@@ -31,8 +32,7 @@ export function FileReview({ name, totals, rows = [], warnings = [], more, withS
     ...(totals.length > 1 && { Token: ({ token }) => <Token of={token} /> }),
   };
   const columns = rowColumns(terms, withState);
-  const Warning = ({ line }: Row): VNode[] =>
-    byLine.get(line)!.map((message) => <p key={message}>{sentences(message)}</p>);
+  const Warning = ({ line }: Row): VNode[] => byLine.get(line)!.map((message) => <p key={message}>{message}</p>);
   return (
     <>
       {warned.length > 0 && <Notice tone="warn" title={`Check ${counted(warned.length, 'row')} with warnings below`} />}

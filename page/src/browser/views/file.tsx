@@ -1,4 +1,5 @@
 import { printable } from '@quorum-operator/common/base/printable.ts';
+import type { Accepting } from '@quorum-operator/common/contracts/acceptance.ts';
 import type { DecimalMark } from '@quorum-operator/common/formats/decimal-mark.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -12,6 +13,7 @@ import { useAction } from '../ui/hooks.ts';
 import { Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { replaceView, useHeldView, useStep } from '../ui/navigation.ts';
 import { amountOf, counted, Text } from '../ui/text.tsx';
+import { acceptingAfter } from './doubts.tsx';
 import { FileFailure, FileProblems, FileResult, type PaymentFile, useFileRun } from './file-parts.tsx';
 import { FileReview } from './file-review.tsx';
 import { PayeeOffer, unknownRecipients } from './payee-offer.tsx';
@@ -23,6 +25,8 @@ interface Checked {
   /** The bytes are read once, so that a later change on the disk is not paid. */
   readonly body: ReturnType<typeof sourceOf> & { file: string; decimalMark?: DecimalMark };
   readonly dryRun: PaymentFile;
+  /** Remembers the doubts that the user accepted for the dry run. */
+  readonly accepting: Accepting;
 }
 
 /** Holds the name of a file while it is being paid. */
@@ -42,10 +46,13 @@ export function PayFile(): VNode {
       decimalMark: fields.decimalMark as DecimalMark | undefined,
       file: await base64Of(file),
     };
+    const accepting = acceptingAfter();
     try {
-      const dryRun = await app.api.call('post', '/v1/payment-files', { body: { ...body, dryRun: true } });
+      const dryRun = await accepting((accept) =>
+        app.api.call('post', '/v1/payment-files', { body: { ...body, accept, dryRun: true } }),
+      );
       if (file.name === interrupted) openFile(app.me).clear();
-      setChecked({ name: file.name, body, dryRun });
+      setChecked({ name: file.name, body, dryRun, accepting });
     } catch (error) {
       if (!problemOf(error)?.errors?.length) throw error;
       setErrors(problemOf(error)!.errors);
@@ -97,7 +104,7 @@ function DecimalMarkField(): VNode {
   );
 }
 
-function Confirmation({ name, body, dryRun, onBack }: Checked & { onBack(): void }): VNode {
+function Confirmation({ name, body, dryRun, accepting, onBack }: Checked & { onBack(): void }): VNode {
   const { api, me, can } = useApp();
   const { busy, error, run } = useAction();
   const { result, dialog, drive } = useFileRun();
@@ -110,10 +117,12 @@ function Confirmation({ name, body, dryRun, onBack }: Checked & { onBack(): void
     setSent(true);
     // `run` makes the gateway refuse rows that resolve to other addresses or amounts than in the dry run.
     const { state, approval, unattended } = await drive((last = dryRun) =>
-      api.call('post', '/v1/payment-files', {
-        body: { ...body, fileName: printable(name), run: last.run, wait: 5 },
-        signs: true,
-      }),
+      accepting((accept) =>
+        api.call('post', '/v1/payment-files', {
+          body: { ...body, accept, fileName: printable(name), run: last.run, wait: 5 },
+          signs: true,
+        }),
+      ),
     );
     if (state !== 'paying' || unattended) openFile(me).clear();
     if ((state === 'awaiting_approval' || unattended) && can.approvals) replaceView(`approvals/${approval?.id}`);

@@ -11,15 +11,18 @@ import { Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { replaceView, useHeldView, useStep } from '../ui/navigation.ts';
 import { amountOf } from '../ui/text.tsx';
 import { sentences } from '../ui/wording.ts';
+import { acceptingAfter } from './doubts.tsx';
 import { explainProposedName, PayeeOffer, warnsOfUnknownPayee } from './payee-offer.tsx';
 import { type Assets, PayeeField, SendReference, SourceFields, sourceOf, useAssets } from './source.tsx';
 import { limitFacts, NeedsApproval, Terms, Warnings } from './terms.tsx';
+
+type Checked = Omit<Attempt, 'idempotencyKey'>;
 
 export function Pay(): VNode {
   const app = useApp();
   const [attempt, setAttempt] = useState(openAttempt(app.me).read);
   const assets = useAssets();
-  const review = (terms: Schemas['DryRun']): void => setAttempt({ terms, idempotencyKey: crypto.randomUUID() });
+  const review = (checked: Checked): void => setAttempt({ ...checked, idempotencyKey: crypto.randomUUID() });
   return (
     <div class="stack narrow">
       {attempt ? (
@@ -36,7 +39,7 @@ export function Pay(): VNode {
   );
 }
 
-function PaymentForm({ assets, onChecked }: { assets: Assets; onChecked(terms: Schemas['DryRun']): void }): VNode {
+function PaymentForm({ assets, onChecked }: { assets: Assets; onChecked(checked: Checked): void }): VNode {
   const { api } = useApp();
   const check = async (fields: Fields): Promise<void> => {
     const both = twoReadings(fields.amount!);
@@ -52,12 +55,14 @@ function PaymentForm({ assets, onChecked }: { assets: Assets; onChecked(terms: S
       amount: fields.amount!,
       amountUnits: hasNoDecimals ? 'base' : 'token',
       reference: fields.reference,
+      keyGenerated: true,
       dryRun: true,
     };
-    const terms = await api
-      .call('post', '/v1/transfers', { body })
-      .catch((error: unknown) => explainProposedName(api, body.receiver, error));
-    onChecked(terms as Schemas['DryRun']);
+    const terms = await acceptingAfter()((accept) => {
+      body.accept = accept;
+      return api.call('post', '/v1/transfers', { body });
+    }).catch((error: unknown) => explainProposedName(api, body.receiver, error));
+    onChecked({ terms: terms as Schemas['DryRun'], accept: body.accept });
   };
   return (
     <Form submit="Review payment" onSubmit={check}>
@@ -83,9 +88,12 @@ function Confirmation({ attempt, onBack }: { attempt: Attempt; onBack(): void })
   const store = openAttempt(me);
   const [isUnknown, setUnknown] = useState(store.read() !== undefined);
   const [accepted, setAccepted] = useState<Accepted>();
+  const [accepting] = useState(() => acceptingAfter(attempt.accept));
   const { busy, error, run } = useAction();
   const send = async (): Promise<void> => {
-    const result = await sendAttempt(api, store, attempt).finally(() => setUnknown(store.read() !== undefined));
+    const result = await accepting((accept) => sendAttempt(api, store, { ...attempt, accept })).finally(() =>
+      setUnknown(store.read() !== undefined),
+    );
     if (can.payments) replaceView(`${result.state === 'awaiting_approval' ? 'approvals' : 'payments'}/${result.id}`);
     else setAccepted(result);
   };

@@ -48,11 +48,13 @@ export function sourceFacts(payment: Payment): More {
   };
 }
 
-export function Warnings({ of = [] }: { of?: readonly { message: string }[] }): VNode {
+export const ACCEPTED_DOUBT = 'Possible mistake, accepted as intended';
+
+export function Warnings({ of = [] }: { of?: readonly { message: string; accepted?: boolean }[] }): VNode {
   return (
     <>
-      {of.map(({ message }) => (
-        <Notice key={message} tone="warn" title="Warning">
+      {of.map(({ message, accepted }) => (
+        <Notice key={message} tone="warn" title={accepted ? ACCEPTED_DOUBT : 'Warning'}>
           {sentences(message)}
         </Notice>
       ))}
