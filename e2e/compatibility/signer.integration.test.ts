@@ -378,13 +378,15 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
           return 'cancellation' in stored ? withoutFee : stored;
         });
         expect((await as('bob', '/v1/transactions?payments=true')).transactions).toMatchObject(payments);
+        const byReason = (a: { reason: string }, b: { reason: string }) => a.reason.localeCompare(b.reason);
         const approvals = answers().approvals.map(({ expiresAt: _, nextStep: __, warnings, ...stored }) => ({
           ...stored,
-          ...(warnings && { warnings: warnings.map(({ reason }) => ({ reason })) }),
+          ...(warnings && { warnings: warnings.map(({ reason }) => ({ reason })).sort(byReason) }),
         }));
         const added = hasCalls ? [] : ['rejected_before', 'approval_revoked'];
         const listed: { warnings: { reason: string }[] }[] = (await as('bob', '/v1/approvals')).approvals;
-        for (const each of listed) each.warnings = each.warnings.filter(({ reason }) => !added.includes(reason));
+        for (const each of listed)
+          each.warnings = each.warnings.filter(({ reason }) => !added.includes(reason)).sort(byReason);
         expect(listed).toMatchObject(approvals);
       });
 
@@ -425,7 +427,15 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
           : []),
       ])('paying the reference of the %s payment again is answered with %s', async (reference, expected) => {
         const { token, policyVersion } = paid();
-        const transfer = { account: 'default', token, receiver: address, amount: '1', reference, dryRun: true };
+        const transfer = {
+          account: 'default',
+          token,
+          receiver: address,
+          amount: '1',
+          reference,
+          dryRun: true,
+          accept: ['own_account'],
+        };
         const answer = await as('bob', '/v1/transfers', transfer);
         expect([answer.reason ?? answer.verdict, answer.policyVersion]).toEqual([expected, policyVersion]);
       });
@@ -547,7 +557,9 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
           const waiting = { state: 'awaiting_approval', approval: { id, approvals: 1 } };
           expect(await as('bob', '/v1/payment-files', request)).toMatchObject(waiting);
           const rows = ['20', '21', '22'].map((amount) => ({ amount, state: 'paid' }));
-          expect(await as('adele', `/v1/approvals/${id}/approve`, { wait: 60 })).toMatchObject({ state: 'paid', rows });
+          const approve = (accept: string[]) => as('adele', `/v1/approvals/${id}/approve`, { wait: 60, accept });
+          if (hasQuorum) expect((await approve([])).doubts).toMatchObject([{ reason: 'wrong_total' }]);
+          expect(await approve(['wrong_total'])).toMatchObject({ state: 'paid', rows });
         });
 
         test('the file that stopped after one row pays only its other rows', async () => {
@@ -720,7 +732,14 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
         test.each(['rejected', 'file-rejected-2'])(
           'a new request for the reference %s is warned',
           async (reference) => {
-            const transfer = { account: 'default', token: paid().token, receiver: address, amount: '60', reference };
+            const transfer = {
+              account: 'default',
+              token: paid().token,
+              receiver: address,
+              amount: '60',
+              reference,
+              accept: ['own_account'],
+            };
             const { approval } = await as('bob', '/v1/transfers', transfer);
             expect(approval.warnings).toContainEqual(expect.objectContaining({ reason: 'rejected_before' }));
           },
@@ -779,14 +798,14 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
             expect((await call('personal_sign', ['0x01', tokens.keys[1]!.address])).body).toHaveProperty('result');
           });
 
-          test("a payee's waiting address applies with the second confirmation, and payers are warned", async () => {
+          test("a payee's waiting address applies with the second confirmation, and is a doubt for payers", async () => {
             const { token, policyVersion, proposedPolicyVersion } = facts as QuorumFacts;
             const transfer = { account: 'default', token, receiver: 'Müller & Söhne', amount: '1', dryRun: true };
             expect(await as('bob', '/v1/transfers', transfer)).toMatchObject({ policyVersion });
             expect(await decide('boris', 'confirm', 'configuration')).toMatchObject({ state: 'applied' });
             expect(await as('bob', '/v1/transfers', transfer)).toMatchObject({
               policyVersion: proposedPolicyVersion,
-              warnings: expect.arrayContaining([expect.objectContaining({ reason: 'payee_changed' })]),
+              doubts: [{ reason: 'payee_changed' }],
             });
           });
 

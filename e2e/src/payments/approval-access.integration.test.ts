@@ -44,7 +44,7 @@ describe.skipIf(!postgresBinaries())(`access to payments on ${CHAIN} (Postgres)`
   const get = async (user: User, path: string, options?: CallOptions) =>
     (await treasury.call(user, `/v1/${path}`, undefined, options)).body;
   const pay = async (user: User, amount: number, more: object = {}) =>
-    (await treasury.pay(user, { token, receiver, amount: String(amount), ...more })).body;
+    (await treasury.pay(user, { token, receiver, amount: String(amount), ...more }, { key: crypto.randomUUID() })).body;
   const request = async (amount = 61): Promise<string> => (await pay('alice', amount)).approval.id;
   const act = async (user: User, action: string, id: string, options?: CallOptions) =>
     (await treasury.call(user, `/v1/approvals/${id}/${action}`, action === 'approve' ? { wait: 0 } : '', options)).body;

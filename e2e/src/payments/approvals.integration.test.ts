@@ -59,7 +59,9 @@ describe.skipIf(!postgresBinaries())(`approvals and freezes on ${CHAIN} (Postgre
     expect(findSplitting(policy.array().parse(policies))).toEqual([]);
     await treasury.declare(policies);
     const parts = await Promise.all(
-      Array.from({ length: 12 }, (_, at) => pay(at < 6 ? 'alice' : 'bob', 250, {}, { gateway: at % 2 })),
+      Array.from({ length: 12 }, (_, at) =>
+        pay(at < 6 ? 'alice' : 'bob', 250, {}, { gateway: at % 2, key: `part-${at}` }),
+      ),
     );
     const waiting = parts.filter(({ body }) => body.state === 'awaiting_approval');
     expect(waiting).toHaveLength(8);
@@ -218,7 +220,9 @@ describe.skipIf(!postgresBinaries())(`approvals and freezes on ${CHAIN} (Postgre
         treasury.rpc('alice', 'personal_sign', ['0x01', treasury.account], options),
         treasury.rpc('alice', 'eth_signTransaction', [{ ...fields, nonce: '0x999' }], options),
         treasury.rpc('alice', 'eth_sendTransaction', [fields], options),
-        ...[1, 100].map(async (amount) => ({ error: { data: (await pay('alice', amount, {}, options)).body } })),
+        ...[1, 100].map(async (amount) => ({
+          error: { data: (await pay('alice', amount, { reference: crypto.randomUUID() }, options)).body },
+        })),
       ];
       return (await Promise.all(calls)).map(({ error }) => error?.data.reason);
     };

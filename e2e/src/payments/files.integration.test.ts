@@ -232,7 +232,7 @@ describe.skipIf(!postgresBinaries())(`payment files on ${CHAIN} (Postgres)`, { t
     expect(await treasury.nextNonce()).toBe(nonce + 1);
   });
 
-  test('warns of a row whose payment the chain has and the record lacks', async () => {
+  test('refuses a row whose payment the chain has and the record lacks', async () => {
     await declare({});
     await treasury.store.query(
       `INSERT INTO statement_entries (address, token, counterparty, amount, block, ordinal, block_hash, time, kind, direction, balance, hash, alerted_at)
@@ -240,9 +240,10 @@ describe.skipIf(!postgresBinaries())(`payment files on ${CHAIN} (Postgres)`, { t
       [treasury.account, token, payee(1), units(2)],
     );
 
-    expect((await send(rowsOf([2, 2]), { dryRun: true })).warnings).toMatchObject([
-      { line: 2, reason: 'unrecorded_debit' },
-    ]);
+    expect((await send(rowsOf([2, 2]))).doubts).toMatchObject([{ line: 2, reason: 'unrecorded_debit' }]);
+    const single = await treasury.pay('alice', { token, receiver: payee(1), amount: String(units(2)) });
+    expect(single.body.doubts).toMatchObject([{ reason: 'unrecorded_debit' }]);
+    await expectPaid([]);
   });
 
   test("continues a file with the account's next key", async () => {

@@ -77,9 +77,10 @@ describe.skipIf(!postgresBinaries())('input to the REST API (Postgres)', () => {
       expect((await call(`/v1/${list}?state=signed&state=signed`)).body).toMatchObject({ status: 400, field: 'state' });
       expect((await call(`/v1/${list}?before=${randomUUID()}`)).body).toMatchObject({ status: 400, field: 'before' });
     }
-    const [older, newer] = [await call('/v1/transfers', transfer), await call('/v1/transfers', transfer)].map(
-      ({ body }) => body.id,
-    );
+    const [older, newer] = [
+      await call('/v1/transfers', transfer),
+      await call('/v1/transfers', { ...transfer, amount: '2' }),
+    ].map(({ body }) => body.id);
     expect((await call('/v1/transactions?limit=1')).body).toMatchObject({ transactions: [{ id: newer }], next: newer });
     expect((await call(`/v1/transactions?limit=1&before=${newer}`)).body).toEqual({
       transactions: [expect.objectContaining({ id: older })],

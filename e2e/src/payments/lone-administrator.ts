@@ -72,8 +72,9 @@ export class LoneAdministrator {
     const treasury = this.#treasury;
     const token = this.#token;
     const { length } = await treasury.transfersOnChain(token);
-    const small = await treasury.pay('alice', { token, receiver: 'Acme GmbH', amount: '1' });
-    await treasury.pay('alice', { token, receiver: OTHER, amount: '900000' }, { roles: ['ops'] });
+    const accept = ['payee_changed', 'repeated_request'];
+    const small = await treasury.pay('alice', { token, receiver: 'Acme GmbH', amount: '1', accept });
+    await treasury.pay('alice', { token, receiver: OTHER, amount: '900000', accept }, { roles: ['ops'] });
     const transfers = (await treasury.transfersOnChain(token)).slice(length);
     const users = (await this.#admins.users()).filter(({ subject }) => USERS.includes(subject));
     return {

@@ -75,7 +75,7 @@ describe.skipIf(!postgresBinaries())(`token payments on ${CHAIN} (Postgres)`, { 
       expect((await send(call(51))).error?.data.rule, name).toBe('maxPerTransaction');
       expect((await send(call(10))).result, name).toMatch(/^0x/);
     }
-    expect((await pay('alice', 10)).status).toBe(202);
+    expect((await pay('alice', 10, { reference: 'by-rest' })).status).toBe(202);
     for (const [name, send] of Object.entries(paths)) {
       expect((await send(call(6))).error?.data.rule, name).toBe('maxPerDay');
     }

@@ -36,10 +36,12 @@ const withKeys = (...owners: (typeof editor)[]) => [
 ];
 
 const reasonOf = async (reply: Promise<Reply>) => (await reply).body?.reason ?? (await reply).status;
+/** Only the quorum stands between these payments and a changed payee. */
+const accept = ['payee_changed', 'repeated_request'];
 const pay = (amount: number, gateway = 0) =>
-  treasury.pay('alice', { token, receiver: 'Acme GmbH', amount: String(amount) }, { gateway });
+  treasury.pay('alice', { token, receiver: 'Acme GmbH', amount: String(amount), accept }, { gateway });
 const approve = (user: string, { body }: Reply, options = {}) =>
-  admins.call(user, `/v1/approvals/${body.id}/approve`, { wait: 0 }, options);
+  admins.call(user, `/v1/approvals/${body.id}/approve`, { wait: 0, accept }, options);
 const reads = (issuer: typeof editor, gateway = 0) =>
   reasonOf(admins.call('adele', '/v1/accounts', undefined, { issuer, gateway }));
 const resize = (user: string, required: number) => admins.call(user, '/v1/quorum', { required });
@@ -301,7 +303,12 @@ describe.skipIf(postgresBinaries() === undefined)(
 
     describe('one administrator', () => {
       test('cannot invite her second login, and a confirmation allows exactly that invitation once', async () => {
-        const request = await admins.call('adele', '/v1/transfers', { token, receiver: OTHER, amount: '50000' });
+        const request = await admins.call('adele', '/v1/transfers', {
+          token,
+          receiver: OTHER,
+          amount: '50000',
+          accept,
+        });
         const { changeId } = (await admins.invite('adele-2')).body;
         expect((await admins.invite('adele-2')).body).toMatchObject({ reason: 'confirmation_required', changeId });
         expect(await reasonOf(approve('adele-2', request))).toBe('user_not_enrolled');
@@ -443,7 +450,7 @@ describe.skipIf(postgresBinaries() === undefined)(
         await admins.agree(id);
         expect(await reasonOf(admins.call('shadow', '/v1/accounts'))).toBe('user_disabled');
         await admins.agree((await admins.call('adele', '/v1/accounts/default/unfreeze', {})).body.changeId);
-        await treasury.pay('alice', { token, receiver: 'Acme GmbH', amount: '2', wait: 30 });
+        await treasury.pay('alice', { token, receiver: 'Acme GmbH', amount: '2', wait: 30, accept });
         expect(await moved()).toEqual([[OTHER, 2]]);
       });
 

@@ -208,7 +208,7 @@ describe.skipIf(!postgresBinaries())(`the record of payments on ${CHAIN} (Postgr
     const [{ id, reference }] = accepted;
     expect(await list({ reference: 'INV-1' })).toMatchObject([{ id, reference }]);
     expect(await pay(token, 'INV-1', { amount: '101' })).toMatchObject({ status: 409, transactionId: id });
-    expect(await isFree('inv-1')).toBe(true);
+    expect((await pay(token, 'inv-1', { dryRun: true })).doubts).toMatchObject([{ reason: 'similar_reference' }]);
     const waiting = await pay(token, 'INV\u00a02', { amount: '101' });
     expect(await pay(token, 'INV 2')).toMatchObject({ status: 409, approvalId: waiting.id });
   });

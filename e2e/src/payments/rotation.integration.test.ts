@@ -18,7 +18,13 @@ describe.skipIf(!postgresBinaries())(`account rotation on ${CHAIN} (Postgres)`, 
   const waiting: string[] = [];
 
   const pay = async (amount: number, more: object = {}, options: CallOptions = {}) =>
-    (await treasury.pay('alice', { token, receiver, amount: String(amount), ...more }, options)).body;
+    (
+      await treasury.pay(
+        'alice',
+        { token, receiver, amount: String(amount), ...more },
+        { key: crypto.randomUUID(), ...options },
+      )
+    ).body;
   const payFirst = (more: object = {}) => pay(10, { reference: 'INV-1', wait: 30, ...more }, { key: 'first' });
   const request = (index: number) => pay(60, { reference: `BIG-${index}`, wait: 30 }, { key: `big-${index}` });
   const approve = async (id: string) =>

@@ -103,7 +103,9 @@ describe.skipIf(!postgresBinaries())(`statements and events on ${CHAIN} (Postgre
     const paid = await Promise.all([1, 2, 3, 4, 5, 6, 7, 8, 9].map((amount) => pay(token, amount)));
     for (const { id, amount } of paid) await reader.until('payment.paid', { transactionId: id, received: amount });
     const data = erc20.encodeFunctionData('transfer', [ZeroAddress, 5]);
-    await treasury.rpc('alice', 'eth_sendTransaction', [{ from: treasury.account, to: token, data }]);
+    await treasury.rpc('alice', 'eth_sendTransaction', [
+      { from: treasury.account, to: token, data, accept: ['zero_address'] },
+    ]);
     await reader.until('funds.debited', { token, kind: 'burn', amount: '5' });
   });
 

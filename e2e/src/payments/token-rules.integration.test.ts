@@ -32,7 +32,13 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
     tokens: [{ address: token, ...rules }],
   });
   const pay = async (amount: number, more: object = {}, options?: CallOptions) =>
-    (await treasury.pay('alice', { token, receiver, amount: String(amount), wait: 60, ...more }, options)).body;
+    (
+      await treasury.pay(
+        'alice',
+        { token, receiver, amount: String(amount), wait: 60, ...more },
+        { key: crypto.randomUUID(), ...options },
+      )
+    ).body;
   const mint = (amount: number, more: object = {}, options?: CallOptions) =>
     pay(amount, { operation: 'mint', ...more }, options);
   const send = (data: string) =>
@@ -119,16 +125,17 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
     expect((await mint(1, { token: (await treasury.newTokens(1))[0] })).reason).toBe('would_revert');
   });
 
-  test("warns payer and approvers of a payee's new address until an approved payment, also after a rotation", async () => {
+  test("doubts a payee's new address for payer and approvers until an approved payment, also after a rotation", async () => {
     const changed = `0x${'d4'.repeat(20)}`;
     const rules = [
       policy('payments', { approval: { above: '50', roles: ['approver'] } }),
       treasury.movePolicy([token]),
     ];
     const declare = (address: string) => treasury.declare(rules, { payees: [{ name: 'Acme GmbH', address }] });
+    const accept = ['payee_changed'];
     const acme = { receiver: 'Acme GmbH' };
-    const changes = ({ warnings }: { warnings: { reason: string }[] }) =>
-      warnings.filter(({ reason }) => reason === 'payee_changed');
+    const changes = ({ doubts, warnings }: Record<'doubts' | 'warnings', { reason: string }[]>) =>
+      (doubts ?? warnings).filter(({ reason }) => reason === 'payee_changed');
     const warned = [{ message: expect.stringMatching(`"Acme GmbH" .* ${receiver}.* ${changed}`) }];
     const asApprover = async (path: string) =>
       (await treasury.call('carol', `/v1/approvals${path}`, undefined, { gateway: 1 })).body;
@@ -144,6 +151,7 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
     expect(changes(await pay(10, { receiver: changed, dryRun: true }))).toMatchObject(warned);
     expect(changes(await payFile(true))).toMatchObject(warned);
     expect(changes(await pay(1, acme))).toMatchObject(warned);
+    await pay(1, { ...acme, accept });
     for (const own of [await pay(1, { ...acme, dryRun: true }), await payFile(true)]) expect(changes(own)).toEqual([]);
     const strict = ['pay', '9', 'Acme GmbH', '--units=base', '--token', token, '--fail-on-warning', '-o', 'json'];
     expect(changes(JSON.parse((await quorum(...strict, ...(await treasury.login('bob')))).stdout))).toMatchObject(
@@ -154,7 +162,8 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
     expect(changes(await asApprover(`/${id}`))).toMatchObject(warned);
     expect(changes((await asApprover(`/${approval.id}`)).file)).toMatchObject(warned);
     expect((await asApprover('?limit=2')).approvals.map(changes)).toMatchObject([warned, warned]);
-    await approve('carol', id);
+    expect(changes(await approve('carol', id))).toMatchObject(warned);
+    await treasury.call('carol', `/v1/approvals/${id}/approve`, { wait: 60, accept }, { gateway: 1 });
     expect(changes((await asApprover(`/${approval.id}`)).file)).toEqual([]);
     expect(await balance(changed)).toBe(101);
   });

@@ -44,7 +44,11 @@ for (const [name, program] of [
       (await http(gateway, rpc(method, params))).body;
     const get = (gateway: GatewayName, path: string) => http(gateway, '', { method: 'GET', path });
     const transfer = (gateway: GatewayName, body: object) =>
-      http(gateway, { receiver, amount: '5', wait: 60, ...body }, { path: '/v1/transfers' });
+      http(
+        gateway,
+        { receiver, amount: '5', wait: 60, ...body },
+        { path: '/v1/transfers', headers: { 'idempotency-key': crypto.randomUUID() } },
+      );
     const balanceCall = (to: string, owner = from) => ({ to, data: erc20.encodeFunctionData('balanceOf', [owner]) });
     const signed = async () => (await organization.store.query('SELECT 1 FROM transactions')).length;
 

@@ -325,7 +325,7 @@ for (const [name, program] of [
           await http(
             'validator',
             { token, receiver: to, amount: '1', privateFor: [], wait: 0 },
-            { path: '/v1/transfers' },
+            { path: '/v1/transfers', headers: { 'idempotency-key': crypto.randomUUID() } },
           )
         ).body;
       const paid = await pay();

@@ -60,9 +60,9 @@ export function requestApproval<Request extends Signable>(
         if (transactionId !== undefined) throw idempotencyConflict({ transactionId });
       }
       await checkReference(locked, intent);
+      const doubts = await examination.settle(locked);
       await locked.funds.check(context.chain, { native: intent.cost });
       const granted = await context.policies!.choose(locked, caller, account, intent);
-      const doubts = await examination.settle(locked);
       if ((await countPending(queries, identity)) >= MAX_PENDING_PER_USER) throw tooManyApprovals(MAX_PENDING_PER_USER);
       if (transfer.call && (await countPending(queries, identity, 'call')) >= MAX_PENDING_CALLS)
         throw tooManyApprovals(MAX_PENDING_CALLS, 'calls');

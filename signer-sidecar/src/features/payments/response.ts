@@ -97,7 +97,7 @@ export async function awaitTransfer(
     state: 'sent',
     ...transferFields(transfer),
     approvalId,
-    warnings: sent.doubts && asAccepted(sent.doubts),
+    ...(sent.doubts?.length && { warnings: asAccepted(sent.doubts) }),
   };
   const payment = sentPayment(transfer, sent);
   const party = partyOf(context, payment.tessera);

@@ -375,8 +375,8 @@ describe('one gateway', () => {
          FROM approval_requests a, generate_series(1, 998) WHERE id = $1`,
         [await pay('100', as('cleo'))],
       );
-      await pay('100', as('cleo'));
-      expect((await failed(pay('100', as('cleo')))).data.reason).toBe('too_many_approvals');
+      await pay('101', as('cleo'));
+      expect((await failed(pay('102', as('cleo')))).data.reason).toBe('too_many_approvals');
       await pay('100', as('ann'));
     });
   });

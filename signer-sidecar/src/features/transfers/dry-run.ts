@@ -106,9 +106,9 @@ export async function dryRunVerdict(
     await freezes.check(account);
     const priced = await context.payments.simulateInTurn(transfer, caller);
     await checkReference(unlocked, priced).catch((error) => rethrowWithHolder(context, caller, error));
+    const doubts = await (await context.payments.examine(transfer, caller)).settle(unlocked);
     await unlocked.funds.check(context.chain, { native: priced.cost });
     granted = await policies?.choose(unlocked, caller, account, priced);
-    const doubts = await (await context.payments.examine(transfer, caller)).settle(unlocked);
     return { ...allowed(granted), warnings: asAccepted(doubts) };
   };
   try {

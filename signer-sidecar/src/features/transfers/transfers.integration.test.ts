@@ -173,7 +173,10 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     const before = { signatures: signed(), nonce: await nextNonce() };
     const replies = await Promise.all(
       Array.from({ length: 40 }, (_, index) =>
-        send({ amount: '50', receiver, token: address, wait: 30 }, { door: index % 2, user: `user-${index % 5}` }),
+        send(
+          { amount: '50', receiver, token: address, wait: 30 },
+          { door: index % 2, user: `user-${index % 5}`, key: `token-${index}` },
+        ),
       ),
     );
     const moved = replies.filter(({ status }) => status === 200);
@@ -200,7 +203,9 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     );
     expect(sent.body.result).toMatch(/^0x/);
     const replies = await Promise.all(
-      Array.from({ length: 12 }, (_, index) => send({ amount: '10', receiver, wait: 30 }, { door: index % 2 })),
+      Array.from({ length: 12 }, (_, index) =>
+        send({ amount: '10', receiver, wait: 30 }, { door: index % 2, key: `coin-${index}` }),
+      ),
     );
     expect(replies.filter(({ status }) => status === 200)).toHaveLength(7);
     expect(BigInt((await chain.rpc('eth_getBalance', [account, 'latest'])) as string)).toBe(0n);
