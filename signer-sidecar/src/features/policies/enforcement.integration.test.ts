@@ -377,7 +377,7 @@ describe('one gateway', () => {
       );
       await pay('101', as('cleo'));
       expect((await failed(pay('102', as('cleo')))).data.reason).toBe('too_many_approvals');
-      await pay('100', as('ann'));
+      await pay('103', as('ann'));
     });
   });
 });
