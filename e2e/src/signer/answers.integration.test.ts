@@ -218,6 +218,14 @@ describe.skipIf(!binary)('answers from GoQuorum (GOQUORUM_BIN)', { timeout: 120_
     expect(numbers).toEqual(numbers.map((_, at) => numbers[0]! + at));
   });
 
+  test("a member's pending block follows its head, which shows that the private bloom is written", async () => {
+    const lead = async () => {
+      const head = Number(await atNode('eth_blockNumber'));
+      return Number((await atNode('eth_getHeaderByNumber', 'pending')).number) - head;
+    };
+    await expect.poll(lead, { timeout: 30_000 }).toBe(1);
+  });
+
   test('a query for the next block waits for it', async () => {
     const next = async () => toQuantity(Number(await atNode('eth_blockNumber')) + 1);
     // A block can be late on a busy host.

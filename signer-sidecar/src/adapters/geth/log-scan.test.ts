@@ -89,6 +89,7 @@ const sparse = (): ModelNode => new ModelNode(stretch(0, 501, 10, 10_000));
 
 test.each<[object, number, number]>([
   [{ fromBlock: 'earliest' }, 0, HEAD],
+  [{}, HEAD, HEAD],
   [{ fromBlock: '0x2710', toBlock: '0x4e20' }, 10_000, 20_000],
   [{ fromBlock: '0x2711', toBlock: '0x4e1f' }, 1, 0],
   [{ fromBlock: '0x2710', toBlock: '0x2710' }, 10_000, 10_000],
@@ -208,13 +209,11 @@ test('evicts the newest of concurrent scans when memory is short, and completes 
 });
 
 test.each<[unknown[]]>([
-  [[{}]],
-  [[null]],
   [[{ blockHash: `0x${'00'.repeat(32)}` }]],
   [[{ fromBlock: '0x00' }]],
   [[{ fromBlock: '0x0', toBlock: '0x8000000000000000' }]],
   [[{ fromBlock: '0x0', address: '0x1' }]],
   [[{ fromBlock: '0x0' }, 1]],
-])('leaves %j, which is invalid or names no block number, to the node', (params) => {
+])('leaves %j, which is invalid or has a block hash, to the node', (params) => {
   expect(rangeCriteria({ method: 'eth_getLogs', params })).toBeUndefined();
 });

@@ -9,7 +9,7 @@ import { failure, type RpcCall } from '../../base/jsonrpc.ts';
 import type { Meter } from '../../base/response-budget.ts';
 import { Turns } from '../../base/turns.ts';
 import { LogAnswer } from './log-answer.ts';
-import { type LogCriteria, MAX_TOPICS, readLogCriteria } from './log-criteria.ts';
+import { fieldOf, type LogCriteria, MAX_TOPICS, readLogCriteria } from './log-criteria.ts';
 import { type BlockRange, CACHE_FILLER, firstUnindexed, LogPieces } from './log-pieces.ts';
 
 /** Time for all pieces of one query. Pieces can take ten times as long as one call, for which geth allows 30 s. */
@@ -29,6 +29,7 @@ export interface LogQuery {
 
 /** All methods throw RpcError if geth does not respond. */
 export interface LogSource {
+  /** The latest block, once a query finds all of its logs. */
   head(): Promise<number>;
   read(query: LogQuery, into: LogAnswer): Promise<void>;
   /** Discards the response. Disconnects after `limitMs`, which stops geth in indexed blocks, and then returns false. */
@@ -58,11 +59,10 @@ function dryRunOf(selection: Selection, range: BlockRange): LogQuery {
   return queryOf(selection, range, MAX_TOPICS + 1);
 }
 
-/** Returns the criteria of a valid eth_getLogs that names a block by its number. */
+/** Returns the criteria of a valid eth_getLogs without `blockHash`. */
 export function rangeCriteria({ method, params }: Omit<RpcCall, 'id'>): LogCriteria | undefined {
   if (method !== 'eth_getLogs' || !Array.isArray(params) || params.length !== 1) return undefined;
-  const criteria = readLogCriteria(params[0]);
-  return criteria?.from === 'latest' && criteria.to === 'latest' ? undefined : criteria;
+  return fieldOf(params[0], 'blockhash').at(-1) ? undefined : readLogCriteria(params[0]);
 }
 
 /**

@@ -24,7 +24,7 @@ import {
   WITHOUT_LOGS,
 } from './chain.ts';
 import type { LogCriteria } from './log-criteria.ts';
-import { LOG_SCAN_MS, LogScanner, namingRange, rangeCriteria } from './log-scan.ts';
+import { LOG_SCAN_MS, LogScanner, type LogSource, namingRange, rangeCriteria } from './log-scan.ts';
 import { LogSieve } from './log-sieve.ts';
 import { gethLogSource } from './log-source.ts';
 import { UpstreamRpcError } from './node-errors.ts';
@@ -41,6 +41,8 @@ export interface UpstreamOptions {
   timeoutMs?: number;
   /** WebSocket URL of the same geth. Concurrent `eth_call`s share one connection to it. */
   webSocketUrl?: string;
+  /** Set for a geth with Tessera. */
+  hasPrivateState?: boolean;
   /** TLS credentials for another gateway. Called for each connection, so that renewed certificates are used. */
   tls?: () => { ca: string; cert: string; key: string };
 }
@@ -86,10 +88,8 @@ export class Upstream implements ChainClient, CallForwarder {
   /** The gateway's own gas estimates, which precede a user's send. */
   readonly #estimates = new ReadQueue();
   readonly #lookups = new ReadQueue();
-  readonly #logs = new LogScanner(
-    gethLogSource((request, meter, options) => this.#text(request, { pool: this.#pools.own, meter, ...options })),
-    () => this.#scans.hasWaiting,
-  );
+  readonly #logSource: LogSource;
+  readonly #logs: LogScanner;
   #callsInFlight = 0;
 
   constructor(url: string, options: UpstreamOptions = {}) {
@@ -110,6 +110,11 @@ export class Upstream implements ChainClient, CallForwarder {
       unlimited: new Pool(origin, poolOptions),
     });
     this.#pools = this.#openPools();
+    this.#logSource = gethLogSource(
+      (request, meter, more) => this.#text(request, { pool: this.#pools.own, meter, ...more }),
+      options.hasPrivateState === true,
+    );
+    this.#logs = new LogScanner(this.#logSource, () => this.#scans.hasWaiting);
   }
 
   /** Sends later requests over new connections, and lets those in flight finish. */
@@ -241,6 +246,8 @@ export class Upstream implements ChainClient, CallForwarder {
     const send = async (): Promise<string> => {
       if (ResponseBudget.isAbandoned()) throw nodeBusy();
       const criteria = rangeCriteria(call);
+      // A block hash can name the head, whose private logs are found only after this.
+      if (criteria === undefined && call.method === 'eth_getLogs' && !this.#isGateway) await this.#logSource.head();
       if (criteria === undefined) return this.#passOverHttp(call);
       // Only the gateway next to geth divides the range.
       if (this.#isGateway)

@@ -34,7 +34,7 @@ export class PayloadGuard extends Upstream {
   readonly #tessera: TesseraClient;
 
   constructor({ http, ws }: { readonly http: string; readonly ws: string }, tessera: TesseraClient) {
-    super(http, { webSocketUrl: ws });
+    super(http, { webSocketUrl: ws, hasPrivateState: true });
     this.#tessera = tessera;
   }
 
