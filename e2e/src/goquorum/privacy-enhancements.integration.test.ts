@@ -133,7 +133,7 @@ describe.skipIf(binary === undefined)('privacy enhancements with real GoQuorum (
     });
     for (const [fields, cause] of [
       [{ to, data }, "privacy flag doesn't match"],
-      [{ to, data, privacyFlag: 3, privateFor: [] }, 'Recipients mismatched'],
+      [{ to, data, privacyFlag: 3, privateFor: [], accept: ['wrong_parties'] }, 'Recipients mismatched'],
       [revert('already known'), 'execution reverted: already known'],
       [revert('auction timed out'), 'execution reverted: auction timed out'],
     ] as const) {

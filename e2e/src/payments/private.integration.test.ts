@@ -206,7 +206,8 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     expect((await pay('13')).rule).toBe('privateFor');
     expect((await pay('13', { privateFor: unknown })).rule).toBe('privateFor');
     expect((await sendByRpc(13)).error.data.rule).toBe('privateFor');
-    const waiting = await pay('13', { privateFor });
+    // The token was created without this party.
+    const waiting = await pay('13', { privateFor, accept: ['wrong_parties'] });
     expect(waiting).toMatchObject({ privateFor, approval: { privateFor } });
     const paid = await call('approver', `/v1/approvals/${waiting.id}/approve`, { wait: 60 });
     expect(paid).toMatchObject({ state: 'mined', privateFor });

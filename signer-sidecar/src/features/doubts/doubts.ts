@@ -11,11 +11,13 @@ import { termsText } from '../payments/holder.ts';
 import type { Examination, Payments } from '../payments/payments.ts';
 import { type Signable, transferIntent } from '../payments/transfer.ts';
 import { type Detector, type Examined, paymentIn } from './examined.ts';
+import { type PartyContext, partyDoubts, partyDoubtsOfEach } from './parties.ts';
 import { changedAddresses, mistakenRecipients } from './recipients.ts';
 import { repetitionOf } from './repeated-requests.ts';
 import { similarPayments, similarRows } from './similar-payments.ts';
 import { unrecordedDebits } from './unrecorded-debits.ts';
 
+/** Concurrent requests share these. `partyDoubts` runs beside them, so that a Tessera outage stops no public payment. */
 const DETECTORS: readonly Detector[] = [
   mistakenRecipients,
   changedAddresses,
@@ -40,15 +42,17 @@ interface Request {
 
 /** Examines one request before the account is locked. Call it only for a caller whom the policies allow the request. */
 export async function examine(
-  context: PaymentContext,
+  context: PaymentContext & PartyContext,
   { account, intent, transfer }: Request,
   caller: Caller,
 ): Promise<Examination> {
   const request = { account, intent, payer: caller.identity, payment: paymentIn(intent) };
-  const [found, repetition] = await Promise.all([
+  const [shared, repetition, ofParties] = await Promise.all([
     (transfer?.call === undefined ? transfer?.doubts : undefined) ?? findInBatch(context, request),
     transfer && repetitionOf(context, transfer, caller).catch(throwDatabaseError),
+    partyDoubts(context, intent),
   ]);
+  const found = [...shared.filter(({ reason }) => reason !== 'wrong_parties'), ...ofParties];
   return {
     unnamed: repetition?.request,
     async settle(locked, id) {
@@ -61,7 +65,7 @@ export async function examine(
 }
 
 /** Returns the part of `Payments` that finds doubts. */
-export function doubtsFor(context: PaymentContext): Pick<Payments, 'examine' | 'doubtsOf'> {
+export function doubtsFor(context: PaymentContext & PartyContext): Pick<Payments, 'examine' | 'doubtsOf'> {
   return {
     examine: (transfer, caller) =>
       examine(context, { account: transfer.account, intent: transferIntent(transfer), transfer }, caller),
@@ -73,8 +77,9 @@ export function doubtsFor(context: PaymentContext): Pick<Payments, 'examine' | '
       // The views of a list ask for one request each. The rows of different files must not be compared with each other.
       const isSingle = requests.length === 1 && requests[0]!.line === undefined;
       const found = isSingle ? [await findInBatch(context, requests[0]!)] : await findDoubts(context, requests);
+      const ofParties = await partyDoubtsOfEach(context, requests);
       return requests.flatMap(({ line, payment }, at) =>
-        found[at]!.map((doubt) =>
+        [...found[at]!, ...ofParties[at]!].map((doubt) =>
           line === undefined ? doubt : { ...doubt, line, message: `${termsText(context, payment!)}: ${doubt.message}` },
         ),
       );

@@ -1,7 +1,11 @@
 /** The doubt `wrong_parties`. A party that a private transaction omits never executes it, and its state stays different. */
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import type { TesseraState } from '@quorum-operator/common/contracts/tessera-states.ts';
-import type { PrivateArgs } from '../../base/private-args.ts';
+import type { Parties } from '@quorum-operator/common/formats/audit/entry.ts';
+import { throwDatabaseError } from '../../base/errors.ts';
+import type { TransactionIntent } from '../../base/intent.ts';
+import type { Examined } from './examined.ts';
 import type { KnownParties, PartyEvidence } from './party-evidence.ts';
 
 export interface PartyContext {
@@ -9,16 +13,13 @@ export interface PartyContext {
   readonly partyEvidence: PartyEvidence | undefined;
 }
 
-/**
- * @param transaction `to` is absent for a deployment, and `parties` for a public transaction
- * @throws RpcError if the node or Tessera does not respond
- */
+/** @throws RpcError if the node, Tessera or the database does not respond */
 export async function partyDoubts(
   { organization, partyEvidence }: PartyContext,
-  { to, parties }: { readonly to?: string | undefined; readonly parties?: PrivateArgs | undefined },
+  { to, parties }: TransactionIntent,
 ): Promise<Doubt[]> {
   if (to === undefined || parties === undefined || partyEvidence === undefined) return [];
-  const known = await partyEvidence.of(to.toLowerCase());
+  const known = await partyEvidence.of(to).catch(throwDatabaseError);
   if (known === undefined) return [];
   const { omitted, added } = compareParties(parties, known, { organization, tesseras: await partyEvidence.tesseras() });
   const messages = [
@@ -28,6 +29,19 @@ export async function partyDoubts(
       `privateFor names ${listOf(added)}, for which the private contract ${to} was not created. It would receive this transaction's terms.`,
   ];
   return messages.flatMap((message) => (message ? { reason: 'wrong_parties', message } : []));
+}
+
+/**
+ * Returns the doubts of each request. A file's rows share their parties, so only a token's first row has the doubt.
+ * Approvers can read a request during an outage, because its signing checks the parties again.
+ */
+export function partyDoubtsOfEach(context: PartyContext, requests: readonly Examined[]): Promise<Doubt[][]> {
+  const contracts = new Set<string | undefined>();
+  return mapConcurrently(requests, async ({ intent, line, payer }) => {
+    if (line !== undefined && contracts.has(intent.to)) return [];
+    contracts.add(intent.to);
+    return partyDoubts(context, intent).catch((error: unknown) => (payer === undefined ? [] : Promise.reject(error)));
+  });
 }
 
 /** One Tessera. Any of its keys reaches it. */
@@ -42,7 +56,7 @@ const listOf = (parties: readonly Party[]): string =>
   parties.map(({ key, name }) => (name === undefined ? key : `${key} (${name})`)).join(', ');
 
 export function compareParties(
-  { privateFor, privateFrom }: PrivateArgs,
+  { privateFor = [], privateFrom }: Parties,
   { tessera, creation, senders }: KnownParties,
   { organization, tesseras }: { readonly organization: string; readonly tesseras: readonly TesseraState[] },
 ): { omitted: Party[]; added: Party[] } {

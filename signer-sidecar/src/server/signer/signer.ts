@@ -28,7 +28,6 @@ import { AuditLog } from '../../features/audit/log.ts';
 import { RefusalLog } from '../../features/audit/refusals.ts';
 import type { ComparisonContext } from '../../features/database/compare.ts';
 import { doubtsFor } from '../../features/doubts/doubts.ts';
-import type { PartyContext } from '../../features/doubts/parties.ts';
 import type { PartyEvidence } from '../../features/doubts/party-evidence.ts';
 import { Freezes } from '../../features/freezes/freezes.ts';
 import { ChainFactsCache } from '../../features/gas/chain-facts.ts';
@@ -110,7 +109,7 @@ export interface SignerParts {
 }
 
 /** The long-lived objects of a signer. Each feature declares the ones that it takes. */
-export type SignerServices = SendContext & FileContext & AnchorContext & ComparisonContext & PartyContext;
+export type SignerServices = SendContext & FileContext & AnchorContext & ComparisonContext;
 
 export class Signer {
   readonly accounts: Accounts;
