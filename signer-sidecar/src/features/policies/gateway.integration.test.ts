@@ -128,7 +128,7 @@ test('signs nothing and names the file while accounts.json is missing', async ()
   put(policiesDocument([]), null);
   await until(async () => (await sign()).error?.data.reason === 'policies_not_loaded');
   const lastError = expect.stringContaining(`cannot read ${join(mount, ACCOUNTS_FILE)}: ENOENT`);
-  expect((await ops('/status')).body.signer).toMatchObject({ ready: false, lastError });
+  await expect.poll(async () => (await ops('/status')).body.signer).toMatchObject({ ready: false, lastError });
 });
 
 test.each([

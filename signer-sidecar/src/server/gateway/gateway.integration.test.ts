@@ -598,7 +598,7 @@ describe('the ops port', () => {
     expect(entries.filter(({ who }) => who.subject === 'audited')).toMatchObject([
       {
         method: 'eth_signTransaction',
-        verdict: { result: 'allowed', rules: ['scope rpc://eth_*'] },
+        verdict: { result: 'allowed', rules: ['scope rpc://eth_*', 'no policy names account default'] },
         node: 'alpha-member',
       },
     ]);
