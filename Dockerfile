@@ -127,9 +127,6 @@ RUN apt-get update && apt-get install -y --no-install-recommends libsofthsm2 && 
 USER 10003:10003
 ENTRYPOINT ["/bin/cp"]
 
-# The name of the softhsm target in 0.1.0.
-FROM softhsm AS fixture-softhsm
-
 # Stand-in for the official postgres image (Debian, up to version 17), with the properties that can break a pod: the only database
 # user is postgres (999), so the uid of our pods has no passwd entry; PGDATA is a VOLUME; the default user is root. As there,
 # nss_wrapper is installed. The server's packages are only unpacked, because they depend on LLVM and Perl, which double the size.

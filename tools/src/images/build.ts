@@ -21,7 +21,6 @@ const TARGETS = {
   'fixture-quorum': { program: true, files: ['e2e/fixtures/quorum/geth'] },
   'fixture-tessera': { program: true, files: ['e2e/fixtures/tessera/tessera', 'e2e/fixtures/tessera/java'] },
   'fixture-client': { program: true, files: [] },
-  'fixture-softhsm': { program: false, files: [] },
   'fixture-postgres': { program: false, files: [] },
   'fixture-jdbc-driver': { program: false, files: [] },
   'fixture-aide': { program: false, files: [] },
