@@ -94,6 +94,7 @@ async function matchesOf(queries: Queries, payments: readonly Terms[], limit: nu
      LATERAL ((${SAME_TERMS} ORDER BY ${digitsOf('reference')} DESC LIMIT most) UNION SELECT same.* FROM unnest(given) AS typed,
        LATERAL (${SAME_TERMS} AND ${digitsOf('reference')} = ${digitsOf('typed')} AND reference <> typed LIMIT 20) AS same) AS found`,
     [JSON.stringify(wanted)],
+    'payments-similar',
   );
   const indexes = new Map(wanted.map(({ key }) => [key, new SimilarReferences<Candidate>()]));
   for (const candidate of candidates) indexes.get(candidate.key)!.add(candidate);
