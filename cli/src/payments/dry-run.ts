@@ -12,9 +12,11 @@ export async function dryRun(
   gateway: GatewayClient,
   path: string,
   body: object,
-  { headers, fields }: RequestKey,
+  { idempotencyKey, isNew }: RequestKey,
 ): Promise<DryRun> {
-  const result = await gateway.call<DryRun>('POST', path, { ...body, ...fields, dryRun: true }, headers);
+  const headers = { 'idempotency-key': idempotencyKey };
+  // A dry run would take the payment that a repeated key has made for a doubt.
+  const result = await gateway.call<DryRun>('POST', path, { ...body, keyGenerated: isNew, dryRun: true }, headers);
   if (result?.verdict === undefined) throw new ForeignResponseError(200);
   return result;
 }

@@ -82,17 +82,21 @@ export function untilSettled(send: () => Promise<Transfer>, pauseMs?: number): P
 
 export interface RequestKey {
   readonly idempotencyKey: string;
-  readonly headers: Record<string, string>;
-  /** A generated key does not recognize a second run of the command, so the signer must look for one. */
-  readonly fields: { readonly keyGenerated?: true };
+  /** Whether this run generated the key. */
+  readonly isNew: boolean;
 }
 
+/**
+ * A generated key does not recognize a second run of the command, so the signer must look for one. That also holds when
+ * the user repeats a printed key: the run that printed it may have been the second, and have lost the signer's doubt.
+ */
+const GENERATED = 'generated-';
+
 export function requestKeyOf({ 'idempotency-key': chosen }: { 'idempotency-key': string | undefined }): RequestKey {
-  const idempotencyKey = chosen ?? randomUUID();
+  const idempotencyKey = chosen ?? GENERATED + randomUUID();
   if (!IDEMPOTENCY_KEY.test(idempotencyKey))
     throw new Error('--idempotency-key: expected 1 to 200 visible ASCII characters');
-  const fields = chosen === undefined ? { keyGenerated: true as const } : {};
-  return { idempotencyKey, headers: { 'idempotency-key': idempotencyKey }, fields };
+  return { idempotencyKey, isNew: chosen === undefined };
 }
 
 /** Asks for the user's password if needed, and posts `body` until its outcome is known. */
@@ -101,16 +105,16 @@ export function sendOnce(
   gateway: GatewayClient,
   path: string,
   body: { readonly wait: number },
-  { idempotencyKey, headers, fields }: RequestKey,
+  { idempotencyKey, isNew }: RequestKey,
   accepting: Accepting,
 ): Promise<Transfer> {
   return withProof(values, (proof) => {
     // Printed first, so that the user has the key even if this process is killed.
-    if (fields.keyGenerated) process.stderr.write(`Idempotency key: ${idempotencyKey}\n`);
+    if (isNew) process.stderr.write(`Idempotency key: ${idempotencyKey}\n`);
+    const headers = { ...proof, 'idempotency-key': idempotencyKey };
+    const keyGenerated = idempotencyKey.startsWith(GENERATED);
     return accepting((accept) =>
-      untilSettled(() =>
-        gateway.call<Transfer>('POST', path, { ...body, ...fields, accept }, { ...proof, ...headers }, body.wait),
-      ),
+      untilSettled(() => gateway.call<Transfer>('POST', path, { ...body, keyGenerated, accept }, headers, body.wait)),
     );
   });
 }

@@ -127,7 +127,9 @@ describe.skipIf(!postgresBinaries())(`the plugin's defaults on ${CHAIN} (Postgre
     await first.code;
     const key = ['--idempotency-key', /Idempotency key: (\S+)/.exec(first.output.stderr)![1]!];
 
-    expect(await pay(...args, '--yes')).toMatchObject(doubted('repeated_request'));
+    const second = await pay(...args, '--yes');
+    expect(second).toMatchObject(doubted('repeated_request'));
+    expect(await pay(...args, '--idempotency-key', second.idempotencyKey)).toMatchObject(doubted('repeated_request'));
     expect(await pay(...args, '--dry-run')).toMatchObject({ ...doubted('repeated_request'), verdict: 'refused' });
     expect(await pay(...args, ...key)).toMatchObject({ code: 0 });
     answerAtTerminal('n', 'y');
